@@ -64,7 +64,7 @@ help:
 	@echo "make fuzz [TARGET=backup] [SECONDS=60]  fuzz the parsers, guided by coverage"
 	@echo "make chaos [ARGS='--seconds 60']        kill nodes under load and check the data"
 	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
-	@echo "                                        measure Pygmy and other stores; docs/benchmarks.md"
+	@echo "    [BEFORE=COMMIT]                     measure Pygmy and other stores; docs/benchmarks.md"
 	@echo "make endurance [ORDERS=10000000]        limit the growth of a store's memory, measure it and an"
 	@echo "    [NODES=3] [GROWTH_ONLY=1]           offline follower; deletes the data of this checkout"
 	@echo "make followers                          measure writes beside a thousand live change feeds;"

@@ -4,6 +4,7 @@
 #   scripts/bench.sh --rounds 1 --seconds 2              Pygmy alone
 #   scripts/bench.sh --baselines etcd,postgres --rounds 5    also etcd and PostgreSQL
 #   scripts/bench.sh --baselines postgres --phases checkout-64    one row
+#   BEFORE=993a832 scripts/bench.sh      also the build of a commit, or the program at a path
 #
 # All servers listen on loopback, store their data in a temporary directory, and stop with this
 # script. As root, it installs missing Debian packages of the other stores; it does not use their
@@ -48,6 +49,13 @@ if [[ -n $baselines ]]; then
     features=(--features pygmy-baselines/baselines)
     [[ ",$baselines," == *,etcd,* ]] && install_baseline etcd etcd-server
     [[ ",$baselines," == *,postgres,* ]] && install_baseline postgres postgresql
+fi
+
+if [[ -f ${BEFORE:-} ]]; then
+    set -- --before "$BEFORE" "$@"
+elif [[ -n ${BEFORE:-} ]]; then
+    before=$(scripts/build-commit.sh "$BEFORE" --release)
+    set -- --before "$before" --before-name "$(git rev-parse --short "$BEFORE^{commit}")" "$@"
 fi
 
 target="${CARGO_TARGET_DIR:-target}/release"

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, bail};
 
 use crate::{
     chart::{HEADLINE, Picture},
+    earlier_build,
     figures::{cells, grouped},
     headline,
     phase::{PHASES, SystemName},
@@ -51,6 +52,7 @@ pub fn markdown(results: &Results, pictures: &[Picture]) -> String {
             vec![headline::checkouts(results), links(true), headline::sale_day(results)],
         ),
         ("Single operations", vec![operations(results), links(false)]),
+        ("Beside an earlier build", vec![earlier_build::table(results)]),
         ("Conditions", vec![conditions(results)]),
     ];
     let sections = sections.into_iter().filter_map(|(title, mut parts)| {

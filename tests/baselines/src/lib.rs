@@ -14,6 +14,7 @@ mod checkout;
 mod cpu_time;
 pub mod document;
 mod drop_sale;
+mod earlier_build;
 #[cfg(feature = "baselines")]
 mod etcd;
 mod expiry;

@@ -7,7 +7,7 @@ use clap::Parser;
 use pygmy_baselines::{
     DROP_UNITS, PHASES, SystemName, chart, document,
     results::Results,
-    run::{RunSpec, measure},
+    run::{EarlierBuild, RunSpec, measure},
 };
 use tokio::{
     signal::unix::{SignalKind, signal},
@@ -28,6 +28,12 @@ struct Cli {
     /// The `pygmy` program to measure
     #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
     bin: PathBuf,
+    /// Also measure this earlier build of `pygmy`, in some phases
+    #[arg(long, value_name = "PATH", conflicts_with = "from")]
+    before: Option<PathBuf>,
+    /// Name the earlier build like this [default: the name of its file]
+    #[arg(long, value_name = "NAME", requires = "before")]
+    before_name: Option<String>,
     /// Also measure these systems: etcd, postgres
     // `--peers` is the released name.
     #[arg(long, alias = "peers", value_enum, value_delimiter = ',')]
@@ -142,7 +148,12 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
     if let Some(name) = cli.baselines.iter().find(|name| !name.is_baseline()) {
         bail!("--baselines {}: this system is always measured; use etcd or postgres", name.name());
     }
+    let before = cli.before.clone().map(|program| {
+        let file = program.file_name().unwrap_or_default().display().to_string();
+        EarlierBuild { name: cli.before_name.clone().unwrap_or(file), program }
+    });
     Ok(RunSpec {
+        before,
         program: cli.bin.clone(),
         baselines: cli.baselines.clone(),
         phases: cli.phases.clone(),

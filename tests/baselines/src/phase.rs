@@ -8,6 +8,9 @@ use pygmy_bench::Mix;
 pub enum SystemName {
     /// Pygmy, three nodes
     Pygmy,
+    /// An earlier build of Pygmy
+    #[value(skip)]
+    Before,
     /// etcd, three members with default settings
     Etcd,
     /// PostgreSQL, a primary and two standbys, one of which must sync each commit
@@ -26,6 +29,7 @@ impl SystemName {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Pygmy => "pygmy",
+            Self::Before => "pygmy-before",
             Self::Etcd => "etcd",
             Self::Postgres => "postgres",
             Self::Hello => "hello",
@@ -36,6 +40,7 @@ impl SystemName {
     pub fn title(self) -> &'static str {
         match self {
             Self::Pygmy => "Pygmy",
+            Self::Before => "the earlier Pygmy",
             Self::Etcd => "etcd",
             Self::Postgres => "PostgreSQL",
             Self::Hello => "bare HTTP server",
@@ -89,6 +94,14 @@ pub struct Phase {
     pub work: Work,
     /// The measured systems.
     pub systems: &'static [SystemName],
+}
+
+impl Phase {
+    /// Whether an earlier build takes part. It does in few phases, to keep a run short.
+    pub(crate) fn compares_builds(&self) -> bool {
+        self.work == Work::Checkouts
+            || ["get-64", "buy-64", "any-node-buy-64", "facade-buy-64"].contains(&self.name)
+    }
 }
 
 /// The number of orders in a batch.

@@ -34,6 +34,8 @@ impl PygmyCluster {
         let facade = Facade::start_with(&cluster, "facade", program.canonicalize()?, vec![], "")?;
         facade.await_serving(START_TIMEOUT).await?;
         let [seed, url] = [cluster.api(0), facade.address()].map(|api| format!("http://{api}"));
+        // A new cluster has its highest feature level already, unless a member was late.
+        pygmy_client::Client::new(&seed)?.raise_level(None).await?;
         let direct = Store::direct(&seed, timeout).await?;
         let any_node = Store::direct(&seed, timeout).await?.spread_writes();
         let through_facade = Store::at(&url, timeout).await?;

@@ -37,6 +37,8 @@ const STEAL_NOTED: f64 = 0.05;
 pub struct RunSpec {
     /// The `pygmy` program.
     pub program: PathBuf,
+    /// An earlier build to measure.
+    pub before: Option<EarlierBuild>,
     /// Other stores to measure.
     pub baselines: Vec<SystemName>,
     /// The names of the phases. Empty for all.
@@ -61,7 +63,38 @@ pub struct RunSpec {
     pub out: PathBuf,
 }
 
+/// An earlier build of Pygmy.
+#[derive(Debug, Clone)]
+pub struct EarlierBuild {
+    /// Its `pygmy` program.
+    pub program: PathBuf,
+    /// Its name in the results, such as a commit.
+    pub name: String,
+}
+
 impl RunSpec {
+    /// The earlier build, if it is this system.
+    fn earlier(&self, name: SystemName) -> Option<&EarlierBuild> {
+        self.before.as_ref().filter(|_| name == SystemName::Before)
+    }
+
+    fn version(&self, name: SystemName, system: &System) -> String {
+        self.earlier(name).map_or_else(|| system.version(), |build| build.name.clone())
+    }
+
+    fn compares_builds(&self, phase: &Phase) -> bool {
+        self.before.is_some() && phase.compares_builds()
+    }
+
+    /// The phases of all rounds. Those that compare two builds come first, so that neither build
+    /// has had any other load.
+    fn schedule(&self) -> Vec<(u32, &'static Phase)> {
+        let of_round = |round| self.selected_phases().map(move |phase| (round, phase));
+        let mut all: Vec<_> = (1..=self.rounds).flat_map(of_round).collect();
+        all.sort_by_key(|(_, phase)| !self.compares_builds(phase));
+        all
+    }
+
     fn selected_phases(&self) -> impl Iterator<Item = &'static Phase> {
         let is_named = |phase: &Phase| self.phases.iter().any(|name| name == phase.name);
         PHASES.iter().filter(move |phase| self.phases.is_empty() || is_named(phase))
@@ -111,9 +144,14 @@ impl Systems {
         let mut needed = BTreeSet::new();
         for phase in spec.selected_phases() {
             needed.extend(phase.systems.iter().map(|name| (*name, phase.work.is_secured())));
+            if spec.compares_builds(phase) {
+                needed.insert((SystemName::Before, phase.work.is_secured()));
+            }
         }
         needed.retain(|(name, _)| !name.is_baseline() || spec.baselines.contains(name));
         for (name, is_secured) in needed {
+            let program = spec.earlier(name).map_or(&settings.program, |build| &build.program);
+            let settings = &StartSettings { program: program.clone(), ..settings.clone() };
             let started = async {
                 let system = System::start((name, is_secured), settings).await?;
                 system.prepare(settings.items).await?;
@@ -124,13 +162,15 @@ impl Systems {
                     eprintln!(
                         "{} {} is running with {} items{}",
                         name.title(),
-                        system.version(),
+                        spec.version(name, &system),
                         spec.items,
                         if is_secured { " and TLS" } else { "" },
                     );
                     running.insert((name, is_secured), system);
                 }
-                Err(error) if name == SystemName::Pygmy => return Err(error.context("Pygmy")),
+                Err(error) if matches!(name, SystemName::Pygmy | SystemName::Before) => {
+                    return Err(error.context(name.title()));
+                }
                 Err(error) => eprintln!("{} is skipped: {error:#}", name.title()),
             }
         }
@@ -146,7 +186,7 @@ impl Systems {
             versions: self
                 .running
                 .iter()
-                .map(|((name, _), system)| (name.name().to_owned(), system.version()))
+                .map(|((name, _), system)| (name.name().to_owned(), spec.version(*name, system)))
                 .collect(),
             machine,
         };
@@ -160,47 +200,49 @@ impl Systems {
         let mut results = Results { settings, measurements: Vec::new() };
         let mut skipped = Vec::new();
         let mut last = None;
-        for round in 1..=spec.rounds {
-            for phase in spec.selected_phases() {
-                for name in self.interleaved(round, phase) {
-                    if skipped.contains(&(phase.name, name)) {
-                        continue;
-                    }
-                    let instance = (name, phase.work.is_secured());
-                    let Some(system) = self.running.get_mut(&instance) else { continue };
-                    if last.replace(instance) == Some(instance) {
-                        tokio::time::sleep(PAUSE_OF_SYSTEM).await;
-                    }
-                    let before = Ticks::now();
-                    let measured = system
-                        .measure(phase.work, &plan(spec, phase, round), spec.holds, spec.customers)
-                        .await;
-                    let steal_share = before.and_then(|before| Ticks::now()?.steal_share(before));
-                    match measured {
-                        Ok(measured) => {
-                            let mut one = measurement(round, phase, name, &measured)?;
-                            one.stolen = steal_share;
-                            eprintln!("{}", summary_line(spec, &one, &measured.outcome));
-                            write_line(&mut out, &Line::Measurement(one.clone()))?;
-                            results.measurements.push(one);
-                        }
-                        // It may be that of a check.
-                        Err(error) if phase.work.is_secured() => {
-                            return Err(error.context(format!("{} {}", phase.name, name.title())));
-                        }
-                        Err(error) => {
-                            eprintln!("{} {}: skipped: {error:#}", phase.name, name.title());
-                            skipped.push((phase.name, name));
-                        }
-                    }
-                    tokio::time::sleep(PAUSE).await;
+        for (round, phase) in spec.schedule() {
+            if !phase.compares_builds() {
+                self.stop_earlier_build().await?;
+            }
+            for name in self.interleaved(round, phase) {
+                if skipped.contains(&(phase.name, name)) {
+                    continue;
                 }
+                let instance = (name, phase.work.is_secured());
+                let Some(system) = self.running.get_mut(&instance) else { continue };
+                if last.replace(instance) == Some(instance) {
+                    tokio::time::sleep(PAUSE_OF_SYSTEM).await;
+                }
+                let before = Ticks::now();
+                let measured = system
+                    .measure(phase.work, &plan(spec, phase, round), spec.holds, spec.customers)
+                    .await;
+                let steal_share = before.and_then(|before| Ticks::now()?.steal_share(before));
+                match measured {
+                    Ok(measured) => {
+                        let mut one = measurement(round, phase, name, &measured)?;
+                        one.stolen = steal_share;
+                        eprintln!("{}", summary_line(spec, &one, &measured.outcome));
+                        write_line(&mut out, &Line::Measurement(one.clone()))?;
+                        results.measurements.push(one);
+                    }
+                    // It may be that of a check.
+                    Err(error) if phase.work.is_secured() => {
+                        return Err(error.context(format!("{} {}", phase.name, name.title())));
+                    }
+                    Err(error) => {
+                        eprintln!("{} {}: skipped: {error:#}", phase.name, name.title());
+                        skipped.push((phase.name, name));
+                    }
+                }
+                tokio::time::sleep(PAUSE).await;
             }
         }
         Ok(results)
     }
 
-    /// The systems of a phase. Their order rotates with each round.
+    /// The systems of a phase. Their order rotates with each round. Two builds are neighbours, and
+    /// take turns at going first.
     fn interleaved(&self, round: u32, phase: &Phase) -> Vec<SystemName> {
         let is_running =
             |name: &SystemName| self.running.contains_key(&(*name, phase.work.is_secured()));
@@ -209,7 +251,22 @@ impl Systems {
             let first = round as usize % names.len();
             names.rotate_left(first);
         }
+        if is_running(&SystemName::Before)
+            && let Some(place) = names.iter().position(|name| *name == SystemName::Pygmy)
+        {
+            names.insert(place + round as usize % 2, SystemName::Before);
+        }
         names
+    }
+
+    /// Even an idle cluster takes some CPU time from the others.
+    async fn stop_earlier_build(&mut self) -> Result<()> {
+        for is_secured in [false, true] {
+            if let Some(system) = self.running.remove(&(SystemName::Before, is_secured)) {
+                system.stop().await?;
+            }
+        }
+        Ok(())
     }
 
     async fn stop(self) -> Result<()> {
@@ -276,7 +333,7 @@ fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String 
     let millis = |micros: Option<u64>| micros.unwrap_or(0) as f64 / 1e3;
     let generator = outcome.processor_per_operation().unwrap_or_default();
     let mut text = format!(
-        "{} of {}  {:15} {:9} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
+        "{} of {}  {:15} {:12} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
         one.round,
         spec.rounds,
         one.phase,

@@ -50,11 +50,11 @@ impl System {
             directory.join(name.name().to_owned() + if is_secured { "-tls" } else { "" });
         std::fs::create_dir_all(&directory)?;
         match name {
-            SystemName::Pygmy if is_secured => {
+            SystemName::Pygmy | SystemName::Before if is_secured => {
                 let cluster = SecuredCluster::start(program, &directory, *items, *timeout).await?;
                 Ok(Self::SecuredPygmy(Box::new(cluster)))
             }
-            SystemName::Pygmy => {
+            SystemName::Pygmy | SystemName::Before => {
                 let cluster = PygmyCluster::start(program, &directory, *timeout).await?;
                 Ok(Self::Pygmy(Box::new(cluster)))
             }
