@@ -3,6 +3,8 @@
 use std::{
     collections::HashMap,
     future::Future,
+    hash::{BuildHasherDefault, Hasher},
+    pin::pin,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU64, Ordering},
@@ -10,14 +12,18 @@ use std::{
     time::Duration,
 };
 
+use bytes::Buf;
 use tokio::{
-    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, BufWriter},
+    io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter},
     sync::{mpsc, oneshot},
     task::AbortHandle,
-    time::{Instant, timeout},
+    time::{Instant, sleep},
 };
 
-use super::{Answer, BUFFER_BYTES, GOAWAY, REPLY, WRITE_MAX, Writes, length, read_body};
+use super::{
+    ANSWER_HEAD_BYTES, Answer, BUFFER_BYTES, CALL_HEAD_BYTES, GOAWAY, REPLY, WRITE_MAX, Writes,
+    head, reader::FrameReader, within,
+};
 
 /// The idle time after which the client closes the connection. Shorter than the server's, so that
 /// no call meets a connection that the server is closing.
@@ -37,9 +43,27 @@ pub struct Link {
 /// The calls that wait for their answers.
 #[derive(Debug, Default)]
 struct Calls {
-    by_number: HashMap<u64, oneshot::Sender<Answer>>,
+    by_number: HashMap<u64, oneshot::Sender<Answer>, BuildHasherDefault<NumberHasher>>,
     /// Whether the server accepts no more calls.
     goaway: bool,
+}
+
+/// Hashes the numbers of calls. The client counts them itself, so nobody can choose collisions.
+#[derive(Default)]
+struct NumberHasher(u64);
+
+impl Hasher for NumberHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        bytes.iter().for_each(|byte| self.write_u64((*byte).into()));
+    }
+
+    fn write_u64(&mut self, number: u64) {
+        self.0 = (self.0 ^ number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
 }
 
 /// The state that the tasks of a connection share with its callers.
@@ -175,15 +199,17 @@ async fn write_calls(
 ) -> std::io::Result<()> {
     let mut output = BufWriter::with_capacity(BUFFER_BYTES, output);
     let mut frames = Vec::new();
+    let mut timer = pin!(sleep(CLIENT_IDLE_MAX));
     loop {
-        match timeout(CLIENT_IDLE_MAX, sent.recv_many(&mut frames, WRITE_MAX)).await {
-            Ok(0) => return Ok(()),
-            Ok(_) => {
+        match within(timer.as_mut(), CLIENT_IDLE_MAX, sent.recv_many(&mut frames, WRITE_MAX)).await
+        {
+            Some(0) => return Ok(()),
+            Some(_) => {
                 let in_flight = pending.calls().as_ref().map_or(0, |calls| calls.by_number.len());
                 let others = in_flight > frames.len();
                 writes.coalesce(others, &mut sent, &mut frames).await;
             }
-            Err(_) => {
+            None => {
                 let mut calls = pending.calls();
                 // A call is registered before it is sent, so an empty list means that none is
                 // coming.
@@ -195,8 +221,7 @@ async fn write_calls(
             }
         }
         for (number, body) in frames.drain(..) {
-            output.write_u32_le(length(&body, body_bytes_max)?).await?;
-            output.write_u64_le(number).await?;
+            output.write_all(&head(number, 0, &body, body_bytes_max)?[..CALL_HEAD_BYTES]).await?;
             output.write_all(&body).await?;
         }
         output.flush().await?;
@@ -208,16 +233,19 @@ async fn read_answers(
     pending: &Pending,
     body_bytes_max: usize,
 ) -> std::io::Result<()> {
-    let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
+    let mut input = FrameReader::new(input, ANSWER_HEAD_BYTES, body_bytes_max);
+    let mut heard_ms = 0;
     loop {
-        let bytes = input.read_u32_le().await?;
-        let number = input.read_u64_le().await?;
-        let kind = input.read_u8().await?;
-        let note =
-            |at: &AtomicU64| at.store(pending.since_began(Instant::now()), Ordering::Relaxed);
-        let on_progress = || [&pending.heard_ms, &pending.receiving_ms].into_iter().for_each(note);
-        let body = read_body(&mut input, bytes, body_bytes_max, on_progress).await?;
-        note(&pending.heard_ms);
+        let Some((number, mut body)) = input.take()? else {
+            if input.is_within_body() {
+                pending.receiving_ms.store(heard_ms, Ordering::Relaxed);
+            }
+            input.fill().await?;
+            heard_ms = pending.since_began(Instant::now());
+            pending.heard_ms.store(heard_ms, Ordering::Relaxed);
+            continue;
+        };
+        let kind = body.get_u8();
         let (caller, is_done) = match pending.calls().as_mut() {
             Some(calls) => {
                 calls.goaway |= kind == GOAWAY;
@@ -229,8 +257,8 @@ async fn read_answers(
         // The caller may have stopped waiting.
         if let Some(caller) = caller {
             let _ = caller.send(match kind {
-                REPLY => Answer::Reply(body),
-                _ => Answer::Refusal(body),
+                REPLY => Answer::Reply(body.into()),
+                _ => Answer::Refusal(body.into()),
             });
         }
         if is_done {

@@ -9,12 +9,15 @@
 //! answers, and closes the connection.
 
 mod client;
+mod reader;
 mod server;
 mod write_timeout;
 
+use std::{pin::Pin, time::Duration};
+
 use tokio::{
-    io::{AsyncRead, AsyncReadExt},
     sync::mpsc,
+    time::{Instant, Sleep},
 };
 
 pub use self::{
@@ -26,6 +29,9 @@ use crate::coalesce::coalesce;
 /// The most frames that are written together.
 const WRITE_MAX: usize = 64;
 const BUFFER_BYTES: usize = 64 << 10;
+
+const CALL_HEAD_BYTES: usize = 12;
+const ANSWER_HEAD_BYTES: usize = 13;
 
 const REPLY: u8 = 0;
 const REFUSAL: u8 = 1;
@@ -71,31 +77,32 @@ impl Writes {
     }
 }
 
-fn length(body: &[u8], body_bytes_max: usize) -> std::io::Result<u32> {
+/// The head of an answer. Without its last byte, the kind, it is the head of a call.
+fn head(
+    number: u64,
+    kind: u8,
+    body: &[u8],
+    body_bytes_max: usize,
+) -> std::io::Result<[u8; ANSWER_HEAD_BYTES]> {
     let length = u32::try_from(body.len()).ok().filter(|_| body.len() <= body_bytes_max);
-    length.ok_or_else(|| std::io::Error::other("a body exceeds the limit of the connection"))
+    let length = length
+        .ok_or_else(|| std::io::Error::other("a body exceeds the limit of the connection"))?;
+    let mut head = [kind; ANSWER_HEAD_BYTES];
+    head[..4].copy_from_slice(&length.to_le_bytes());
+    head[4..CALL_HEAD_BYTES].copy_from_slice(&number.to_le_bytes());
+    Ok(head)
 }
 
-/// Reads a body of this length. Calls `on_progress` after each read that does not complete it.
-async fn read_body(
-    input: &mut (impl AsyncRead + Unpin),
-    bytes: u32,
-    body_bytes_max: usize,
-    on_progress: impl Fn(),
-) -> std::io::Result<Vec<u8>> {
-    let bytes = bytes as usize;
-    if bytes > body_bytes_max {
-        return Err(std::io::Error::other(format!("a frame of {bytes} bytes exceeds the limit")));
+/// A timeout that reuses a timer: postponing one costs much less than starting and ending one.
+async fn within<T>(
+    mut timer: Pin<&mut Sleep>,
+    time: Duration,
+    work: impl Future<Output = T>,
+) -> Option<T> {
+    timer.as_mut().reset(Instant::now() + time);
+    tokio::select! {
+        biased;
+        done = work => Some(done),
+        () = timer => None,
     }
-    let mut body = Vec::with_capacity(bytes);
-    let mut input = input.take(bytes as u64);
-    while body.len() < bytes {
-        if input.read_buf(&mut body).await? == 0 {
-            return Err(std::io::ErrorKind::UnexpectedEof.into());
-        }
-        if body.len() < bytes {
-            on_progress();
-        }
-    }
-    Ok(body)
 }

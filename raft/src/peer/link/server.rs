@@ -5,6 +5,7 @@
 
 use std::{
     future::Future,
+    pin::pin,
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
@@ -16,14 +17,14 @@ use std::{
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tokio::{
-    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, BufWriter},
+    io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter},
     sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc},
-    time::timeout,
+    time::sleep,
 };
 
 use super::{
-    BUFFER_BYTES, GOAWAY, REFUSAL, REPLY, WRITE_MAX, Writes, length, read_body,
-    write_timeout::StallTimeout,
+    BUFFER_BYTES, CALL_HEAD_BYTES, GOAWAY, REFUSAL, REPLY, WRITE_MAX, Writes, head,
+    reader::FrameReader, within, write_timeout::StallTimeout,
 };
 
 /// The idle time after which the server closes the connection.
@@ -150,19 +151,21 @@ async fn read_calls(
     queue: &Arc<AnswerQueue>,
     answer: impl Fn(Bytes) -> Option<BoxFuture<'static, Result<Vec<u8>, Vec<u8>>>>,
 ) -> std::io::Result<()> {
-    let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
+    let mut input = FrameReader::new(input, CALL_HEAD_BYTES, limits.call_bytes_max);
+    let mut timer = pin!(sleep(SERVER_IDLE_MAX));
     loop {
         queue.wait_for_room().await;
-        let bytes = match timeout(SERVER_IDLE_MAX, input.read_u32_le()).await {
-            Ok(bytes) => bytes?,
-            // A long call may still be running.
-            Err(_) if permits.available_permits() < limits.calls_max => continue,
-            Err(_) => return Ok(()),
+        let Some((number, body)) = input.take()? else {
+            match within(timer.as_mut(), SERVER_IDLE_MAX, input.fill()).await {
+                Some(filled) => filled?,
+                // A long call may still be running.
+                None if permits.available_permits() < limits.calls_max => {}
+                None => return Ok(()),
+            }
+            continue;
         };
-        let number = input.read_u64_le().await?;
-        let body = read_body(&mut input, bytes, limits.call_bytes_max, || ()).await?;
         let Ok(permit) = permits.clone().acquire_owned().await else { return Ok(()) };
-        let Some(mut reply) = answer(body.into()) else { return Ok(()) };
+        let Some(mut reply) = answer(body.freeze()) else { return Ok(()) };
         // Polled here once, in the order of arrival: an append reaches the Raft core before the
         // next one is read.
         match futures_util::poll!(&mut reply) {
@@ -188,9 +191,7 @@ async fn write_answers(
         limits.writes.coalesce(others, &mut answered, &mut answers).await;
         let bytes = answers.iter().map(|reply| reply.body.len()).sum();
         for PendingAnswer { number, kind, body, .. } in &answers {
-            output.write_u32_le(length(body, limits.answer_bytes_max)?).await?;
-            output.write_u64_le(*number).await?;
-            output.write_u8(*kind).await?;
+            output.write_all(&head(*number, *kind, body, limits.answer_bytes_max)?).await?;
             output.write_all(body).await?;
         }
         output.flush().await?;
@@ -204,7 +205,7 @@ async fn write_answers(
 pub(super) mod tests {
     use std::sync::atomic::AtomicBool;
 
-    use tokio::time::Instant;
+    use tokio::time::{Instant, timeout};
 
     use super::{
         super::{Answer, Link, write_timeout::WRITE_TIMEOUT},
@@ -231,6 +232,16 @@ pub(super) mod tests {
         near.write_u64_le(1).await.unwrap();
         serving.await.unwrap();
         assert!(!called.load(Ordering::Relaxed));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn idle_time_counts_from_last_call() {
+        let (mut near, _) = sized(LIMITS);
+        sleep(SERVER_IDLE_MAX / 2).await;
+        call(&mut near, 1).await.unwrap();
+        let called = Instant::now();
+        tokio::io::copy(&mut near, &mut tokio::io::sink()).await.unwrap();
+        assert_eq!(called.elapsed().as_secs(), SERVER_IDLE_MAX.as_secs());
     }
 
     /// A connection to a server whose calls have four bytes: the length of the requested answer.
