@@ -73,6 +73,8 @@ pub struct StateMachine<E: Environment> {
     read_views: Arc<ReadViews>,
     /// The changes since the last checkpoint began.
     dirty: DirtyPages,
+    /// Empty between two applies, and kept for its memory.
+    effects: Effects,
     /// The bytes of titles in these changes.
     title_bytes: usize,
     /// The checkpoint that is being written.
@@ -115,6 +117,7 @@ impl<E: Environment> StateMachine<E> {
             last_checkpoint: (head.next(), TypeConfig::<E>::now()),
             read_views: Arc::new(ReadViews::new(head)),
             dirty: DirtyPages::default(),
+            effects: Effects::default(),
             title_bytes: 0,
             running: None,
             rewrite: None,
@@ -200,9 +203,10 @@ impl<E: Environment> StateMachine<E> {
         let mut head = self.read_views.head()?;
         let applied = head.apply(entry, self.level, effects)?;
         self.title_bytes += head.apply_state.take_title_bytes(effects, &mut self.dirty);
-        let history = head.history.clone();
+        let Some(applied) = applied.filter(|_| is_awaited) else { return Ok(None) };
+        let (applied, history) = (head.locate(applied), head.history.clone());
         drop(head);
-        Ok(applied.filter(|_| is_awaited).and_then(|applied| applied.reply(&history)))
+        Ok(applied.reply(&history))
     }
 
     /// Publishes applied entries: first to readers, then to the clients that wait for replies.
@@ -278,7 +282,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         if self.rebuilding == Rebuilding::Failed {
             return Err(io::Error::other("the damaged state could not be rebuilt"));
         }
-        let mut effects = Effects::default();
+        let mut effects = std::mem::take(&mut self.effects);
         let mut replies = Vec::new();
         let mut unpublished = 0;
         while let Some(item) = entries.next().await {
@@ -292,6 +296,9 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
                 }
             };
             if let Some(responder) = responder {
+                if replies.is_empty() {
+                    replies.reserve(APPLY_BATCH_MAX.min(1 + entries.size_hint().0));
+                }
                 replies.push((responder, reply));
             }
             unpublished += 1;
@@ -306,6 +313,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             }
         }
         self.publish_batch(&mut effects, &mut replies)?;
+        self.effects = effects;
         self.drive_checkpoint()
     }
 

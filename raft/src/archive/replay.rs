@@ -156,7 +156,7 @@ impl Replay {
             self.head.apply_state.evict_packed(packed);
             self.bytes = 0;
         }
-        Ok(applied.map(|entry| entry.applied.outcome))
+        Ok(applied.map(|applied| applied.outcome))
     }
 
     /// Writes the current state as a backup.

@@ -164,15 +164,14 @@ impl Cache {
                 .min(self.entries.len())
         };
         let mut bytes = 0;
-        self.entries
-            .range(offset(start)..offset(end))
-            .take_while(|entry| {
-                let fits = bytes < bytes_max;
-                bytes += entry_bytes(entry);
-                fits
-            })
-            .cloned()
-            .collect()
+        let entries = self.entries.range(offset(start)..offset(end));
+        let fitting = entries.clone().take_while(|entry| {
+            let fits = bytes < bytes_max;
+            bytes += entry_bytes(entry);
+            fits
+        });
+        // With a known length, the list is allocated once.
+        entries.take(fitting.count()).cloned().collect()
     }
 
     /// Removes the entries after an id.

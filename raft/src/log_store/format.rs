@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use openraft::EntryPayload;
 use pygmy_storage::{
     Error, Result,
-    disk::{Batch, Engine, Key, Record, VALUE_BYTES_MAX, blob},
+    disk::{Batch, Engine, Key, Record, VALUE_BYTES_MAX, blob, codec},
 };
 
 use super::cache::{Cache, entry_bytes};
@@ -36,7 +36,9 @@ pub(super) fn put_record(batch: &mut Batch, entries: &[Entry]) -> Result<()> {
             return Err(Error::corrupt("the log record to be written", detail));
         }
     }
-    blob::put_new(batch, Key::LogEntries(first.log_id.index), &Record::of(&Entries(entries.into())))
+    let mut bytes = Vec::with_capacity(entries.iter().map(entry_bytes).sum());
+    let level = codec::encode_into(&Entries(entries.into()), &mut bytes);
+    blob::put_new(batch, Key::LogEntries(first.log_id.index), &Record { level, bytes })
 }
 
 /// Adds a write to a batch that removes the commands up to an index from the record that begins at

@@ -256,6 +256,7 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
     }
 
     fn append(&mut self, entries: Vec<Entry>) -> Result<()> {
+        self.open.reserve(entries.len());
         for entry in entries {
             let bytes = entry_bytes(&entry);
             let follows = self.open.last().is_none_or(|last| last.index() + 1 == entry.index());

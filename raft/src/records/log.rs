@@ -5,9 +5,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use bytes::Bytes;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{Decode, Encode, HasRecord, InvalidRecord};
+use super::{Encode, HasRecord, InvalidRecord};
 use crate::{
     member::{Member, NodeId},
     proposal::EntryData,
@@ -64,23 +65,23 @@ impl HasRecord for LogId {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) struct EntryRecord<'a> {
+pub(crate) struct EntryRecord<D> {
     log_id: LogIdRecord,
-    payload: PayloadRecord<'a>,
+    payload: PayloadRecord<D>,
 }
 
 #[derive(Serialize, Deserialize)]
-enum PayloadRecord<'a> {
+enum PayloadRecord<D> {
     /// The first entry of a leader.
     Blank,
-    Proposal(Cow<'a, EntryData>),
+    Proposal(D),
     Membership(MembershipRecord),
 }
 
 impl HasRecord for Entry {
-    type Record<'a> = EntryRecord<'a>;
+    type Record<'a> = EntryRecord<Cow<'a, EntryData>>;
 
-    fn to_record(&self) -> EntryRecord<'_> {
+    fn to_record(&self) -> Self::Record<'_> {
         let payload = match &self.payload {
             Payload::Blank => PayloadRecord::Blank,
             Payload::Normal(data) => PayloadRecord::Proposal(Cow::Borrowed(data)),
@@ -89,19 +90,36 @@ impl HasRecord for Entry {
         EntryRecord { log_id: self.log_id.to_record(), payload }
     }
 
-    fn from_record(record: EntryRecord<'_>) -> Result<Self, InvalidRecord> {
-        let payload = match record.payload {
+    fn from_record(record: Self::Record<'_>) -> Result<Self, InvalidRecord> {
+        record.into_entry(Cow::into_owned)
+    }
+}
+
+impl<D> EntryRecord<D> {
+    fn data(&self) -> Option<&D> {
+        match &self.payload {
+            PayloadRecord::Proposal(data) => Some(data),
+            PayloadRecord::Blank | PayloadRecord::Membership(_) => None,
+        }
+    }
+
+    fn into_entry(self, convert: impl FnOnce(D) -> EntryData) -> Result<Entry, InvalidRecord> {
+        let payload = match self.payload {
             PayloadRecord::Blank => Payload::Blank,
-            PayloadRecord::Proposal(data) => Payload::Normal(data.into_owned()),
+            PayloadRecord::Proposal(data) => Payload::Normal(convert(data)),
             PayloadRecord::Membership(record) => {
                 Payload::Membership(Membership::from_record(record)?)
             }
         };
-        Ok(Self { log_id: LogId::from_record(record.log_id)?, payload })
+        Ok(Entry { log_id: LogId::from_record(self.log_id)?, payload })
     }
 }
 
-/// A sequence of entries. Each is converted as it is written or read, so no list of records exists.
+/// The data of an entry, within the input unless that is a stream.
+#[derive(Deserialize)]
+struct BorrowedData<'a>(#[serde(borrow)] Cow<'a, [u8]>);
+
+/// A sequence of entries. When it is decoded, the data of all entries shares one allocation.
 pub(crate) struct Entries<'a>(pub(crate) Cow<'a, [Entry]>);
 
 impl Serialize for Entries<'_> {
@@ -112,8 +130,16 @@ impl Serialize for Entries<'_> {
 
 impl<'de> Deserialize<'de> for Entries<'_> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        // The elements keep their size, so `collect` reuses the allocation.
-        Ok(Self(Vec::deserialize(from)?.into_iter().map(|Decode(entry)| entry).collect()))
+        let records = Vec::<EntryRecord<BorrowedData<'de>>>::deserialize(from)?;
+        let parts = || records.iter().filter_map(EntryRecord::data);
+        let mut all = Vec::with_capacity(parts().map(|data| data.0.len()).sum());
+        parts().for_each(|data| all.extend_from_slice(&data.0));
+        let (mut all, mut entries) = (Bytes::from(all), Vec::with_capacity(records.len()));
+        for record in records {
+            let entry = record.into_entry(|data| EntryData(all.split_to(data.0.len())));
+            entries.push(entry.map_err(de::Error::custom)?);
+        }
+        Ok(Self(entries.into()))
     }
 }
 
@@ -186,9 +212,26 @@ impl HasRecord for SnapshotMeta {
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
+    use pygmy_storage::disk::codec;
 
     use super::*;
+
+    #[test]
+    fn decoded_entries_share_one_allocation() {
+        let log_id = LogId::new(LeaderId { term: 1, node_id: 1 }, 1);
+        let normal = |data: &'static str| Payload::Normal(EntryData(data.into()));
+        let entries = [normal("one"), Payload::Blank, normal("three")]
+            .map(|payload| Entry { log_id, payload });
+        let bytes = codec::encode(&Entries(entries[..].into()));
+        let decoded = codec::decode::<Entries<'_>>(&bytes, "entries").unwrap();
+        assert_eq!(codec::encode(&decoded), bytes);
+        let (Payload::Normal(first), Payload::Normal(last)) =
+            (&decoded.0[0].payload, &decoded.0[2].payload)
+        else {
+            panic!("both have data")
+        };
+        assert_eq!(first.0.as_ptr_range().end, last.0.as_ptr());
+    }
 
     #[test]
     fn conversions_do_not_copy_data_of_entry() {

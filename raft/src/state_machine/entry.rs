@@ -19,8 +19,8 @@ use crate::{
 };
 
 /// The outcome of an entry, and where to find the orders that its reply contains.
-pub(crate) struct AppliedEntry {
-    pub(crate) applied: Applied,
+pub(super) struct AppliedEntry {
+    applied: Applied,
     orders: Vec<OrderLocation>,
 }
 
@@ -50,7 +50,7 @@ impl Head {
         entry: &Entry,
         known: Level,
         effects: &mut Effects,
-    ) -> io::Result<Option<AppliedEntry>> {
+    ) -> io::Result<Option<Applied>> {
         let index = entry.log_id.index;
         let applied = match &entry.payload {
             EntryPayload::Normal(data) => {
@@ -59,8 +59,7 @@ impl Head {
                 if sabotage::active(sabotage::IGNORE_KEYS) {
                     proposal.key = None;
                 }
-                let applied = apply::try_apply(&mut self.apply_state, index, &proposal, effects)?;
-                Some(AppliedEntry { orders: self.orders_of(&applied.outcome), applied })
+                Some(apply::try_apply(&mut self.apply_state, index, &proposal, effects)?)
             }
             EntryPayload::Blank => {
                 apply::apply_blank(&mut self.apply_state, index);
@@ -75,6 +74,11 @@ impl Head {
         self.last_applied = Some(entry.log_id);
         self.hash_samples.record(self.apply_state.state());
         Ok(applied)
+    }
+
+    /// Prepares the reply to the newest entry.
+    pub(super) fn locate(&self, applied: Applied) -> AppliedEntry {
+        AppliedEntry { orders: self.orders_of(&applied.outcome), applied }
     }
 
     /// Finds the orders that an outcome names. The outcome itself holds only their numbers.
