@@ -1,5 +1,7 @@
 //! Periodic background work: checkpoints, snapshots, log purges, and the leader's own writes (the
 //! initial policy, ticks of log time, restocking).
+//!
+//! The checks peek at the state, because a read view makes the next entries copy what they change.
 
 use std::{
     sync::{PoisonError, Weak},
@@ -142,7 +144,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Sets the initial feature level and policy of a new cluster.
     async fn set_initial_policy(&self) {
-        if self.view().state.policy_is_set() {
+        if self.read_views.peek(State::policy_is_set) != Some(false) {
             return;
         }
         self.set_initial_level().await;
@@ -174,7 +176,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
     async fn tick(&self) {
         let until = TypeConfig::<E>::now() + TICKING_MAX;
         let is_due = |expires_ms| self.log_time_ms().is_some_and(|now| now >= expires_ms);
-        // A read view would make each tick copy the parts of the state that it changes.
         while self.read_views.peek(State::next_expiry_ms).flatten().is_some_and(is_due)
             && TypeConfig::<E>::now() < until
         {
@@ -189,7 +190,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Warns while `key_limit` shortens the retention of idempotency keys: then a late retry is
     /// applied a second time.
     fn check_key_retention(&self, is_logged: &mut bool) {
-        let Some(kept_ms) = self.view().state.shortened_key_retention_ms() else { return };
+        let Some(kept_ms) = self.read_views.peek(State::shortened_key_retention_ms).flatten()
+        else {
+            return;
+        };
         if !std::mem::replace(is_logged, true) {
             tracing::warn!(kept_s = kept_ms / 1000, "{KEYS_REMOVED_EARLY}");
         }
@@ -198,8 +202,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Restocks sold-out items at the interval of the policy.
     async fn restock(&self) {
-        let view = self.view();
-        let Some(interval_ms) = view.state.policy().restock_interval_ms else { return };
+        let interval_ms = self.read_views.peek(|state| state.policy().restock_interval_ms);
+        let Some(interval_ms) = interval_ms.flatten() else { return };
         let now = TypeConfig::<E>::now();
         {
             let mut last = self.restocked.lock().unwrap_or_else(PoisonError::into_inner);
@@ -209,6 +213,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             *last = Some(now);
         }
+        let view = self.view();
         if !view.state.has_sold_out() || view.state.maintenance() {
             return;
         }
