@@ -48,14 +48,17 @@
 
 use std::{
     collections::BTreeSet,
+    pin::pin,
     sync::{Arc, Weak},
     time::Duration,
 };
 
 use futures_util::future::{Either, select};
 use openraft::{
-    ReadPolicy, async_runtime::watch::WatchReceiver, raft::linearizable_read::LinearizerOption,
-    type_config::TypeConfigExt,
+    ReadPolicy,
+    async_runtime::watch::WatchReceiver,
+    raft::linearizable_read::LinearizerOption,
+    type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_storage::{query::View, state::State};
 use tokio::sync::{mpsc, oneshot};
@@ -65,7 +68,7 @@ use crate::{
     coalesce::coalesce,
     environment::{Environment, millis},
     log_store::Promised,
-    member::{Member, NodeId},
+    member::NodeId,
     peer::{
         Transport,
         call::call,
@@ -183,7 +186,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 if self.read_views.applied().unwrap_or(0) < index {
                     self.request_commit_index();
                 }
-                self.wait_for(index, deadline).await
+                self.wait_for(index, TypeConfig::<E>::now() + deadline).await
             }
             Freshness::Linearizable if sabotage::active(sabotage::NO_READ_INDEX) => Ok(()),
             Freshness::Linearizable => self.read_linearizable(deadline).await,
@@ -195,12 +198,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         loop {
             let (read, index) = oneshot::channel();
             self.read_index.try_send(read).map_err(|_| ReadError::Overloaded)?;
-            let left = until - TypeConfig::<E>::now().min(until);
-            match TypeConfig::<E>::timeout(left, index).await {
-                Ok(Ok(Ok(index))) => {
-                    let left = until - TypeConfig::<E>::now().min(until);
-                    return self.wait_for(index, left).await;
-                }
+            match TypeConfig::<E>::timeout_at(until, index).await {
+                Ok(Ok(Ok(index))) => return self.wait_for(index, until).await,
                 Ok(Ok(Err(_)) | Err(_)) if !self.is_draining() => {
                     TypeConfig::<E>::sleep(ROUND_RETRY).await;
                 }
@@ -214,33 +213,32 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Starts a round without waiting for it. A leader that gets a request for a read index also
-    /// sends its commit index to the followers at once. If the queue is full, a round is due
-    /// anyway.
+    /// sends its commit index to the caller at once. If the queue is full, a round is due anyway.
     fn request_commit_index(&self) {
         let (read, _) = oneshot::channel();
         drop(self.read_index.try_send(read));
     }
 
-    async fn wait_for(&self, index: u64, deadline: Duration) -> Result<(), ReadError> {
+    async fn wait_for(&self, index: u64, until: InstantOf<TypeConfig<E>>) -> Result<(), ReadError> {
         if self.read_views.applied() >= Some(index) {
             return Ok(());
         }
-        let reached = TypeConfig::<E>::timeout(deadline, self.read_views.wait_for(index)).await;
+        let reached = TypeConfig::<E>::timeout_at(until, self.read_views.wait_for(index)).await;
         let have = || self.read_views.applied().unwrap_or(0);
         reached.map_err(|_| ReadError::Behind { wanted: index, have: have() })
     }
 
     /// Gets a read index, on this node if it leads, otherwise from the leader.
     async fn read_index_round(&self) -> Result<u64, NotLeader> {
-        match self.leader() {
-            Some((id, _)) if id == self.id() => self.read_index_as_leader().await,
-            Some((id, member)) => {
+        match self.leader_id() {
+            Some(id) if id == self.id() => self.read_index_as_leader().await,
+            Some(id) => {
+                let peer = self.recorded_peer(id).ok_or(NotLeader { leader: None })?;
                 // Premise 1: this vote is read after the reads began.
                 let Some(vote) = self.vote() else { return Err(NotLeader { leader: None }) };
                 let request = PeerRequest::<E>::ReadIndex(vote);
                 let Self { transport, credentials, .. } = self;
-                let reply =
-                    call(transport, credentials, id, &member.peer, &request, ROUND_TIMEOUT).await;
+                let reply = call(transport, credentials, id, &peer, &request, ROUND_TIMEOUT).await;
                 match reply {
                     Ok(PeerResponse::ReadIndex(result)) => result,
                     Ok(_) | Err(_) => Err(NotLeader { leader: None }),
@@ -256,30 +254,37 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let other = self.last_heard_voter()?;
         let request = PeerRequest::<E>::GetVote;
         let Self { transport, credentials, .. } = self;
-        let peer = &other.1.peer;
-        match call(transport, credentials, other.0, peer, &request, ROUND_TIMEOUT).await {
-            Ok(PeerResponse::GetVote(Some(vote))) => self.read_index_with(other.0, vote),
+        let peer = &self.recorded_peer(other)?;
+        match call(transport, credentials, other, peer, &request, ROUND_TIMEOUT).await {
+            Ok(PeerResponse::GetVote(Some(vote))) => self.read_index_with(other, vote),
             Ok(_) | Err(_) => None,
         }
     }
 
     /// The voter that this leader last heard from, if two members can be a quorum.
-    fn last_heard_voter(&self) -> Option<(NodeId, Member)> {
+    fn last_heard_voter(&self) -> Option<NodeId> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
-        let membership = &metrics.membership_config;
-        if !(2..=3).contains(&membership.voter_ids().count()) {
+        let voters = metrics.membership_config.membership().get_joint_config();
+        // During a change of the members, a round of heartbeats confirms the read index.
+        let [voters] = &voters[..] else { return None };
+        if !(2..=3).contains(&voters.len()) {
             return None;
         }
         let heard = metrics.heartbeat.as_ref()?;
-        let others = membership.voter_ids().filter(|id| *id != self.id());
+        let others = voters.iter().copied().filter(|id| *id != self.id());
         let times = others.filter_map(|id| Some((**heard.get(&id)?.as_ref()?, id)));
-        let (_, id) = times.max()?;
-        membership.get_node(&id).map(|member| (id, member.clone()))
+        times.max().map(|(_, id)| id)
+    }
+
+    /// The address of a member's peer listener, as the membership has it.
+    fn recorded_peer(&self, id: NodeId) -> Option<String> {
+        let metrics = self.raft.server_metrics();
+        metrics.borrow_watched().membership_config.get_node(&id).map(|member| member.peer.clone())
     }
 
     async fn read_index_as_leader(&self) -> Result<u64, NotLeader> {
-        let mut single_vote = Box::pin(self.read_index_by_single_vote());
+        let mut single_vote = pin!(self.read_index_by_single_vote());
         match TypeConfig::<E>::timeout(SINGLE_VOTE_TIMEOUT, single_vote.as_mut()).await {
             Ok(Some(index)) => Ok(index),
             Ok(None) => self.read_index_by_quorum().await,
@@ -337,7 +342,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         vote: Vote,
     ) -> Result<u64, NotLeader> {
         // The member must apply the log up to the read index, so it needs the commit index now.
-        self.commit_index.release();
+        self.commit_index.release(from);
         if let Some(index) = self.read_index_with(from, vote) {
             return Ok(index);
         }

@@ -153,6 +153,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.admitted().await
     }
 
+    /// Other calls are boxed, so that they do not enlarge the future of each append and read.
     async fn answer(
         self: &Arc<Self>,
         header: &CallHeader,
@@ -162,10 +163,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         match request {
             PeerRequest::Hello => return Ok(PeerResponse::Hello(self.hello(header.from))),
             PeerRequest::Adopt(cluster) => {
-                return self.adopt(cluster).await.map(PeerResponse::Adopt);
+                return Box::pin(self.adopt(cluster)).await.map(PeerResponse::Adopt);
             }
             PeerRequest::Join(member) => {
-                let added = self.add_learner(member).await;
+                let added = Box::pin(self.add_learner(member)).await;
                 return Ok(PeerResponse::Join(added.map_err(|e| e.for_level(header.level))));
             }
             // A node that belongs to no cluster can neither vote nor append: it may have lost votes
@@ -203,10 +204,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 return Err(Refusal::LostEntries(synced.unwrap_or_default()));
             }
             PeerRequest::Vote(rpc) => {
-                PeerResponse::Vote(self.raft.vote(rpc).await.map_err(stopped)?)
+                PeerResponse::Vote(Box::pin(self.raft.vote(rpc)).await.map_err(stopped)?)
             }
             PeerRequest::PreVote(rpc) => {
-                PeerResponse::Vote(self.raft.pre_vote(rpc).await.map_err(stopped)?)
+                PeerResponse::Vote(Box::pin(self.raft.pre_vote(rpc)).await.map_err(stopped)?)
             }
             PeerRequest::TransferLeader(rpc)
                 if *rpc.to_node_id() == self.id() && !self.may_campaign() =>
@@ -218,27 +219,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
                     rpc.from_leader().leader_id.node_id,
                     LeaderExit::Transferred,
                 );
-                let result = self.raft.handle_transfer_leader(rpc).await;
+                let result = Box::pin(self.raft.handle_transfer_leader(rpc)).await;
                 PeerResponse::TransferLeader(result.map_err(|e| Refusal::Stopped(e.to_string()))?)
             }
-            PeerRequest::Snapshot(chunk) => self.receive_snapshot(chunk).await?,
+            PeerRequest::Snapshot(chunk) => Box::pin(self.receive_snapshot(chunk)).await?,
             PeerRequest::GetVote => PeerResponse::GetVote(self.vote()),
             PeerRequest::ReadIndex(vote) => {
                 PeerResponse::ReadIndex(self.read_index_for_peer(header.from, vote).await)
             }
             PeerRequest::Propose(all) => {
-                let results = self.propose_many(&all, PROPOSE_TIMEOUT).await;
+                let results = Box::pin(self.propose_many(&all, PROPOSE_TIMEOUT)).await;
                 let for_caller =
                     |result: Result<_, WriteError>| result.map_err(|e| e.for_level(header.level));
                 PeerResponse::Propose(results.into_iter().map(for_caller).collect())
             }
-            PeerRequest::Status => PeerResponse::Status(self.acknowledged_status().await),
+            PeerRequest::Status => PeerResponse::Status(Box::pin(self.acknowledged_status()).await),
             PeerRequest::Promote => {
-                let promoted = self.promote(header.from).await;
+                let promoted = Box::pin(self.promote(header.from)).await;
                 PeerResponse::Promote(promoted.map_err(|e| e.for_level(header.level)))
             }
             PeerRequest::Change(change) => {
-                // Boxed, so that these rare calls do not enlarge the future of each append.
                 PeerResponse::Change(Box::pin(self.execute_change(&change)).await)
             }
             PeerRequest::Moved(new) => {

@@ -104,7 +104,8 @@ pub(super) fn quorum_age<E: Environment>(metrics: &RaftMetrics<TypeConfig<E>>) -
         return None;
     }
     // The only voter is a quorum at any time.
-    if metrics.membership_config.voter_ids().eq([metrics.id]) {
+    let voters = metrics.membership_config.membership().get_joint_config();
+    if !voters.is_empty() && voters.iter().all(|voters| voters.iter().eq([&metrics.id])) {
         return Some(Duration::ZERO);
     }
     let now = TypeConfig::<E>::now();

@@ -292,7 +292,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         let (network, timeout): (&'s Self, _) = (self, call_timeout(&option));
         // Several appends are in flight, and their results keep the order. openraft does not need a
         // result for each: one that confirms a position also confirms all before it.
-        let sent = delay_empty_appends(input, self.commit_index.clone())
+        let sent = delay_empty_appends(input, self.commit_index.release_signal(self.target))
             .map(move |rpc| network.pipelined_append(rpc, timeout))
             .buffered(APPENDS_IN_FLIGHT_MAX);
         let results = stream::unfold(Some((Box::pin(sent), None)), move |state| async move {

@@ -5,7 +5,7 @@
 //! has its reply sends its next request. A separate message and its reply would cost the members
 //! CPU just then. So an append without entries waits, and the next append replaces it. No reply to
 //! a client depends on it. A read that waits for the commit index asks the leader for a read index
-//! (`node::read`), which releases the delayed appends.
+//! (`node::read`), which releases the delayed append to its member.
 //!
 //! Premise 5 of [`node::read`](crate::node): a commit index is recorded here before it is sent. The
 //! Raft core lets its replication send a commit index before it passes it to the log store, and may
@@ -13,8 +13,9 @@
 //! state that a follower already shows.
 
 use std::{
+    collections::BTreeMap,
     pin::pin,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError, Weak},
     time::Duration,
 };
 
@@ -28,6 +29,7 @@ use tokio::sync::Notify;
 
 use crate::{
     environment::Environment,
+    member::NodeId,
     types::{TypeConfig, alias::LogId},
 };
 
@@ -40,15 +42,27 @@ pub(crate) struct SentCommitIndex(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    /// Releases the delayed appends.
-    released: Notify,
+    /// For each member with a replication stream: releases its delayed append.
+    releases: Mutex<BTreeMap<NodeId, Weak<Notify>>>,
     committed: Mutex<Option<LogId>>,
 }
 
 impl SentCommitIndex {
-    /// Releases the delayed appends: a read waits for the commit index.
-    pub(crate) fn release(&self) {
-        self.0.released.notify_waiters();
+    /// Releases the delayed append to a member, because a read there waits for the commit index.
+    pub(crate) fn release(&self, member: NodeId) {
+        let releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(release) = releases.get(&member).and_then(Weak::upgrade) {
+            release.notify_waiters();
+        }
+    }
+
+    /// The signal of [`release`](Self::release) for a member.
+    pub(super) fn release_signal(&self, member: NodeId) -> Arc<Notify> {
+        let mut releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        releases.retain(|_, release| release.strong_count() > 0);
+        let release = releases.get(&member).and_then(Weak::upgrade).unwrap_or_default();
+        releases.insert(member, Arc::downgrade(&release));
+        release
     }
 
     /// Records a commit index. Called before it is sent.
@@ -69,10 +83,10 @@ type Append<E> = AppendEntriesRequest<TypeConfig<E>>;
 /// supersedes it.
 pub(super) fn delay_empty_appends<E: Environment>(
     input: impl Stream<Item = Append<E>> + Unpin,
-    commit_index: SentCommitIndex,
+    release: Arc<Notify>,
 ) -> impl Stream<Item = Append<E>> {
     stream::unfold((input.fuse(), None), move |(mut input, queued)| {
-        let commit_index = commit_index.clone();
+        let release = release.clone();
         async move {
             let mut append: Append<E> = match queued {
                 Some(queued) => queued,
@@ -82,7 +96,7 @@ pub(super) fn delay_empty_appends<E: Environment>(
                 return Some((append, (input, None)));
             }
             let (delayed, released) =
-                (pin!(TypeConfig::<E>::sleep(HOLD)), pin!(commit_index.0.released.notified()));
+                (pin!(TypeConfig::<E>::sleep(HOLD)), pin!(release.notified()));
             let mut delay_ends = select(delayed, released);
             while append.entries.is_empty() {
                 match select(input.next(), &mut delay_ends).await {
@@ -141,7 +155,11 @@ pub(super) mod tests {
         let (sender, mut receiver) = mpsc::unbounded_channel();
         let input = stream::poll_fn(move |context| receiver.poll_recv(context));
         let commit_index = SentCommitIndex::default();
-        (sender, Box::pin(delay_empty_appends::<Tokio>(input, commit_index.clone())), commit_index)
+        (
+            sender,
+            Box::pin(delay_empty_appends::<Tokio>(input, commit_index.release_signal(2))),
+            commit_index,
+        )
     }
 
     #[tokio::test(start_paused = true)]
@@ -171,7 +189,9 @@ pub(super) mod tests {
         let (sender, mut appends, commit_index) = start();
         sender.send(append(9, 9, 9)).unwrap();
         assert!(appends.next().now_or_never().is_none());
-        commit_index.release();
+        commit_index.release(3);
+        assert!(appends.next().now_or_never().is_none(), "the read is at another member");
+        commit_index.release(2);
         let began = tokio::time::Instant::now();
         assert_eq!(indexes(&appends.next().await.unwrap()), (9, 9, 9));
         assert_eq!(began.elapsed(), Duration::ZERO);

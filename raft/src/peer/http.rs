@@ -10,7 +10,6 @@ mod resolver;
 mod tests;
 
 use std::{
-    collections::HashMap,
     io::ErrorKind,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
@@ -74,7 +73,7 @@ pub struct HttpTransport {
     client: reqwest::Client,
     tls: Option<Arc<dyn PeerTls>>,
     resolver: Resolver,
-    links: Arc<Mutex<HashMap<Route, Slot>>>,
+    links: Arc<Mutex<Vec<(Route, Slot)>>>,
 }
 
 /// The address, the expected member and the lane of a connection. While a member is replaced, the
@@ -82,7 +81,7 @@ pub struct HttpTransport {
 type Route = (String, NodeId, Lane);
 
 /// The connections to a peer, by the size of their calls.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Lane {
     Small,
     Large,
@@ -186,7 +185,7 @@ impl HttpTransport {
         header: &CallHeader,
         lane: Lane,
     ) -> Result<Arc<Connection>, CallError> {
-        let mut slot = self.slot((address.to_owned(), header.target, lane)).lock_owned().await;
+        let mut slot = self.slot(address, header.target, lane).lock_owned().await;
         if let SlotState::Connected(known) = &*slot
             && known.header == *header
             && known.link.is_open()
@@ -218,15 +217,18 @@ impl HttpTransport {
     }
 
     /// The slot of a route. A new one evicts the unused ones, such as those of removed members.
-    fn slot(&self, route: Route) -> Slot {
+    fn slot(&self, address: &str, target: NodeId, lane: Lane) -> Slot {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(slot) = links.get(&route) {
+        let is_wanted = |route: &Route| (route.1, route.2, &*route.0) == (target, lane, address);
+        if let Some((_, slot)) = links.iter().find(|(route, _)| is_wanted(route)) {
             return slot.clone();
         }
-        links.retain(|_, slot| {
+        links.retain(|(_, slot)| {
             Arc::strong_count(slot) > 1 || slot.try_lock().is_ok_and(|state| state.is_needed())
         });
-        links.entry(route).or_default().clone()
+        let slot = Slot::default();
+        links.push(((address.to_owned(), target, lane), slot.clone()));
+        slot
     }
 
     async fn resolve_and_connect(
