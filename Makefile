@@ -24,7 +24,7 @@ IMAGE ?= localhost/pygmy
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
-	vendure-check
+	vendure-check cost cost-record
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -46,6 +46,8 @@ help:
 	@echo "make api-check                          compile a program that names every released Rust item"
 	@echo "make instructions                       count instructions with valgrind and compare them"
 	@echo "make instructions-record                record the instruction counts"
+	@echo "make cost                               count the work of a whole checkout and compare it"
+	@echo "make cost-record                        record those counts"
 	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
 	@echo "make examples-check                     run the requests of the documents, compare the replies"
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
@@ -130,6 +132,12 @@ instructions:
 
 instructions-record:
 	scripts/instructions.sh record
+
+cost:
+	scripts/cost.sh check
+
+cost-record:
+	scripts/cost.sh record
 
 openapi-check:
 	scripts/openapi-check.sh

@@ -11,6 +11,7 @@
 
 pub mod chart;
 mod checkout;
+pub mod cost;
 mod cpu_time;
 pub mod document;
 mod drop_sale;

@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use anyhow::{Result, bail};
 use clap::Parser;
 use pygmy_baselines::{
-    DROP_UNITS, PHASES, SystemName, chart, document,
+    DROP_UNITS, PHASES, SystemName, chart, cost, document,
     results::Results,
     run::{EarlierBuild, RunSpec, measure},
 };
@@ -25,6 +25,8 @@ const DOCUMENT_SECONDS_MIN: u64 = 5;
 #[derive(Debug, Parser)]
 #[command(version)]
 struct Cli {
+    #[command(subcommand)]
+    command: Option<Command>,
     /// The `pygmy` program to measure
     #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
     bin: PathBuf,
@@ -80,6 +82,11 @@ struct Cli {
     from: Option<PathBuf>,
 }
 
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    Cost(cost::Options),
+}
+
 fn phase(text: &str) -> Result<String, String> {
     if PHASES.iter().any(|phase| phase.name == text) {
         return Ok(text.to_owned());
@@ -119,6 +126,9 @@ async fn interrupted() {
 }
 
 async fn act(cli: Cli) -> Result<()> {
+    if let Some(Command::Cost(options)) = &cli.command {
+        return cost::run(&cli.bin, options).await;
+    }
     let results = match &cli.from {
         Some(file) => Results::read(file)?,
         None => measure(&spec(&cli)?).await?,

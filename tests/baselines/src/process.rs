@@ -102,7 +102,6 @@ impl Process {
 }
 
 /// Runs a program that must succeed, and returns its output.
-#[cfg(feature = "baselines")]
 pub(crate) async fn run(
     program: &Path,
     args: &[String],

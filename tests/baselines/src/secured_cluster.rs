@@ -44,7 +44,8 @@ pub(crate) struct SecuredCluster {
 /// The processes, each with its own directory.
 #[derive(Debug)]
 struct Machines {
-    program: PathBuf,
+    /// The arguments of env(1) that start the program.
+    command: Vec<String>,
     directory: PathBuf,
     running: BTreeMap<String, Process>,
 }
@@ -55,7 +56,8 @@ impl Machines {
     }
 
     fn start(&mut self, name: &str, args: &[String]) -> Result<&mut Process> {
-        let process = Process::start(name, &self.program, args, None, &self.path(name, "log"))?;
+        let args = [&self.command, args].concat();
+        let process = Process::start(name, Path::new("env"), &args, None, &self.path(name, "log"))?;
         Ok(self.running.entry(name.to_owned()).or_insert(process))
     }
 
@@ -77,7 +79,9 @@ impl Machines {
 }
 
 impl SecuredCluster {
+    /// `prefix` has variables for each server, and then a command under which it runs.
     pub(crate) async fn start(
+        prefix: Vec<String>,
         program: &Path,
         directory: &Path,
         items: Items,
@@ -86,7 +90,8 @@ impl SecuredCluster {
         let program =
             program.canonicalize().with_context(|| format!("cannot find {}", program.display()))?;
         let directory = directory.canonicalize()?;
-        let mut machines = Machines { program, directory, running: BTreeMap::new() };
+        let command = [prefix, vec![program.display().to_string()]].concat();
+        let mut machines = Machines { command, directory, running: BTreeMap::new() };
         let (first_url, first) = machines.set_up(NODES[0], None)?;
         let lines = first.until("has printed the lines for joining", async |log| join_lines(log));
         let [member_line, facade_line] = lines.await?;

@@ -51,7 +51,9 @@ impl System {
         std::fs::create_dir_all(&directory)?;
         match name {
             SystemName::Pygmy | SystemName::Before if is_secured => {
-                let cluster = SecuredCluster::start(program, &directory, *items, *timeout).await?;
+                let cluster =
+                    SecuredCluster::start(Vec::new(), program, &directory, *items, *timeout)
+                        .await?;
                 Ok(Self::SecuredPygmy(Box::new(cluster)))
             }
             SystemName::Pygmy | SystemName::Before => {
