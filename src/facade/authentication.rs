@@ -17,7 +17,7 @@ use pygmy_client::api::Identity;
 use pygmy_http::{
     access::{authorize, bearer, has_expired, unauthenticated},
     audit::AuditRecord,
-    endpoints::{self, paths},
+    endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
     stale_reserve,
 };
@@ -60,20 +60,24 @@ impl Core {
 
 /// Checks that a request has the token that it needs. A facade without a token of its own requires
 /// one only while a member does.
-pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> {
+pub(super) async fn check(
+    core: &Core,
+    endpoint: &Endpoint,
+    request: &Parts,
+) -> Result<(), ApiError> {
     if core.settings.authorization.is_none() && !core.own_token_is_refused() {
         return Ok(());
     }
-    let endpoint = endpoints::find(&request.method, request.uri.path()).endpoint;
+
     if endpoint.scope().is_none() {
         return Ok(());
     }
     let refused = |token: Option<&str>, error: &ApiError| {
-        AuditRecord::refusal(&endpoint, token, request, error.code().status());
+        AuditRecord::refusal(endpoint, token, request, error.code().status());
     };
     let client =
         identify(core, &request.headers).await.inspect_err(|error| refused(None, error))?;
-    authorize(&client, &endpoint).inspect_err(|error| refused(client.name.as_deref(), error))
+    authorize(&client, endpoint).inspect_err(|error| refused(client.name.as_deref(), error))
 }
 
 /// The client of a request.

@@ -46,7 +46,7 @@ impl Core {
     /// Whether a request names no cluster, or the current one.
     pub(super) fn is_own_cluster(&self, named: Option<&HeaderValue>) -> bool {
         named.is_none()
-            || self.members.view().cluster_header().is_some_and(|own| is_meant(named, &own))
+            || self.members.view().cluster_header.clone().is_some_and(|own| is_meant(named, &own))
     }
 
     /// The cluster id as the header value that each request to a member carries. Waits until a
@@ -54,15 +54,15 @@ impl Core {
     ///
     /// Errors: the seeds belong to several clusters, or none of them replies by the deadline.
     async fn cluster(&self, deadline: Instant) -> Result<HeaderValue, ApiError> {
-        if let Some(id) = self.members.view().cluster_header() {
+        if let Some(id) = self.members.view().cluster_header.clone() {
             return Ok(id);
         }
         let mut views = self.members.watch();
         let decided = views.wait_for(|view| view.cluster_id.is_some() || !view.conflict.is_empty());
         // After a timeout the view is read, too: it tells the reason.
-        let _ = timeout_at(deadline, decided).await;
+        let _ = Box::pin(timeout_at(deadline, decided)).await;
         let view = self.members.view();
-        view.cluster_header().ok_or_else(|| self.no_cluster(&view))
+        view.cluster_header.clone().ok_or_else(|| self.no_cluster(&view))
     }
 
     /// The error without a cluster: why none is chosen, and what the operator can do.

@@ -16,7 +16,7 @@ use http::{
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
 use pygmy_client::api::header;
-use pygmy_http::{endpoints::paths, frames, is_write};
+use pygmy_http::{endpoints::paths, frames, header_value, is_write};
 use pygmy_raft::network::link::{Answer, Link, Writes};
 use tokio::time::{Instant, timeout_at};
 
@@ -107,13 +107,10 @@ impl FrameClient {
         });
     }
 
-    /// The connection, opened if necessary; `None` if the member does not support frames.
+    /// Opens the connection unless another request does; `None` if the member has no frames.
     ///
     /// Errors: the member is unreachable.
-    async fn connection(&self, core: &Core) -> Result<Option<Arc<Link>>, UpstreamError> {
-        if let Some(current) = self.current() {
-            return Ok(current);
-        }
+    async fn open(&self, core: &Core) -> Result<Option<Arc<Link>>, UpstreamError> {
         let failures = self.failures.load(Ordering::Relaxed);
         let _connecting = self.connecting.lock().await;
         if let Some(current) = self.current() {
@@ -123,7 +120,7 @@ impl FrameClient {
         if self.failures.load(Ordering::Relaxed) != failures {
             return Err(UpstreamError::NotSent);
         }
-        match Box::pin(connect(core, &self.address)).await {
+        match connect(core, &self.address).await {
             Ok(link) => {
                 let link = link.map(Arc::new);
                 self.set(match &link {
@@ -178,29 +175,29 @@ pub(super) async fn send(
     let by_http = |in_flight| {
         Box::pin(upstream::send(&core.client, &frames.address, request, timeout, in_flight))
     };
-    let is_write = is_write(&request.method, request.target.split('?').next().unwrap_or_default());
+    let is_write = is_write(&request.method, &request.target);
     let body_max = if is_write { frames::WRITE_BODY_MAX } else { frames::REQUEST_BODY_MAX };
     if request.body.len() > body_max {
         return by_http(in_flight).await;
     }
     let mut deadline = Instant::now() + timeout;
-    let sending = async {
-        let mut frame = None;
-        loop {
-            let Some(link) = frames.connection(core).await? else {
-                return Ok(None);
-            };
-            // Connecting has used up a part of the timeout: the member is granted the rest.
-            let left = || deadline.saturating_duration_since(Instant::now());
-            match link.send(frame.take().unwrap_or_else(|| encode(request, left()))) {
-                Ok(answer) => return Ok(Some((link, answer))),
-                // The connection has just closed, and nothing was sent.
-                Err(unsent) => frame = Some(unsent),
+    let mut left = timeout;
+    let (link, answer) = loop {
+        let link = match frames.current() {
+            Some(link) => link,
+            None => {
+                let opened = Box::pin(timeout_at(deadline, frames.open(core))).await;
+                // Connecting has used up a part of the timeout: the member is granted the rest.
+                left = deadline.saturating_duration_since(Instant::now());
+                opened.unwrap_or(Err(UpstreamError::NotSent))?
             }
+        };
+        let Some(link) = link else { return by_http(in_flight).await };
+        // After an error, the connection has just closed, and nothing was sent.
+        if let Ok(answer) = link.send(encode(request, left)) {
+            break (link, answer);
         }
     };
-    let sent = timeout_at(deadline, sending).await.unwrap_or(Err(UpstreamError::NotSent))?;
-    let Some((link, answer)) = sent else { return by_http(in_flight).await };
     let mut answer = pin!(answer);
     let answer = loop {
         if let Ok(answer) = timeout_at(deadline, &mut answer).await {
@@ -235,7 +232,7 @@ pub(super) async fn send(
 }
 
 fn encode(request: &UpstreamRequest, timeout: Duration) -> Vec<u8> {
-    let granted = HeaderValue::from(granted_ms(timeout));
+    let granted = header_value::number(granted_ms(timeout));
     let last = (&header::TIMEOUT_MS, &granted);
     frames::encode_request(&request.method, &request.target, &request.headers, last, &request.body)
 }

@@ -202,7 +202,7 @@ async fn request(
     wait_ms: u64,
 ) -> Result<UpstreamReply, Stop> {
     let mut headers = core.own_headers();
-    let cluster = core.members.view().cluster_header().ok_or(Stop::ReplicaFailed)?;
+    let cluster = core.members.view().cluster_header.clone().ok_or(Stop::ReplicaFailed)?;
     headers.insert(header::CLUSTER_ID, cluster);
     // The feed shows what this replica has applied, which takes no leader.
     headers.insert(header::CONSISTENCY, HeaderValue::from_static("stale"));

@@ -54,7 +54,7 @@ use pygmy_http::{
     app::{Answer, App},
     around,
     echo::{Echo, FACADE_VIA},
-    endpoints::route_of,
+    endpoints::{self, Endpoint, Found, route_of},
     is_write,
     metrics::RequestMetrics,
     outcome::KeyMaker,
@@ -212,7 +212,7 @@ impl Answer for Interface {
             let core = &facade.core;
             let keys = (Some(KeyMaker::Facade), core.members.newest_known().unwrap_or(0));
             let is_write = is_write(request.method(), request.uri().path());
-            let echo = Echo::take(&mut request, || core.members.view().cluster_header());
+            let echo = Echo::take(&mut request, || core.members.view().cluster_header.clone());
             let mut response =
                 around(&core.settings.origins, &core.metrics, keys, request, |request| {
                     answer(core, request, is_write)
@@ -266,36 +266,36 @@ impl Core {
 }
 
 /// Classifies a request by its method and path.
-fn classify(method: &Method, uri: &Uri) -> Route {
+fn classify(method: &Method, uri: &Uri, found: Found<'_>) -> Route {
     let mut segments = [""; SEGMENTS_MAX];
     let Some(segments) = route::split(uri.path(), &mut segments) else { return Route::BadPath };
-    legacy::classify(method, segments)
-        .unwrap_or_else(|| route::classify(method, uri.path(), segments))
+    legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, found, segments))
 }
 
 async fn answer(core: &Arc<Core>, request: Request, is_write: bool) -> Response {
-    let (parts, body) = request.into_parts();
-    let route = classify(&parts.method, &parts.uri);
+    let (mut parts, body) = request.into_parts();
+    let found = endpoints::find(&parts.method, parts.uri.path());
+    let (route, endpoint) = (classify(&parts.method, &parts.uri, found), found.endpoint);
     let counted = core
         .settings
         .rate_limit
         .as_ref()
         .and_then(|limit| limit.count(parts.uri.path(), &parts.headers, &parts.extensions));
     let refusal = match counted.as_ref().and_then(Counted::refusal) {
-        None => admit(core, &parts).await.err(),
+        None => admit(core, &endpoint, &parts).await.err(),
         limited => limited,
     };
     let mut response = match refusal {
         Some(error) => refuse(route, &parts.method, &parts.uri, error),
         None => {
-            let version = parts.version;
-            core.replies.admit(dispatch(core, route, parts, body).await, is_write, version)
+            let response = dispatch(core, route, &endpoint, &mut parts, body).await;
+            core.replies.admit(response, is_write, parts.version)
         }
     };
     if let Some(counted) = counted {
         counted.tell(&mut response);
     }
-    if response.headers().get(header::X_CACHE).is_some_and(|value| value == "HIT") {
+    if !is_write && response.headers().get(header::X_CACHE).is_some_and(|value| value == "HIT") {
         core.cache_hits.fetch_add(1, Ordering::Relaxed);
     }
     add_headers(core, &mut response);
@@ -303,8 +303,8 @@ async fn answer(core: &Arc<Core>, request: Request, is_write: bool) -> Response 
 }
 
 /// Checks the token of a request, and the cluster that it names.
-async fn admit(core: &Core, request: &Parts) -> Result<(), ApiError> {
-    authentication::check(core, request).await?;
+async fn admit(core: &Core, endpoint: &Endpoint, request: &Parts) -> Result<(), ApiError> {
+    authentication::check(core, endpoint, request).await?;
     if let Some(named) = request.headers.get(header::CLUSTER_ID) {
         // No request waits here, because it has no permit yet.
         core.check_cluster(Some(named), Instant::now()).await?;
@@ -322,10 +322,16 @@ fn refuse(route: Route, method: &Method, uri: &Uri, error: ApiError) -> Response
     }
 }
 
-async fn dispatch(core: &Arc<Core>, route: Route, parts: Parts, body: Body) -> Response {
+async fn dispatch(
+    core: &Arc<Core>,
+    route: Route,
+    endpoint: &Endpoint,
+    parts: &mut Parts,
+    body: Body,
+) -> Response {
     match route {
-        Route::Read(read) => forward(core, Operation::Read(read), parts, body).await,
-        Route::Write(write) => forward(core, Operation::Write(write), parts, body).await,
+        Route::Read(read) => forward(core, Operation::Read(read), endpoint, parts, body).await,
+        Route::Write(write) => forward(core, Operation::Write(write), endpoint, parts, body).await,
         Route::Legacy(endpoint) => legacy::answer(core, endpoint, &parts.method, &parts.uri),
         Route::Metrics => Box::pin(metrics::answer(core)).await,
         Route::RequestHistory => core.metrics.history(),

@@ -154,14 +154,14 @@ impl Members {
             &|_| true,
         ];
         // Each counter is read once: it changes meanwhile, and the minimum must be one of these.
-        let tier = tiers.into_iter().find_map(|fits| {
+        let mut tier = tiers.into_iter().find_map(|fits| {
             let fitting = view.members.iter().filter(|member| untried(member) && fits(member));
             let counted = fitting.map(|member| (member.replica.in_flight(), &member.replica));
             let tier: Vec<_> = counted.collect();
             (!tier.is_empty()).then_some(tier)
         })?;
         let fewest = tier.iter().map(|(in_flight, _)| *in_flight).min()?;
-        let tier: Vec<_> = tier.into_iter().filter(|(count, _)| *count == fewest).collect();
+        tier.retain(|(count, _)| *count == fewest);
         let counter = &self.round_robin[match role {
             Some(Role::Catalog) => 0,
             Some(Role::Order) => 1,

@@ -8,7 +8,7 @@ use axum::{
     body::{Body, HttpBody},
     response::{IntoResponse, Response},
 };
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures_util::TryStreamExt;
 use http::{
     HeaderValue,
@@ -17,6 +17,8 @@ use http::{
 };
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::{
+    chunks::Chunks,
+    endpoints::Endpoint,
     event_stream,
     problem::{ApiError, Code},
     stale_reserve,
@@ -59,7 +61,8 @@ impl Operation {
 pub(super) async fn forward(
     core: &Arc<Core>,
     operation: Operation,
-    parts: Parts,
+    endpoint: &Endpoint,
+    parts: &mut Parts,
     body: Body,
 ) -> Response {
     if let Operation::Write(write) = operation
@@ -73,20 +76,17 @@ pub(super) async fn forward(
     }
     let is_feed = matches!(operation, Operation::Read(Read { changes: true, .. }))
         && event_stream::is_wanted(&parts.headers);
-    let permits = if is_feed {
-        Permits::feed(core)
-    } else {
-        Permits::request(core, operation, &parts, &body)
-    };
+    let permits =
+        if is_feed { Permits::feed(core) } else { Permits::request(core, operation, parts, &body) };
     let Some(permits) = permits else {
         let limit = if is_feed { "live feeds" } else { "requests in flight" };
         return operation.refuse(overloaded(&format!("has reached its limit of {limit}")));
     };
     if let Operation::Write(Write { import: true, .. }) = operation {
-        let request = UpstreamRequest::forward(parts, Bytes::new(), &core.via);
+        let request = UpstreamRequest::forward(endpoint, parts, Bytes::new(), &core.via);
         return Box::pin(import(core, request, body)).await;
     }
-    let Some(_budget) = reserve_body(core, &parts, &body) else {
+    let Some(_budget) = reserve_body(core, parts, &body) else {
         return operation.refuse(overloaded("has reached its limit of memory for request bodies"));
     };
     let body = match read_body(core, body).await {
@@ -95,14 +95,14 @@ pub(super) async fn forward(
     };
     // The token may have been revoked while the body arrived.
     if !body.is_empty()
-        && let Err(error) = authentication::check(core, &parts).await
+        && let Err(error) = authentication::check(core, endpoint, parts).await
     {
         return operation.refuse(error);
     }
     let response = match operation {
-        Operation::Read(read) => read::answer(core, read, parts, body, is_feed).await,
+        Operation::Read(read) => read::answer(core, read, endpoint, parts, body, is_feed).await,
         Operation::Write(write) => {
-            let request = UpstreamRequest::forward(parts, body, &core.via);
+            let request = UpstreamRequest::forward(endpoint, parts, body, &core.via);
             write::complete(core, write, request).await
         }
     };
@@ -187,17 +187,17 @@ async fn read_body(core: &Core, body: Body) -> Result<Bytes, ApiError> {
         return Ok(Bytes::new());
     }
     let mut chunks = body.into_data_stream();
-    let mut bytes = BytesMut::new();
+    let mut bytes = Chunks::default();
     let read = async {
         while let Some(chunk) = chunks.try_next().await.map_err(|error| {
             ApiError::new(Code::Malformed, format!("The request body is truncated: {error}."))
         })? {
-            if bytes.len() + chunk.len() > limit {
+            if bytes.byte_count() + chunk.len() > limit {
                 return too_large();
             }
-            bytes.extend_from_slice(&chunk);
+            bytes.push(chunk);
         }
-        Ok(bytes.freeze())
+        Ok(bytes.into_bytes())
     };
     timeout(core.settings.deadline, read).await.unwrap_or_else(|_| {
         let detail = "The request body did not arrive within the deadline.";

@@ -14,6 +14,7 @@ use http::{
 };
 use pygmy_client::api::header;
 use pygmy_http::{
+    endpoints::Endpoint,
     gzip, is_tracking,
     problem::{ApiError, Code},
     query_value,
@@ -48,12 +49,13 @@ enum RequestedConsistency {
 pub(super) async fn answer(
     core: &Arc<Core>,
     read: Read,
-    parts: Parts,
+    endpoint: &Endpoint,
+    parts: &mut Parts,
     body: Bytes,
     is_feed: bool,
 ) -> Response {
     let consistency = requested_consistency(read, &parts.headers, &parts.uri);
-    let cacheable = cache_key(core, read, consistency, &parts);
+    let cacheable = cache_key(core, read, consistency, parts);
     let accepts_gzip = gzip::accepted(parts.uri.path(), &parts.headers) == Some(true);
     if let Some((key, _)) = &cacheable
         && let Some(response) = from_cache(core, consistency, key, accepts_gzip).await
@@ -64,7 +66,7 @@ pub(super) async fn answer(
     }
     let cacheable = cacheable.map(|(key, scope)| (key, scope, core.cache.start_read()));
     let timeouts = Timeouts::new(core, read, &parts.uri);
-    let request = UpstreamRequest::forward(parts, body, &core.via);
+    let request = UpstreamRequest::forward(endpoint, parts, body, &core.via);
     let mut read = ReplicaRead { read, request, is_feed };
     let result = match consistency {
         RequestedConsistency::LegacyDefault => {

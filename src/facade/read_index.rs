@@ -119,7 +119,7 @@ async fn fetch(core: &Core) -> Option<u64> {
     let view = core.members.view();
     let leader = view.leader()?;
     let mut headers = core.own_headers();
-    headers.insert(header::CLUSTER_ID, view.cluster_header()?);
+    headers.insert(header::CLUSTER_ID, view.cluster_header.clone()?);
     let request = UpstreamRequest::get(TARGET, headers);
     let known = core.cache.known_up_to();
     // The timeout is short, because the reads can still be sent to a member.

@@ -6,7 +6,7 @@
 use http::Method;
 pub(super) use pygmy_raft::member::Role;
 
-use pygmy_http::endpoints::{self, Effect, Found, Items, Mark, Retry};
+use pygmy_http::endpoints::{Effect, Found, Items, Mark, Retry};
 
 /// The data that a reply depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -133,8 +133,8 @@ fn strip_dot(segment: &str) -> Option<&str> {
     [".", "%2e", "%2E"].iter().find_map(|dot| segment.strip_prefix(dot))
 }
 
-/// Classifies a request that is not one for [`Route::Legacy`]. `segments` are those of `path`.
-pub(super) fn classify(method: &Method, path: &str, segments: &[&str]) -> Route {
+/// Classifies a request that is not one for [`Route::Legacy`]. `segments` are those of its path.
+pub(super) fn classify(method: &Method, found: Found<'_>, segments: &[&str]) -> Route {
     match (method, segments) {
         (&Method::GET | &Method::HEAD, ["livez"]) => Route::Livez,
         (&Method::GET | &Method::HEAD, ["readyz"]) => Route::Readyz,
@@ -143,7 +143,7 @@ pub(super) fn classify(method: &Method, path: &str, segments: &[&str]) -> Route 
         (&Method::GET | &Method::HEAD, ["ui", ..]) => Route::Ui,
         (&Method::GET | &Method::HEAD | &Method::OPTIONS, _)
         | (&Method::POST | &Method::PUT | &Method::PATCH | &Method::DELETE, _) => {
-            forwarded(method, endpoints::find(method, path))
+            forwarded(method, found)
         }
         _ => Route::UnknownMethod,
     }

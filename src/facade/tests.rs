@@ -27,7 +27,7 @@ async fn foreign_page_changes_nothing_on_any_route() {
             let request = Request::builder().method(&method).uri(&path);
             let request = request.header("sec-fetch-site", "cross-site").body(Body::empty());
             let request = request.expect("the request is valid");
-            let route = classify(&method, request.uri());
+            let route = classified(&method, request.uri());
             if !matches!(route, Route::Write(_) | Route::Legacy(LegacyEndpoint::Invalidate(_))) {
                 continue;
             }
@@ -43,7 +43,7 @@ async fn foreign_page_changes_nothing_on_any_route() {
 }
 
 fn route(method: Method, path: &str) -> Route {
-    classify(&method, &path.parse().unwrap())
+    classified(&method, &path.parse().unwrap())
 }
 
 fn read(path: &str) -> route::Read {
@@ -91,7 +91,7 @@ fn sale_is_never_classified_as_read() {
     }
     for path in ["/search/../buy/5", "/search/%2E%2e/buy/5", "/./buy/5", "/x\\..\\buy/5"] {
         if let Ok(uri) = path.parse() {
-            assert_eq!(classify(&Method::GET, &uri), Route::BadPath, "{path}");
+            assert_eq!(classified(&Method::GET, &uri), Route::BadPath, "{path}");
         }
     }
     assert_eq!(route(Method::OPTIONS, "*"), Route::BadPath);
@@ -151,4 +151,8 @@ fn some_requests_are_not_forwarded() {
     assert_eq!(route(Method::GET, "/ui/main.js"), Route::Ui);
     assert_eq!(route(Method::GET, "/v1/metrics/requests"), Route::RequestHistory);
     assert_eq!(route(Method::from_bytes(b"BREW").unwrap(), "/"), Route::UnknownMethod);
+}
+
+fn classified(method: &Method, uri: &http::Uri) -> Route {
+    classify(method, uri, pygmy_http::endpoints::find(method, uri.path()))
 }

@@ -29,7 +29,8 @@ use pygmy_client::{
     attempts::Stated,
 };
 use pygmy_http::{
-    audit, event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody, tls::Tls,
+    audit, endpoints::Endpoint, event_stream, origin::DECIDED_BY, problem::Code, request_id,
+    serve::TimedBody, tls::Tls,
 };
 
 use crate::{Core, connector::Connector, resolver::NameService};
@@ -53,9 +54,6 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// How long an idle connection to a member is kept. Well below the idle timeout of the servers, so
 /// that the facade closes it first and no request meets a connection that is being closed.
 const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Spare capacity for the headers that the facade adds to a request.
-const ADDED_HEADERS: usize = 4;
 
 /// The longest reply to a request whose body is streamed.
 const STREAM_REPLY_BYTES_MAX: usize = 1024 * 1024;
@@ -117,10 +115,19 @@ impl UpstreamRequest {
         Self { method: Method::GET, target, headers, body, cluster: None }
     }
 
-    /// The request of a client as it is forwarded to a member. `via` names this facade.
-    pub(super) fn forward(parts: Parts, body: Bytes, via: &HeaderValue) -> Self {
-        let mut headers = forwarded_headers(&parts.headers, via);
-        audit::name_client(&parts, &mut headers);
+    /// The request of a client as it is forwarded to a member. It takes the headers.
+    /// `via` names this facade.
+    pub(super) fn forward(
+        endpoint: &Endpoint,
+        parts: &mut Parts,
+        body: Bytes,
+        via: &HeaderValue,
+    ) -> Self {
+        let client = audit::forwarded_for(endpoint, parts);
+        let mut headers = forwarded_headers(std::mem::take(&mut parts.headers), via);
+        if let Some(client) = client {
+            headers.insert(audit::FORWARDED_FOR, client);
+        }
         // The facade reads and caches replies, except live feeds, so it compresses them itself.
         if headers.contains_key(std_header::ACCEPT_ENCODING) && !event_stream::is_wanted(&headers) {
             headers.remove(std_header::ACCEPT_ENCODING);
@@ -130,7 +137,7 @@ impl UpstreamRequest {
         }
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
         let cluster = headers.remove(header::CLUSTER_ID);
-        Self { method: parts.method, target, headers, body, cluster }
+        Self { method: parts.method.clone(), target, headers, body, cluster }
     }
 }
 
@@ -209,7 +216,7 @@ pub(super) async fn send(
     let response = tokio::time::timeout(timeout, client.request(http_request)).await;
     let response = response.map_err(|_| UpstreamError::TimedOut)?;
     let (head, body) = response.map_err(|error| client_error(&error))?.into_parts();
-    let headers = end_to_end(&head.headers, &[]);
+    let headers = end_to_end(head.headers, |_| false);
     // The length of a reply to HEAD is that of a body which is not sent.
     let is_short = request.method == Method::HEAD
         || body.size_hint().exact().is_some_and(|length| length <= BUFFERED_BYTES_MAX);
@@ -243,7 +250,7 @@ pub(super) async fn send_stream(
     let response = core.stream_client.request(request).await;
     let response = response.map_err(|error| client_error(&error))?;
     let (head, body) = response.into_parts();
-    let headers = end_to_end(&head.headers, &[]);
+    let headers = end_to_end(head.headers, |_| false);
     let read = Limited::new(TimedBody::new(body, READ_TIMEOUT), STREAM_REPLY_BYTES_MAX).collect();
     let read = read.await.map_err(|error| disconnected(&*error))?;
     Ok(UpstreamReply { status: head.status, headers, body: ReplyBody::Buffered(read.to_bytes()) })
@@ -344,38 +351,23 @@ impl UpstreamReply {
 }
 
 /// The headers of a client's request as they are forwarded to a member.
-fn forwarded_headers(from: &HeaderMap, via: &HeaderValue) -> HeaderMap {
+fn forwarded_headers(from: HeaderMap, via: &HeaderValue) -> HeaderMap {
     // The facade has read the body and connects to another host. It also enforces the client's rate
     // limit: a member that trusts the facade's address would count the request again. The same
-    // holds for the check of the origin, below.
-    static NOT_FORWARDED: [HeaderName; 5] = [
-        std_header::HOST,
-        std_header::CONTENT_LENGTH,
-        std_header::EXPECT,
-        std_header::FORWARDED,
-        HeaderName::from_static("x-forwarded-for"),
-    ];
-    let mut headers = end_to_end(from, &NOT_FORWARDED);
-    for name in &DECIDED_BY {
-        headers.remove(name);
-    }
+    // holds for the check of the origin.
+    let mut headers = end_to_end(from, |name| {
+        matches!(
+            name.as_str(),
+            "host" | "content-length" | "expect" | "forwarded" | "x-forwarded-for"
+        ) || *name == audit::FORWARDED_FOR
+            || DECIDED_BY.contains(name)
+    });
     headers.append(std_header::VIA, via.clone());
     headers
 }
 
-/// The end-to-end headers (RFC 9110, section 7.6.1) without `others`.
-fn end_to_end(headers: &HeaderMap, others: &[HeaderName]) -> HeaderMap {
-    static HOP_BY_HOP: [HeaderName; 9] = [
-        std_header::CONNECTION,
-        HeaderName::from_static("keep-alive"),
-        HeaderName::from_static("proxy-connection"),
-        std_header::PROXY_AUTHENTICATE,
-        std_header::PROXY_AUTHORIZATION,
-        std_header::TE,
-        std_header::TRAILER,
-        std_header::TRANSFER_ENCODING,
-        std_header::UPGRADE,
-    ];
+/// The end-to-end headers (RFC 9110, section 7.6.1) without those for which `is_removed` holds.
+fn end_to_end(mut headers: HeaderMap, is_removed: impl Fn(&HeaderName) -> bool) -> HeaderMap {
     let named: Vec<HeaderName> = headers
         .get_all(std_header::CONNECTION)
         .iter()
@@ -383,13 +375,29 @@ fn end_to_end(headers: &HeaderMap, others: &[HeaderName]) -> HeaderMap {
         .flat_map(|value| value.split(','))
         .filter_map(|name| name.trim().parse().ok())
         .collect();
-    let mut kept = HeaderMap::with_capacity(headers.len() + ADDED_HEADERS);
-    for (name, value) in headers {
-        if ![&HOP_BY_HOP, others, &named].iter().any(|removed| removed.contains(name)) {
-            kept.append(name, value.clone());
-        }
+    for name in named {
+        headers.remove(name);
     }
-    kept
+    let is_removed = |name: &&HeaderName| is_hop_by_hop(name) || is_removed(name);
+    while let Some(name) = headers.keys().find(is_removed).cloned() {
+        headers.remove(name);
+    }
+    headers
+}
+
+fn is_hop_by_hop(name: &HeaderName) -> bool {
+    matches!(
+        name.as_str(),
+        "connection"
+            | "keep-alive"
+            | "proxy-connection"
+            | "proxy-authenticate"
+            | "proxy-authorization"
+            | "te"
+            | "trailer"
+            | "transfer-encoding"
+            | "upgrade"
+    )
 }
 
 /// A failure that the replica itself may have caused.
@@ -443,12 +451,13 @@ mod tests {
             ("accept", "text/csv"),
             ("x-forwarded-for", "192.0.2.1"),
             ("forwarded", "for=192.0.2.1"),
+            ("pygmy-forwarded-for", "192.0.2.1"),
             ("origin", "http://127.0.0.1:8080"),
             ("referer", "http://127.0.0.1:8080/docs"),
             ("sec-fetch-site", "same-origin"),
             ("accept-language", "en"),
         ]);
-        let to = forwarded_headers(&from, &HeaderValue::from_static("1.1 f"));
+        let to = forwarded_headers(from, &HeaderValue::from_static("1.1 f"));
         assert_eq!(
             to,
             headers(&[("idempotency-key", "k"), ("accept", "text/csv"), ("via", "1.1 f")])

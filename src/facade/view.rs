@@ -78,6 +78,8 @@ impl PartialEq for KnownMember {
 pub(super) struct ClusterView {
     /// The cluster that requests are sent to.
     pub(super) cluster_id: Option<String>,
+    /// The same id as the header value that each request to a member carries.
+    pub(super) cluster_header: Option<HeaderValue>,
     /// Set if no cluster can be chosen although the seeds have reported theirs: each cluster id
     /// with the addresses that reported it.
     pub(super) conflict: BTreeMap<String, Vec<String>>,
@@ -105,11 +107,6 @@ impl ClusterView {
             }
         }
         Self { members, ..Self::default() }
-    }
-
-    /// The cluster id as the header value that each request to a member carries.
-    pub(super) fn cluster_header(&self) -> Option<HeaderValue> {
-        HeaderValue::from_str(self.cluster_id.as_ref()?).ok()
     }
 
     /// The replica that leads.
@@ -239,6 +236,7 @@ impl Reports {
             term: newest.term,
             leader: leader_address(best).map(str::to_owned),
             members: members(best, old),
+            cluster_header: HeaderValue::from_str(&cluster_id).ok(),
             cluster_id: Some(cluster_id),
             conflict: BTreeMap::new(),
         })

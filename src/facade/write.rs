@@ -221,6 +221,7 @@ impl PendingWrite {
             }
         };
         let sent = tokio::select! {
+            biased;
             sent = exchange => sent,
             () = superseded(core, replica, view), if self.write.keyed => {
                 tracing::debug!(address = replica.address, "leader changed during a write");

@@ -14,8 +14,9 @@ pub const SECRET_PREFIX: &str = "cluster_";
 
 /// The bearer token of a request (RFC 6750).
 pub fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+    let (scheme, token) = headers.get(AUTHORIZATION)?.as_bytes().split_first_chunk::<7>()?;
+    let is_valid = scheme.eq_ignore_ascii_case(b"bearer ") && token.is_ascii();
+    str::from_utf8(token.trim_ascii()).ok().filter(|_| is_valid)
 }
 
 /// The error for a request without a valid token.

@@ -17,14 +17,14 @@ use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
 use serde_json::Value;
 
 use crate::{
-    endpoints::{self, Endpoint, Mark},
+    endpoints::{Endpoint, Mark},
     rate_limit::X_FORWARDED_FOR,
     request_id,
 };
 
 /// The addresses that a request has passed before a facade. `X-Forwarded-For` would make the member
 /// count it towards a rate limit again.
-const FORWARDED_FOR: HeaderName = HeaderName::from_static("pygmy-forwarded-for");
+pub const FORWARDED_FOR: HeaderName = HeaderName::from_static("pygmy-forwarded-for");
 
 /// The logged part of a path or a list of addresses, in characters.
 const TEXT_CHARS_MAX: usize = 512;
@@ -45,17 +45,14 @@ pub fn is_audited(endpoint: &Endpoint, headers: &HeaderMap) -> bool {
             || endpoint.scope() == Some(Scope::Stock) && headers.contains_key(AUTHORIZATION))
 }
 
-/// Names the client of an audited request in the headers that a facade forwards.
-pub fn name_client(request: &Parts, forwarded: &mut HeaderMap) {
-    forwarded.remove(FORWARDED_FOR);
-    if is_audited(&endpoints::find(&request.method, request.uri.path()).endpoint, &request.headers)
-    {
-        let earlier = addresses(&request.headers, &X_FORWARDED_FOR);
-        let hops: Vec<_> = earlier.into_iter().chain(peer(&request.extensions)).collect();
-        if let Ok(hops) = HeaderValue::from_str(&hops.join(", ")) {
-            forwarded.insert(FORWARDED_FOR, hops);
-        }
+/// The value of [`FORWARDED_FOR`] with which a facade names the client of an audited request.
+pub fn forwarded_for(endpoint: &Endpoint, request: &Parts) -> Option<HeaderValue> {
+    if !is_audited(endpoint, &request.headers) {
+        return None;
     }
+    let earlier = addresses(&request.headers, &X_FORWARDED_FOR);
+    let hops: Vec<_> = earlier.into_iter().chain(peer(&request.extensions)).collect();
+    HeaderValue::from_str(&hops.join(", ")).ok()
 }
 
 /// An extension of a reply: the effect of a request that has no JSON body to tell it.

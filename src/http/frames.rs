@@ -5,6 +5,7 @@
 //! section 7.8) at [`PATH`]. The requests on it are answered by the same app as all others. Long
 //! bodies, and those of unknown length, are sent by HTTP.
 
+mod codec;
 mod unwritten;
 
 use std::{
@@ -14,28 +15,28 @@ use std::{
 };
 
 use axum::{
-    body::Body,
     extract::{ConnectInfo, Request},
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{
-    HeaderMap, HeaderValue, StatusCode, Uri,
-    header::{AUTHORIZATION, CONNECTION, CONTENT_TYPE, ETAG, HeaderName, UPGRADE, VIA},
+    HeaderValue, StatusCode, Uri,
+    header::{CONNECTION, UPGRADE},
 };
 use http_body_util::{BodyExt, Limited};
 use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
-use pygmy_client::api::header;
+
 use pygmy_raft::network::link::{self, Limits, Writes};
-use pygmy_storage::disk::codec;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq};
+
 use tokio::{sync::watch, task::JoinSet};
 
+pub use self::codec::{decode_reply, decode_request, encode_reply, encode_request};
 use self::unwritten::{CountedStream, Unwritten};
 use crate::{
     app::{Answer, App},
+    chunks::Chunks,
     endpoints::paths,
     is_write,
     problem::{ApiError, Code},
@@ -64,29 +65,6 @@ pub const WRITE_BODY_MAX: usize = 64 << 10;
 
 /// The longest frame of a reply.
 pub const REPLY_BYTES_MAX: usize = 8 << 20;
-
-/// The most headers of a request or reply, and the most bytes in them. A listener accepts fewer,
-/// and a facade adds some.
-const HEADERS_MAX: usize = 128;
-const HEADER_BYTES_MAX: usize = 32 << 10;
-
-/// Enough for the target and the headers of most frames.
-const USUAL_HEAD_BYTES: usize = 512;
-
-/// Names of common headers, which are decoded without an allocation.
-static COMMON_NAMES: [HeaderName; 11] = [
-    AUTHORIZATION,
-    header::CLUSTER_ID,
-    header::INDEX,
-    header::NODE,
-    header::REQUEST_ID,
-    header::SINCE,
-    header::TIMEOUT_MS,
-    header::IDEMPOTENCY_KEY,
-    CONTENT_TYPE,
-    ETAG,
-    VIA,
-];
 
 /// The most requests in flight on one connection, until their replies are written. The default
 /// limit of a node is lower: it refuses requests, which is better than to leave them unread.
@@ -223,159 +201,28 @@ async fn answer(
     if let Some(peer) = peer {
         request.extensions_mut().insert(peer);
     }
-    let reply = encode_response(app.answer(request).await, is_read).await?;
+    let reply = encode_response(&mut app.answer(request).await, is_read).await?;
     let reply = match unwritten.has_room(reply.len(), is_read) {
         true => reply,
         false if is_read => return Err(b"too many answers are unread".to_vec()),
         // After a refusal, a released facade could report `not_applied`.
-        false => encode_response(reply_budget::refusal(true).into_response(), false).await?,
+        false => encode_response(&mut reply_budget::refusal(true).into_response(), false).await?,
     };
     unwritten.add(reply.len());
     Ok(reply)
 }
 
-async fn encode_response(response: Response, is_read: bool) -> Result<Vec<u8>, Vec<u8>> {
-    let (head, body) = response.into_parts();
-    if is_read && body.size_hint().exact().is_none_or(|length| length > REPLY_BODY_MAX) {
+async fn encode_response(response: &mut Response, is_read: bool) -> Result<Vec<u8>, Vec<u8>> {
+    if is_read && response.body().size_hint().exact().is_none_or(|length| length > REPLY_BODY_MAX) {
         return Err(b"the reply is too long".to_vec());
     }
-    let body = Limited::new(body, REPLY_BYTES_MAX / 2).collect().await;
-    let body = body.map_err(|error| error.to_string().into_bytes())?.to_bytes();
-    Ok(encode_reply(head.status, &head.headers, &body))
-}
-
-#[derive(Serialize)]
-struct RequestOut<'a> {
-    method: &'a str,
-    target: &'a str,
-    headers: Lines<'a>,
-    body: Octets<'a>,
-}
-
-#[derive(Deserialize)]
-struct RequestIn<'a> {
-    method: &'a str,
-    target: &'a str,
-    #[serde(borrow)]
-    headers: Vec<(&'a str, Octets<'a>)>,
-    #[serde(borrow)]
-    body: Octets<'a>,
-}
-
-#[derive(Serialize)]
-struct ReplyOut<'a> {
-    status: u16,
-    headers: Lines<'a>,
-    body: Octets<'a>,
-}
-
-#[derive(Deserialize)]
-struct ReplyIn<'a> {
-    status: u16,
-    #[serde(borrow)]
-    headers: Vec<(&'a str, Octets<'a>)>,
-    #[serde(borrow)]
-    body: Octets<'a>,
-}
-
-/// Bytes that are encoded as a whole and not one by one.
-struct Octets<'a>(&'a [u8]);
-
-impl Serialize for Octets<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(self.0)
+    let (mut body, mut chunks) =
+        (Limited::new(response.body_mut(), REPLY_BYTES_MAX / 2), Chunks::default());
+    while let Some(frame) = body.frame().await {
+        let frame = frame.map_err(|error| error.to_string().into_bytes())?;
+        chunks.push(frame.into_data().unwrap_or_default());
     }
-}
-
-impl<'a, 'de: 'a> Deserialize<'de> for Octets<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        <&[u8]>::deserialize(deserializer).map(Self)
-    }
-}
-
-/// Headers. `last` replaces all others of its name.
-struct Lines<'a> {
-    headers: &'a HeaderMap,
-    last: Option<(&'a HeaderName, &'a HeaderValue)>,
-}
-
-impl Serialize for Lines<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let replaced = self.last.map(|(name, _)| name);
-        let kept = || self.headers.iter().filter(|(name, _)| Some(*name) != replaced);
-        let mut lines = serializer.serialize_seq(Some(kept().count() + self.last.iter().len()))?;
-        for (name, value) in kept().chain(self.last) {
-            lines.serialize_element(&(name.as_str(), Octets(value.as_bytes())))?;
-        }
-        lines.end()
-    }
-}
-
-/// Encodes a frame with this body into a buffer that seldom has to grow.
-fn encode(frame: &impl Serialize, body: &[u8]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(USUAL_HEAD_BYTES + body.len());
-    // Frames have one form at every feature level.
-    codec::encode_into(frame, &mut bytes);
-    bytes
-}
-
-/// Encodes a request as a frame. The header `last` replaces all others of its name.
-pub fn encode_request(
-    method: &http::Method,
-    target: &str,
-    headers: &HeaderMap,
-    last: (&HeaderName, &HeaderValue),
-    body: &[u8],
-) -> Vec<u8> {
-    let headers = Lines { headers, last: Some(last) };
-    encode(&RequestOut { method: method.as_str(), target, headers, body: Octets(body) }, body)
-}
-
-/// Decodes a request; `None` if the frame is invalid. Public for the fuzzer only.
-#[doc(hidden)]
-pub fn decode_request(frame: &Bytes) -> Option<Request> {
-    let request: RequestIn<'_> = codec::decode(frame, "a request").ok()?;
-    let body = frame.slice_ref(request.body.0);
-    let mut decoded = Request::new(match body.is_empty() {
-        true => Body::empty(),
-        false => Body::from(body),
-    });
-    *decoded.method_mut() = request.method.parse().ok()?;
-    *decoded.uri_mut() = request.target.parse().ok()?;
-    *decoded.headers_mut() = decode_headers(frame, &request.headers)?;
-    Some(decoded)
-}
-
-/// Encodes a reply as a frame. Public for the fuzzer only.
-#[doc(hidden)]
-pub fn encode_reply(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Vec<u8> {
-    let headers = Lines { headers, last: None };
-    encode(&ReplyOut { status: status.as_u16(), headers, body: Octets(body) }, body)
-}
-
-/// Decodes a reply; `None` if the frame is invalid.
-pub fn decode_reply(frame: &Bytes) -> Option<(StatusCode, HeaderMap, Bytes)> {
-    let reply: ReplyIn<'_> = codec::decode(frame, "a reply").ok()?;
-    let status = StatusCode::from_u16(reply.status).ok()?;
-    Some((status, decode_headers(frame, &reply.headers)?, frame.slice_ref(reply.body.0)))
-}
-
-/// Decodes the headers of a frame. Their values share its memory.
-fn decode_headers(frame: &Bytes, lines: &[(&str, Octets<'_>)]) -> Option<HeaderMap> {
-    let bytes: usize = lines.iter().map(|(name, value)| name.len() + value.0.len()).sum();
-    if lines.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
-        return None;
-    }
-    let mut headers = HeaderMap::with_capacity(lines.len());
-    for (name, value) in lines {
-        let common = COMMON_NAMES.iter().find(|common| common.as_str() == *name);
-        let name = match common {
-            Some(common) => common.clone(),
-            None => HeaderName::from_bytes(name.as_bytes()).ok()?,
-        };
-        headers.append(name, HeaderValue::from_maybe_shared(frame.slice_ref(value.0)).ok()?);
-    }
-    Some(headers)
+    Ok(encode_reply(response.status(), response.headers(), &chunks.into_bytes()))
 }
 
 #[cfg(test)]
@@ -384,6 +231,8 @@ mod tests {
         Router,
         routing::{get, post},
     };
+    use http::{HeaderMap, HeaderName};
+    use pygmy_client::api::header;
     use pygmy_raft::network::link::Link;
     use tokio::{
         io::{AsyncReadExt, AsyncWriteExt},
@@ -391,7 +240,7 @@ mod tests {
         time::timeout,
     };
 
-    use super::*;
+    use super::{codec::*, *};
     use crate::serve;
 
     async fn upgraded(address: SocketAddr) -> TcpStream {

@@ -9,11 +9,13 @@
 pub mod access;
 pub mod app;
 pub mod audit;
+pub mod chunks;
 pub mod echo;
 pub mod endpoints;
 pub mod event_stream;
 pub mod frames;
 pub mod gzip;
+pub mod header_value;
 pub mod host;
 pub mod legacy_removed;
 pub mod lifecycle;
@@ -34,6 +36,8 @@ pub mod traces;
 pub mod ui;
 pub mod unread;
 
+use std::pin::pin;
+
 use axum::{
     extract::Request,
     response::{IntoResponse, Response},
@@ -48,6 +52,8 @@ use self::{
     origin::Origins,
     outcome::{KeyMaker, WriteRequest},
     problem::ApiError,
+    request_id::RequestScope,
+    unread::Unread,
 };
 use crate::traces::RequestSpan;
 
@@ -113,18 +119,32 @@ pub async fn around<F: Future<Output = Response>>(
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let write = WriteRequest::begin(&mut request, maker, index);
-    let answer = async |request| {
-        let response = unread::around(request, |request| origins.around(request, answer)).await;
+    let unread = Unread::track(&mut request);
+    let origin = origins.allowed_origin(request.headers());
+    let scope = RequestScope::of(&request);
+    // One future for all steps: a future for each would copy the request and the inner futures.
+    let answered = pin!(async {
+        let mut response = match origins.own_reply(&request, origin.is_some()) {
+            Some(response) => {
+                drop(request);
+                response
+            }
+            None => answer(request).await,
+        };
+        origins.add_headers(origin, &mut response);
+        if let Some(unread) = unread {
+            unread.discard(&mut response).await;
+        }
         match write {
             Some(write) => write.finish(response),
             None => response,
         }
-    };
-    let mut response = request_id::around(request, answer).await;
+    });
+    let mut response = scope.run(answered).await;
     if let Some(is_accepted) = accepts_gzip
         && gzip::is_compressible(&response)
     {
-        response = gzip::compress(response, is_accepted).await;
+        response = Box::pin(gzip::compress(response, is_accepted)).await;
     }
     // Without this header caches choose a lifetime themselves, also for 404 and 410 (RFC 9111,
     // section 4.2.2). With it they revalidate each time, which an ETag makes cheap. Replies of the

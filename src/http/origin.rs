@@ -101,25 +101,37 @@ impl Origins {
         answer: impl FnOnce(Request) -> F,
     ) -> Response {
         let origin = self.allowed_origin(request.headers());
-        let mut response = match (&origin, self.check(&request)) {
-            (Some(_), _) if is_preflight(&request) => preflight(request.headers()),
-            (_, Err(error)) => error.into_response(),
-            (_, Ok(())) => answer(request).await,
+        let mut response = match self.own_reply(&request, origin.is_some()) {
+            Some(response) => response,
+            None => answer(request).await,
         };
-        if !self.0.allowed.is_empty() {
-            let headers = response.headers_mut();
-            headers.append(VARY, HeaderValue::from_static("origin"));
-            if let Some(origin) = origin {
-                headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-                let exposed = HeaderValue::from_static(EXPOSED);
-                headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, exposed);
-            }
-        }
+        self.add_headers(origin, &mut response);
         response
     }
 
+    /// The reply to a preflight of an allowed origin, or to a forbidden request.
+    pub(crate) fn own_reply(&self, request: &Request, is_allowed: bool) -> Option<Response> {
+        if is_allowed && is_preflight(request) {
+            return Some(preflight(request.headers()));
+        }
+        self.check(request).err().map(IntoResponse::into_response)
+    }
+
+    /// Lets the allowed origin of a request read its reply.
+    pub(crate) fn add_headers(&self, origin: Option<HeaderValue>, response: &mut Response) {
+        if self.0.allowed.is_empty() {
+            return;
+        }
+        let headers = response.headers_mut();
+        headers.append(VARY, HeaderValue::from_static("origin"));
+        if let Some(origin) = origin {
+            headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(EXPOSED));
+        }
+    }
+
     /// The `Origin` of a request, if the configuration allows it.
-    fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
+    pub(crate) fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(ORIGIN)?;
         self.allows(origin.to_str().ok()?).then(|| origin.clone())
     }

@@ -111,8 +111,8 @@ impl Date {
         let first = index(header::SINCE, "Pygmy-Since")?;
         // A client has a generated key only from a reply with the outcome `unknown`.
         let key = headers.get(header::IDEMPOTENCY_KEY);
-        let key = key.filter(|_| !headers.contains_key(header::KEY_MADE));
-        let of_key = key.and_then(|key| index_in(key.to_str().ok()?));
+        let of_key = key.and_then(|key| index_in(str::from_utf8(key.as_bytes()).ok()?));
+        let of_key = of_key.filter(|_| !headers.contains_key(header::KEY_MADE));
         // The header may be about later attempts only.
         let retry =
             index(header::RETRY_SINCE, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();

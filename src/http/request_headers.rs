@@ -8,7 +8,7 @@ use pygmy_client::api::{IDEMPOTENCY_KEY_BYTES_MAX, header};
 use crate::problem::{ApiError, Code};
 
 /// The idempotency key of a request.
-pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, ApiError> {
     let mut values = headers.get_all(header::IDEMPOTENCY_KEY).iter();
     let Some(value) = values.next() else { return Ok(None) };
     if values.next().is_some() {
@@ -17,8 +17,8 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> 
         return Err(ApiError::new(Code::Malformed, detail)
             .error("Idempotency-Key", "is given more than once"));
     }
-    match value.to_str() {
-        Ok(key) if is_idempotency_key(key) => Ok(Some(key.to_owned())),
+    match str::from_utf8(value.as_bytes()) {
+        Ok(key) if is_idempotency_key(key) => Ok(Some(key)),
         Ok(_) | Err(_) => Err(ApiError::new(
             Code::Malformed,
             "The Idempotency-Key must be 1 to 255 visible ASCII characters.",
@@ -28,7 +28,7 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> 
 }
 
 /// The idempotency key of a write that has no other keys. A retry must have one.
-pub fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub fn write_key(headers: &HeaderMap) -> Result<Option<&str>, ApiError> {
     let key = idempotency_key(headers)?;
     if key.is_none() && headers.contains_key(header::RETRY_SINCE) {
         let detail = "Pygmy-Retry-Since needs the Idempotency-Key of the first attempt.";

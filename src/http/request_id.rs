@@ -3,12 +3,12 @@
 //! It identifies a request for operators only, and nothing depends on it. Idempotency has keys of
 //! its own.
 
-use std::pin::pin;
+use std::pin::{Pin, pin};
 
 use axum::{extract::Request, response::Response};
 use http::HeaderValue;
 use pygmy_client::api::header;
-use tracing::Instrument;
+use tracing::{Instrument, Span};
 
 /// The longest id that is accepted from a client, in bytes.
 const BYTES_MAX: usize = 128;
@@ -75,31 +75,41 @@ pub async fn around<F: Future<Output = Response>>(
     request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
-    let id = request
-        .headers()
-        .get(header::REQUEST_ID)
-        .and_then(RequestId::from_client)
-        .unwrap_or_else(RequestId::random);
-    // Not at the default log level: a span costs as much as a read from memory.
-    let span = tracing::debug_span!(
-        "request",
-        id = id.as_str(),
-        method = %request.method(),
-        path = request.uri().path(),
-    );
-    let value = id.header_value();
-    // Pinned here, because each wrapper would copy the whole future of the request.
-    let answered = pin!(CURRENT.scope(id, async {
-        let response = answer(request).await;
-        tracing::debug!(status = response.status().as_u16(), "answered");
+    RequestScope::of(&request).run(pin!(async { answer(request).await })).await
+}
+
+/// The id and the span of a request.
+pub(crate) struct RequestScope {
+    id: RequestId,
+    span: Span,
+}
+
+impl RequestScope {
+    pub(crate) fn of(request: &Request) -> Self {
+        let id = request.headers().get(header::REQUEST_ID);
+        let id = id.and_then(RequestId::from_client).unwrap_or_else(RequestId::random);
+        // Not at the default log level: a span costs as much as a read from memory.
+        let span = tracing::debug_span!(
+            "request",
+            id = id.as_str(),
+            method = %request.method(),
+            path = request.uri().path(),
+        );
+        Self { id, span }
+    }
+
+    /// See [`around`]. The caller pins the future, because each wrapper would copy all of it.
+    pub(crate) async fn run(self, answer: Pin<&mut impl Future<Output = Response>>) -> Response {
+        let value = self.id.header_value();
+        let answered = CURRENT.scope(self.id, answer);
+        let mut response = match self.span.is_disabled() {
+            true => answered.await,
+            false => answered.instrument(self.span.clone()).await,
+        };
+        self.span.in_scope(|| tracing::debug!(status = response.status().as_u16(), "answered"));
+        response.headers_mut().insert(header::REQUEST_ID, value);
         response
-    }));
-    let mut response = match span.is_disabled() {
-        true => answered.await,
-        false => answered.instrument(span).await,
-    };
-    response.headers_mut().insert(header::REQUEST_ID, value);
-    response
+    }
 }
 
 #[cfg(test)]

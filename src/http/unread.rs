@@ -32,28 +32,46 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Answers a request, and discards the unread part of its body.
 pub async fn around<F: Future<Output = Response>>(
-    request: Request,
+    mut request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
-    // HTTP/2 ends the stream and not the connection.
-    if request.body().is_end_stream() || request.version() == Version::HTTP_2 {
-        return answer(request).await;
+    let unread = Unread::track(&mut request);
+    let mut response = answer(request).await;
+    if let Some(unread) = unread {
+        unread.discard(&mut response).await;
     }
-    let expects_continue = request.headers().contains_key(EXPECT);
-    let unread = Unread::default();
-    let tracked = |body| {
-        let unread = Arc::clone(&unread);
-        Body::new(TrackedBody { body, is_started: false, is_ended: false, unread })
-    };
-    let mut response = answer(request.map(tracked)).await;
-    let unread = unread.lock().unwrap_or_else(PoisonError::into_inner).take();
-    if let Some((body, is_started)) = unread {
-        let is_sent = is_started || !expects_continue;
+    response
+}
+
+/// Takes the body of a request when it is dropped before its end.
+pub(crate) struct Unread {
+    rest: Rest,
+    expects_continue: bool,
+}
+
+impl Unread {
+    /// `None` if no byte of the request can stay unread.
+    pub(crate) fn track(request: &mut Request) -> Option<Self> {
+        // HTTP/2 ends the stream and not the connection.
+        if request.body().is_end_stream() || request.version() == Version::HTTP_2 {
+            return None;
+        }
+        let (body, rest) = (std::mem::take(request.body_mut()), Rest::default());
+        let unread = Arc::clone(&rest);
+        *request.body_mut() =
+            Body::new(TrackedBody { body, is_started: false, is_ended: false, unread });
+        Some(Self { rest, expects_continue: request.headers().contains_key(EXPECT) })
+    }
+
+    /// Discards the rest of the body, or else lets the reply close the connection.
+    pub(crate) async fn discard(self, response: &mut Response) {
+        let rest = self.rest.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let Some((body, is_started)) = rest else { return };
+        let is_sent = is_started || !self.expects_continue;
         if !is_sent || !discard(body).await {
             response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
     }
-    response
 }
 
 /// Reads a body to its end. False if it exceeds a limit or fails.
@@ -72,7 +90,7 @@ async fn discard(mut body: Body) -> bool {
 }
 
 /// The body that a handler did not read to the end, and whether it read any of it.
-type Unread = Arc<Mutex<Option<(Body, bool)>>>;
+type Rest = Arc<Mutex<Option<(Body, bool)>>>;
 
 /// A body that is moved to `unread` if it is dropped before its end.
 struct TrackedBody {
@@ -80,7 +98,7 @@ struct TrackedBody {
     is_started: bool,
     /// Whether it has ended or failed, and must not be read again.
     is_ended: bool,
-    unread: Unread,
+    unread: Rest,
 }
 
 impl HttpBody for TrackedBody {

@@ -80,9 +80,9 @@ pub(super) async fn guard(
     // A read waits for the recovery in its handler. The requirement can arrive meanwhile.
     let unchecked =
         (is_recovering && !is_required && !endpoint.writes()).then(|| parts.headers.clone());
-    let record = AuditRecord::begin(&endpoint, client.name.as_deref(), &mut parts);
+    let record = AuditRecord::begin(&endpoint, client.name.as_deref(), &mut parts).map(Box::new);
     // The handlers of these clients can refuse them, too.
-    let limited = (record.is_none() && is_checkout(&client)).then(|| parts.clone());
+    let limited = (record.is_none() && is_checkout(&client)).then(|| Box::new(parts.clone()));
     let mut response = match authorize(&client, &endpoint) {
         Err(error) if is_required => {
             if record.is_none() && limited.is_none() {
@@ -139,7 +139,7 @@ async fn await_requirement(api: &Api, headers: &HeaderMap) -> Result<(), ApiErro
 }
 
 /// A client, and the hash of its token.
-type Client = (Identity, Option<TokenHash>);
+type Client = (Arc<Identity>, Option<TokenHash>);
 
 /// The client of a request.
 pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Client, ApiError> {
@@ -147,7 +147,8 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
     if found.is_none() && bearer(headers).is_some() {
         // The token may be newer than this replica's state.
         let read = api.read_until(Freshness::Linearizable, Instant::now() + CATCH_UP_TIMEOUT);
-        read.await.map_err(|_| {
+        // Boxed, so that it does not enlarge the future of each request.
+        Box::pin(read).await.map_err(|_| {
             let detail = "This node does not know the token, and no leader has confirmed that its \
                           state is current. Check the token, and retry.";
             ApiError::new(Code::NoLeader, detail)
@@ -187,7 +188,7 @@ pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
 }
 
 fn anonymous() -> Client {
-    (Identity::new(None, Scope::ALL), None)
+    (Arc::new(Identity::new(None, Scope::ALL)), None)
 }
 
 fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
@@ -196,13 +197,26 @@ fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
         // Not through a facade, which more clients can reach than the members.
         let is_valid =
             !headers.contains_key(VIA) && api.node.accepts_proof(SecretProof::from_hex(proof)?);
-        return is_valid.then(|| (Identity::new(Some(SECRET_NAME.into()), Scope::ALL), None));
+        let client = || Arc::new(Identity::new(Some(SECRET_NAME.into()), Scope::ALL));
+        return is_valid.then(|| (client(), None));
     }
     let hash = TokenHash::of(secret);
     let token = valid_token(api, &hash)?;
+    Some((identity(api, hash, token), Some(hash)))
+}
+
+/// The client with a valid token. It is derived once for each record of a token.
+fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
+    if let Some((derived_from, client)) = api.identities.get(&hash)
+        && Arc::ptr_eq(&derived_from, &token)
+    {
+        return client;
+    }
     let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
     client.expires_at = token.expires_ms.map(time);
-    Some((client, Some(hash)))
+    let client = Arc::new(client);
+    api.identities.insert(hash, (token, Arc::clone(&client)));
+    client
 }
 
 /// A token that has not expired. The wall clock decides, because log time stands still while the

@@ -14,6 +14,7 @@ use http::{header::CONTENT_ENCODING, request::Parts};
 use http_body_util::BodyExt;
 use pygmy_http::{
     audit::LoggedBody,
+    chunks::Chunks,
     gzip,
     problem::{ApiError, Code},
 };
@@ -66,6 +67,9 @@ fn acquire(api: &Api, bytes: usize) -> Result<OwnedSemaphorePermit, ApiError> {
 /// Reads a body of at most `body_limit_bytes`, after it is unpacked. If the announced length is
 /// greater, nothing is read, so that a client that waits for `100 Continue` sends no body.
 pub(super) async fn read(api: &Api, request: &Parts, body: Body) -> Result<Bytes, ApiError> {
+    if body.is_end_stream() {
+        return Ok(Bytes::new());
+    }
     let bytes_max = api.settings.body_limit_bytes;
     let too_large = || {
         let detail = format!("The body is larger than the limit of {bytes_max} bytes.");
@@ -74,35 +78,28 @@ pub(super) async fn read(api: &Api, request: &Parts, body: Body) -> Result<Bytes
     if usize::try_from(body.size_hint().lower()).is_ok_and(|length| length > bytes_max) {
         return Err(too_large());
     }
-    let is_packed = !body.is_end_stream() && gzip::is_packed(&request.headers)?;
+    let is_packed = gzip::is_packed(&request.headers)?;
     let _decoder = is_packed.then(|| acquire(api, DECODER_BYTES)).transpose()?;
     let mut body = gzip::unpack(&request.headers, body)?;
-    // Most bodies are one chunk. Further chunks are copied, because each would keep the whole read
-    // buffer of its connection in memory.
-    let (mut first, mut all) = (Bytes::new(), Vec::new());
+    let mut chunks = Chunks::default();
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| {
             ApiError::new(Code::Malformed, format!("The body could not be read: {error}."))
         })?;
         let Ok(chunk) = frame.into_data() else { continue };
-        let length = first.len() + all.len() + chunk.len();
+        let length = chunks.byte_count() + chunk.len();
         if length > bytes_max {
             return Err(too_large());
         }
         if let Some(share) = request.extensions.get::<BodyShare>() {
             share.grow_to(api, length)?;
         }
-        if length == chunk.len() {
-            first = chunk;
-        } else {
-            all.extend_from_slice(&std::mem::take(&mut first));
-            all.extend_from_slice(&chunk);
-        }
+        chunks.push(chunk);
     }
     if api.requires_token() {
         authentication::recheck(api, &request.headers)?;
     }
-    let body = if all.is_empty() { first } else { all.into() };
+    let body = chunks.into_bytes();
     if let Some(logged) = request.extensions.get::<LoggedBody>() {
         logged.set(&body);
     }

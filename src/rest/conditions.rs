@@ -91,7 +91,7 @@ impl Api {
         if !headers.contains_key(IF_MATCH) {
             return Ok(None);
         }
-        Ok(match self.precondition(headers, false, version).await? {
+        Ok(match Box::pin(self.precondition(headers, false, version)).await? {
             Precondition::Version(version) => Some(version),
             Precondition::None | Precondition::Exists | Precondition::Absent => None,
         })

@@ -17,9 +17,9 @@ use pygmy_http::{
     rate_limit::Counted,
     refuse, stale_reserve,
 };
-use pygmy_raft::{member::ClusterId, production::Node};
+use pygmy_raft::production::Node;
 use pygmy_storage::disk::level::DATED_CLAIMS;
-use tokio::sync::watch;
+use tokio::sync::{SemaphorePermit, watch};
 use tower::Service;
 
 use crate::{
@@ -50,24 +50,11 @@ impl Answer for Interface {
     }
 }
 
-/// Answers a request: [`pygmy_http::around`], the node's name in the reply, the client's rate
-/// limit, and [`admit`].
+/// Answers a request: [`pygmy_http::around`], [`admit`], and the node's name in the reply.
 async fn around(api: Api, router: Router, mut request: Request) -> Response {
     let api = &api;
-    let echo = Echo::take(&mut request, || cluster_header(api));
-    let answer = async move |request: Request| {
-        let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
-            limit.count(request.uri().path(), request.headers(), request.extensions())
-        });
-        let mut response = match counted.as_ref().and_then(Counted::refusal) {
-            Some(error) => refuse(error, &request),
-            None => admit(api, router, request).await,
-        };
-        if let Some(counted) = counted {
-            counted.tell(&mut response);
-        }
-        response
-    };
+    let echo = Echo::take(&mut request, || api.cluster_header());
+    let answer = |request| admit(api, &router, request);
     // Below this level, generated keys displace those of clients. An import always needs one.
     let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(&request, Mark::Upload);
     let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
@@ -78,60 +65,70 @@ async fn around(api: Api, router: Router, mut request: Request) -> Response {
     response
 }
 
-fn cluster_header(api: &Api) -> Option<HeaderValue> {
-    HeaderValue::try_from(api.node.cluster()?.to_string()).ok()
+/// Passes a request to its handler, unless the rate limit, [`refusal`] or [`permit`] refuses it.
+async fn admit(api: &Api, router: &Router, mut request: Request) -> Response {
+    let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
+        limit.count(request.uri().path(), request.headers(), request.extensions())
+    });
+    let limited = counted.as_ref().and_then(Counted::refusal).map(|error| refuse(error, &request));
+    let mut response = if let Some(refused) = limited.or_else(|| refusal(api, &request)) {
+        refused
+    } else if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
+        // Health checks must succeed on a fully loaded node, and feeds have their own limit.
+        authorize(api, router, request).await
+    } else if let Some(_permit) = permit(api, &request) {
+        let _share = body::BodyShare::attach(&mut request);
+        let is_write = is_write(request.method(), request.uri().path());
+        let version = request.version();
+        api.replies.admit(authorize(api, router, request).await, is_write, version)
+    } else {
+        let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
+                      request to another node.";
+        refuse(ApiError::new(Code::Overloaded, detail), &request)
+    };
+    if let Some(counted) = counted {
+        counted.tell(&mut response);
+    }
+    response
 }
 
-/// Passes a request to its handler if the client accepts JSON, the request is for this cluster, and
-/// fewer than `max_in_flight` requests are in flight.
-async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
-    if let Some(refused) = not_acceptable(&request) {
-        return refused;
+/// The reply to a request that accepts no JSON, is for another cluster, or has a vain condition.
+fn refusal(api: &Api, request: &Request) -> Option<Response> {
+    if let Some(refused) = not_acceptable(request) {
+        return Some(refused);
     }
-    if let Some(error) = other_cluster(api, &request) {
-        return refuse(error, &request);
+    if let Some(error) = other_cluster(api, request) {
+        return Some(refuse(error, request));
     }
-    if let Some(error) = dated_elsewhere(api, &request) {
-        let mut response = refuse(error, &request);
-        response.headers_mut().extend(cluster_header(api).map(|id| (header::CLUSTER_ID, id)));
-        return response;
+    if let Some(error) = dated_elsewhere(api, request) {
+        let mut response = refuse(error, request);
+        response.headers_mut().extend(api.cluster_header().map(|id| (header::CLUSTER_ID, id)));
+        return Some(response);
     }
-    if let Some(error) = conditions::unversioned(&request) {
-        return refuse(error, &request);
-    }
-    // Health checks must succeed on a fully loaded node, and feeds have their own limit.
-    if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
-        return authorize(api, router, request).await;
-    }
+    conditions::unversioned(request).map(|error| refuse(error, request))
+}
+
+/// One of the `max_in_flight` permits.
+fn permit<'a>(api: &'a Api, request: &Request) -> Option<SemaphorePermit<'a>> {
     let is_admitted = !stale_reserve::is_reached(&api.in_flight, api.settings.max_in_flight)
         || request.body().is_end_stream()
             && stale_reserve::admits(request.method(), request.uri(), request.headers());
-    let Some(_permit) = api.in_flight.try_acquire().ok().filter(|_| is_admitted) else {
-        let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
-                      request to another node.";
-        return refuse(ApiError::new(Code::Overloaded, detail), &request);
-    };
-    let _share = body::BodyShare::attach(&mut request);
-    let is_write = is_write(request.method(), request.uri().path());
-    let version = request.version();
-    api.replies.admit(authorize(api, router, request).await, is_write, version)
+    api.in_flight.try_acquire().ok().filter(|_| is_admitted)
 }
 
 /// Routes a request, after the check of its token if it needs one or is audited.
-fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Response> {
+fn authorize(api: &Api, router: &Router, request: Request) -> impl Future<Output = Response> {
     let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
+    let route = |request| route(api, router, request);
     match authentication::is_guarded(api, &endpoint, request.headers()) {
-        true => {
-            authentication::guard(api, endpoint, request, |request| route(api, router, request))
-                .boxed()
-        }
-        false => route(api, router, request),
+        true => authentication::guard(api, endpoint, request, route).left_future(),
+        false => route(request).right_future(),
     }
 }
 
 /// Calls the handler of a request. The most frequent requests bypass the router, which would choose
 /// the same handler after a dozen allocations. The router decides all other cases.
-fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, Response> {
+fn route(api: &Api, router: &Router, request: Request) -> BoxFuture<'static, Response> {
     let mut segments = request.uri().path().strip_prefix("/v1/").unwrap_or_default().splitn(3, '/');
     let [kind, id, action] = std::array::from_fn(|_| segments.next());
     let is_number = id.map(|id| extract::number(id).is_some());
@@ -152,7 +149,7 @@ fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, 
         }
         // A `Router` is always ready, so `poll_ready` is not needed.
         _ => {
-            let routed = router.call(request);
+            let routed = router.clone().call(request);
             routed.map(|routed| routed.unwrap_or_else(|never| match never {})).boxed()
         }
     }
@@ -199,11 +196,13 @@ fn not_acceptable(request: &Request) -> Option<Response> {
 /// because another node may be able to answer.
 fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
     let requested = request.headers().get(header::CLUSTER_ID)?;
-    let own = api.node.cluster();
-    if own.is_some() && requested.to_str().ok().and_then(ClusterId::parse) == own {
+    if is_own_cluster(api, requested) {
         return None;
     }
-    let own = own.map_or_else(|| "no cluster yet".to_owned(), |id| format!("cluster {id}"));
+    let own = api
+        .node
+        .cluster()
+        .map_or_else(|| "no cluster yet".to_owned(), |id| format!("cluster {id}"));
     let detail = format!(
         "The request is for another cluster: this node belongs to {own}. Send it to a node of the \
          cluster that Pygmy-Cluster-Id names."
@@ -222,7 +221,7 @@ fn dated_elsewhere(api: &Api, request: &Request) -> Option<ApiError> {
         let detail = "This node belongs to no cluster yet. Try again shortly.";
         return Some(ApiError::new(Code::NoLeader, detail));
     };
-    (named.to_str().ok().and_then(ClusterId::parse) != Some(own)).then(|| {
+    (!is_own_cluster(api, named)).then(|| {
         let detail = format!(
             "The write was begun in another cluster than {own}: the store was restored or \
              replaced, and its numbers may belong to other customers now. Look for the order by \
@@ -231,4 +230,8 @@ fn dated_elsewhere(api: &Api, request: &Request) -> Option<ApiError> {
         let index = api.node.read_views().applied().unwrap_or(0);
         problem::added(AddedCode::KEY_FORGOTTEN, detail).index(index)
     })
+}
+
+fn is_own_cluster(api: &Api, named: &HeaderValue) -> bool {
+    api.cluster_header().is_some_and(|own| own.as_bytes().eq_ignore_ascii_case(named.as_bytes()))
 }

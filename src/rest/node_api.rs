@@ -3,14 +3,15 @@
 use std::{
     ops::Deref,
     pin::pin,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
-use pygmy_client::api::{BATCH_LINES_MAX, header};
+use pygmy_client::api::{BATCH_LINES_MAX, Identity, header};
 use pygmy_http::{
+    header_value,
     metrics::{History, RequestMetrics},
     outcome::{Date, KeyMaker, is_generated},
     problem::{ApiError, Code},
@@ -19,6 +20,7 @@ use pygmy_http::{
     traces::CommitSpan,
 };
 use pygmy_raft::{
+    member::ClusterId,
     node::Freshness,
     proposal::{LevelTooLow, Reply, WriteError},
 };
@@ -27,10 +29,11 @@ use pygmy_storage::{
         Level,
         level::{DATED_CLAIMS, STOCK_AND_MONEY},
     },
-    model::{Command, KeyClaim, LogIndex, Rejection},
+    model::{Command, KeyClaim, LogIndex, Rejection, TOKENS_MAX, Token, TokenHash},
     query::View,
     state::State,
 };
+use quick_cache::sync::Cache;
 use serde::Serialize;
 use tokio::sync::{Semaphore, watch};
 
@@ -72,6 +75,9 @@ pub(super) struct Shared {
     pub(super) node: Arc<Node>,
     pub(super) settings: Settings,
     token_requirement: TokenRequirement,
+    /// The client of each used token, with the record from which it was derived.
+    pub(super) identities: Cache<TokenHash, (Arc<Token>, Arc<Identity>)>,
+    cluster_header: OnceLock<(ClusterId, HeaderValue)>,
     /// The node's name, for the header `Pygmy-Node`.
     pub(super) name: HeaderValue,
     pub(super) metrics: RequestMetrics,
@@ -117,6 +123,8 @@ impl Api {
         watch_pauses();
         Self(Arc::new(Shared {
             token_requirement: TokenRequirement::default(),
+            identities: Cache::new(TOKENS_MAX),
+            cluster_header: OnceLock::new(),
             name,
             metrics,
             order_history: sample_orders(&node),
@@ -132,6 +140,14 @@ impl Api {
             settings,
             node,
         }))
+    }
+
+    /// The id of this node's cluster, as `Pygmy-Cluster-Id` has it.
+    pub(super) fn cluster_header(&self) -> Option<HeaderValue> {
+        let id = self.node.cluster()?;
+        let render = || HeaderValue::try_from(id.to_string()).expect("an id has only hex digits");
+        let (first, value) = self.cluster_header.get_or_init(|| (id, render()));
+        Some(if *first == id { value.clone() } else { render() })
     }
 
     /// Whether the file of this member or the cluster requires tokens.
@@ -169,9 +185,9 @@ impl ReadPoint {
     /// Adds the headers that describe the view.
     pub(super) fn with_headers(&self, mut response: Response) -> Response {
         let headers = response.headers_mut();
-        headers.insert(header::INDEX, HeaderValue::from(self.index));
+        headers.insert(header::INDEX, header_value::number(self.index));
         if let Some(staleness_ms) = self.staleness_ms {
-            headers.insert(header::STALENESS_MS, HeaderValue::from(staleness_ms));
+            headers.insert(header::STALENESS_MS, header_value::number(staleness_ms));
         }
         response
     }
@@ -221,7 +237,7 @@ impl Api {
     ) -> Result<Option<u64>, ApiError> {
         check_divergence(&self.node)?;
         // Taken before the view, which can only be newer: the reported staleness is an upper bound.
-        let staleness = self.node.staleness();
+        let staleness = matches!(freshness, Freshness::Stale(_)).then(|| self.node.staleness());
         match freshness {
             Freshness::AtIndex(index) => self.await_index(index, deadline).await?,
             Freshness::Linearizable | Freshness::Stale(_) => self
@@ -230,15 +246,8 @@ impl Api {
                 .await
                 .map_err(|error| read_error(&error, freshness))?,
         }
-        let staleness_ms = match freshness {
-            Freshness::Stale(_) => {
-                let staleness = staleness.or_else(|| self.node.staleness());
-                let millis = staleness.map(|s| s.as_millis());
-                millis.map(|ms| u64::try_from(ms).unwrap_or(u64::MAX))
-            }
-            Freshness::Linearizable | Freshness::AtIndex(_) => None,
-        };
-        Ok(staleness_ms)
+        let staleness = staleness.and_then(|before| before.or_else(|| self.node.staleness()));
+        Ok(staleness.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)))
     }
 
     /// Waits until the state includes an index which the client names.
@@ -254,12 +263,14 @@ impl Api {
         let timeout = remaining(deadline);
         let at_index = Freshness::AtIndex(index);
         let mut reached = pin!(self.node.await_fresh(at_index, timeout));
+        // Boxed, so that it does not enlarge the future of each read.
+        let confirm = async { Box::pin(self.node.read(Freshness::Linearizable, timeout)).await };
         let confirmed = tokio::select! {
             biased;
             reached = &mut reached => {
                 return reached.map_err(|error| read_error(&error, at_index));
             }
-            confirmed = self.node.read(Freshness::Linearizable, timeout) => confirmed,
+            confirmed = confirm => confirmed,
         };
         match confirmed {
             Ok(view) if view.index() < index => {
@@ -315,7 +326,7 @@ impl Api {
         command: &Command,
     ) -> Result<Option<KeyClaim>, ApiError> {
         let (key, terms) = (write_key(headers)?, self.key_terms(headers)?);
-        Ok(key.map(|key| terms.applied_to(&key, KeyClaim::new(&key, command))))
+        Ok(key.map(|key| terms.applied_to(key, KeyClaim::new(key, command))))
     }
 
     pub(super) fn key_terms(&self, headers: &HeaderMap) -> Result<KeyTerms, ApiError> {
@@ -442,8 +453,8 @@ impl Api {
         claim: Option<&KeyClaim>,
         command: &Command,
     ) -> Result<(), ApiError> {
-        let is_own = headers.get(header::KEY_MADE).is_some_and(|by| by == KeyMaker::Node.mark());
-        let has_key = claim.is_some_and(|claim| !is_own || !claim.is_generated)
+        let is_own = || headers.get(header::KEY_MADE).is_some_and(|by| by == KeyMaker::Node.mark());
+        let has_key = claim.is_some_and(|claim| !claim.is_generated || !is_own())
             || match command {
                 Command::PlaceOrders(batch) => batch.orders.iter().any(|one| one.key.is_some()),
                 _ => false,
@@ -468,7 +479,8 @@ fn sample_orders(node: &Arc<Node>) -> History<1> {
     let node = Arc::downgrade(node);
     History::start(move || {
         let node = node.upgrade()?;
-        (node.staleness()? <= STALENESS_MAX).then(|| [node.view().state.order_count()])
+        let is_current = node.staleness()? <= STALENESS_MAX;
+        node.peek(|state| [state.order_count()]).ok().filter(|_| is_current)
     })
 }
 

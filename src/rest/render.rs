@@ -12,9 +12,11 @@ use http::{
     HeaderValue, StatusCode,
     header::{CONTENT_TYPE, ETAG, LOCATION},
 };
+use jiff::fmt::temporal::DateTimePrinter;
 use pygmy_client::api::{self, header};
 use pygmy_http::{
     frames::REPLY_BODY_MAX,
+    header_value,
     problem::{ApiError, Code},
     request_id,
 };
@@ -32,15 +34,14 @@ pub(super) use self::orders::{lines_bytes, order, order_bytes, reservation};
 const PAGE_BYTES_MAX: usize = 768 << 10;
 const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
 /// The first capacity of a reply whose size is not estimated.
-const SHORT_REPLY_BYTES: usize = 128;
-/// That of an item, an order or a reservation.
+/// An item, an order or a cart fits.
 const OBJECT_BYTES: usize = 1024;
 /// Enough for the headers that handler and middleware add to a reply.
 const HEADERS: usize = 12;
 
 /// A JSON reply.
 pub(super) fn json_reply(status: StatusCode, body: &impl Serialize) -> Response {
-    sized_json_reply(status, body, SHORT_REPLY_BYTES)
+    sized_json_reply(status, body, OBJECT_BYTES)
 }
 
 /// A JSON reply of about this size. A buffer that grows to a long reply takes up to three times its
@@ -66,7 +67,7 @@ pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: 
 /// Adds the headers that every reply to a write has.
 pub(super) fn with_write_headers(reply: &Reply, mut response: Response) -> Response {
     let headers = response.headers_mut();
-    headers.insert(header::INDEX, HeaderValue::from(reply.applied.index));
+    headers.insert(header::INDEX, header_value::number(reply.applied.index));
     if reply.applied.replayed {
         headers.insert(header::IDEMPOTENT_REPLAYED, HeaderValue::from_static("true"));
     }
@@ -74,15 +75,14 @@ pub(super) fn with_write_headers(reply: &Reply, mut response: Response) -> Respo
 }
 
 /// Adds the path of a created object.
-pub(super) fn with_location(mut response: Response, path: &str) -> Response {
-    let path = HeaderValue::from_str(path).expect("an ASCII path");
-    response.headers_mut().insert(LOCATION, path);
+pub(super) fn with_location(mut response: Response, parent: &'static str, id: u64) -> Response {
+    response.headers_mut().insert(LOCATION, header_value::number_between(parent, id, ""));
     response
 }
 
 /// The entity tag of a version: the version in quotes.
 pub(super) fn etag(version: u64) -> HeaderValue {
-    HeaderValue::from_str(&format!("\"{version}\"")).expect("digits in quotes are a header value")
+    header_value::number_between("\"", version, "\"")
 }
 
 /// The reply to a write that shows an object with a version.
@@ -91,7 +91,7 @@ pub(super) fn versioned_reply(
     status: StatusCode,
     (body, version): (&impl Serialize, u64),
 ) -> Response {
-    let mut response = sized_json_reply(status, body, OBJECT_BYTES);
+    let mut response = json_reply(status, body);
     response.headers_mut().insert(ETAG, etag(version));
     with_write_headers(reply, response)
 }
@@ -116,7 +116,7 @@ pub(super) fn metadata_bytes(metadata: &Metadata) -> usize {
 pub fn time(ms: LogTimeMs) -> String {
     let ms = i64::try_from(ms).unwrap_or(i64::MAX);
     let time = jiff::Timestamp::from_millisecond(ms).unwrap_or(jiff::Timestamp::MAX);
-    format!("{time:.3}")
+    DateTimePrinter::new().precision(Some(3)).timestamp_to_string(&time)
 }
 
 /// The number of items that fit on a page, at least one. Only metadata counts: without it, a page

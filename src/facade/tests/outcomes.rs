@@ -42,9 +42,7 @@ use super::{
     network::{Bug, Case, Network, Step},
     writes::{self, Write},
 };
-use crate::{
-    Facade, Settings, classify, route::Route, upstream::UpstreamRequest, view::ClusterView,
-};
+use crate::{Facade, Settings, route::Route, upstream::UpstreamRequest, view::ClusterView};
 
 const ATTEMPTS_MAX: usize = 3;
 /// The time of a call of the client. It suffices for all steps.
@@ -87,6 +85,7 @@ impl Fixture {
         assert!(facade.core.network.set(Arc::clone(&network)).is_ok());
         facade.core.members.publish(ClusterView {
             cluster_id: network.node.node().cluster().map(|id| id.to_string()),
+            cluster_header: network.node.node().cluster().map(|id| id.to_string().parse().unwrap()),
             leader: Some("a".to_owned()),
             ..ClusterView::of_seeds(&["a".to_owned(), "b".to_owned()])
         });
@@ -303,7 +302,7 @@ fn every_write_route_is_enumerated() {
         operations.into()
     });
     let writes = operations().filter(|(method, path)| {
-        matches!(classify(method, &path.parse().unwrap()), Route::Write(_))
+        matches!(super::classified(method, &path.parse().unwrap()), Route::Write(_))
     });
     assert_eq!(enumerated, writes.map(|(method, path)| format!("{method} {path}")).collect());
 }

@@ -5,7 +5,7 @@ use std::{
 };
 
 use axum::{body::Body, extract::ConnectInfo, response::Response};
-use futures_util::{StreamExt, stream::FuturesUnordered};
+use futures_util::{FutureExt, StreamExt, stream::FuturesUnordered};
 use http::{Method, Request, Version, header::CONTENT_LENGTH};
 use hyper::{
     body::{Body as _, Incoming},
@@ -142,7 +142,7 @@ impl Server {
             let (server, activity) = (Arc::clone(&self), Arc::clone(&activity));
             service_fn(move |request: Request<Incoming>| {
                 let active = activity.start_request(request.version() == Version::HTTP_2);
-                Arc::clone(&server).answer(request, peer, active)
+                server.answer(request, peer, active)
             })
         };
         let admission = RequestAdmission::new(Arc::clone(&self.admission));
@@ -243,15 +243,16 @@ impl Server {
         (shortest / 4).clamp(Duration::from_millis(5), Duration::from_secs(1))
     }
 
-    async fn answer(
-        self: Arc<Self>,
+    /// Not an `async fn`: hyper moves the future, which thus has no copy of the request.
+    fn answer(
+        &self,
         request: Request<Incoming>,
         peer: SocketAddr,
         active: ActiveRequest,
-    ) -> Result<Response<ActiveBody>, Infallible> {
+    ) -> impl Future<Output = Result<Response<ActiveBody>, Infallible>> + use<> {
         let is_http10 = request.version() == Version::HTTP_10;
         let is_http2_head = active.is_http2() && request.method() == Method::HEAD;
-        let mut response = match host::check(&request).and_then(|()| self.check_headers(&request)) {
+        let answered = match host::check(&request).and_then(|()| self.check_headers(&request)) {
             Ok(()) => {
                 let mut request = request.map(|body| match body.is_end_stream() {
                     true => Body::empty(),
@@ -264,20 +265,24 @@ impl Server {
                 if self.limits.tell_peer {
                     request.extensions_mut().insert(ConnectInfo(peer));
                 }
-                self.app.answer(request).await
+                self.app.answer(request)
             }
-            Err(error) => refuse(request, error),
+            Err(error) => std::future::ready(refuse(request, error)).boxed(),
         };
-        // hyper leaves the body out only on HTTP/1.
-        if is_http2_head && let Some(length @ 1..) = take(response.body_mut()).size_hint().exact() {
-            response.headers_mut().entry(CONTENT_LENGTH).or_insert(length.into());
-        }
-        let has_length = response.headers().contains_key(CONTENT_LENGTH)
-            || response.body().size_hint().exact().is_some();
-        if is_http10 && !has_length {
-            active.reply_ends_with_connection();
-        }
-        Ok(response.map(|body| ActiveBody::new(body, active)))
+        answered.map(move |mut response| {
+            // hyper leaves the body out only on HTTP/1.
+            if is_http2_head
+                && let Some(length @ 1..) = take(response.body_mut()).size_hint().exact()
+            {
+                response.headers_mut().entry(CONTENT_LENGTH).or_insert(length.into());
+            }
+            let has_length = response.headers().contains_key(CONTENT_LENGTH)
+                || response.body().size_hint().exact().is_some();
+            if is_http10 && !has_length {
+                active.reply_ends_with_connection();
+            }
+            Ok(response.map(|body| ActiveBody::new(body, active)))
+        })
     }
 
     fn check_headers(&self, request: &Request<Incoming>) -> Result<(), ApiError> {

@@ -5,7 +5,7 @@ use std::{
     net::SocketAddr,
     pin::Pin,
     sync::Arc,
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 
@@ -97,9 +97,19 @@ impl Stream {
         match self {
             Self::Plain(tcp) => tcp.poll_read_ready(cx),
             // The next request may be in the buffer of TLS while the socket is empty.
-            Self::Tls(tls) => Pin::new(tls).poll_fill_buf(cx).map_ok(|_| ()),
+            Self::Tls(tls) => {
+                ready!(poll_input(tls, cx))?;
+                Pin::new(tls).poll_fill_buf(cx).map_ok(|_| ())
+            }
         }
     }
+}
+
+/// Pending while neither TLS nor the socket has input. hyper tries to read several times during
+/// each request, and rustls would prepare its buffer each time.
+fn poll_input(tls: &TlsStream<TcpStream>, cx: &mut Context<'_>) -> Poll<Result<()>> {
+    let (tcp, session) = tls.get_ref();
+    if session.wants_read() { tcp.poll_read_ready(cx) } else { Poll::Ready(Ok(())) }
 }
 
 impl AsyncRead for Stream {
@@ -110,7 +120,10 @@ impl AsyncRead for Stream {
     ) -> Poll<Result<()>> {
         match self.get_mut() {
             Self::Plain(tcp) => Pin::new(tcp).poll_read(cx, buf),
-            Self::Tls(tls) => Pin::new(tls).poll_read(cx, buf),
+            Self::Tls(tls) => {
+                ready!(poll_input(tls, cx))?;
+                Pin::new(tls).poll_read(cx, buf)
+            }
         }
     }
 }

@@ -344,7 +344,7 @@ fn batch_key(
     headers: &HeaderMap,
 ) -> Result<Option<String>, ApiError> {
     if orders.iter().all(|order| order.idempotency_key.is_none()) {
-        return write_key(headers);
+        return Ok(write_key(headers)?.map(str::to_owned));
     }
     let given = idempotency_key(headers)?;
     let refuse = |position: usize, what: &str| {
@@ -353,8 +353,7 @@ fn batch_key(
         Err(ApiError::new(Code::Malformed, detail).error(pointer, what))
     };
     // Servers add a generated key to each request without one. The keys of the orders win.
-    let is_generated =
-        headers.contains_key(header::KEY_MADE) || given.as_deref().is_some_and(is_of_server);
+    let is_generated = headers.contains_key(header::KEY_MADE) || given.is_some_and(is_of_server);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     for (position, order) in orders.iter().enumerate() {
         let Some(key) = order.idempotency_key.as_deref() else {

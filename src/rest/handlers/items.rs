@@ -288,7 +288,7 @@ fn item_reply(api: &Api, reply: &Reply) -> Response {
             let shown = item_fields::details(item, api.node.level());
             let response = versioned_reply(reply, status, (&shown, item.version));
             match created {
-                true => with_location(response, &format!("/v1/items/{}", item.id)),
+                true => with_location(response, "/v1/items/", item.id),
                 false => response,
             }
         }

@@ -96,7 +96,7 @@ pub(super) async fn sale_reply(
         (Outcome::Ordered(id), Some(order)) => {
             let shown = customer.in_order(render::order(&FullOrder::as_placed(Arc::clone(order))));
             let response = versioned_reply(reply, StatusCode::CREATED, (&shown, order.index));
-            with_location(response, &format!("/v1/orders/{id}"))
+            with_location(response, "/v1/orders/", *id)
         }
         (Outcome::Rejected(why), Some(order)) => {
             let row = match customer {

@@ -100,7 +100,7 @@ fn reservation_reply(reply: &Reply, status: StatusCode, customer: Customer) -> R
             let shown = customer.in_reservation(render::reservation(reservation));
             let response = versioned_reply(reply, status, (&shown, shown.version));
             match status == StatusCode::CREATED {
-                true => with_location(response, &format!("/v1/reservations/{}", shown.id)),
+                true => with_location(response, "/v1/reservations/", shown.id),
                 false => response,
             }
         }

@@ -198,7 +198,7 @@ async fn run(
     // Also if this node requires no token: a facade that does checks it only at the start.
     let has_token = api.requires_token() || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
-    let key = &key;
+
     let mut writer = Writer {
         api,
         credentials,
