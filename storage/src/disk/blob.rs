@@ -43,10 +43,8 @@ fn put_parts(batch: &mut Batch, key: Key, record: &Record) -> Result<usize> {
     }
     for part in 0..parts {
         let slice = &bytes[part * part_bytes..bytes.len().min((part + 1) * part_bytes)];
-        let mut body = Vec::with_capacity(slice.len() + 2);
-        body.extend_from_slice(&part_number(parts).to_le_bytes());
-        body.extend_from_slice(slice);
-        batch.put(key.encode(part_number(part)), codec::seal_body(*level, &body));
+        let sealed = codec::seal_joined(*level, &part_number(parts).to_le_bytes(), slice);
+        batch.put(key.encode(part_number(part)), sealed);
     }
     Ok(parts)
 }
@@ -120,10 +118,11 @@ struct Part<'a> {
 }
 
 fn open_part(key: Key, sealed: &[u8]) -> Result<Part<'_>> {
-    let what = format!("{key:?}");
-    let (level, body) = codec::unseal_body(sealed, &what)?;
+    // Only an error needs the name, whose formatting is dearer than the checksum of a short part.
+    let (what, unseal) = (|| format!("{key:?}"), |what: &str| codec::unseal_body(sealed, what));
+    let (level, body) = unseal("").or_else(|_| unseal(&what()))?;
     let Some((count, slice)) = body.split_at_checked(2) else {
-        return Err(Error::corrupt(what, "a part has no count"));
+        return Err(Error::corrupt(what(), "a part has no count"));
     };
     let parts = usize::from(u16::from_le_bytes([count[0], count[1]]));
     Ok(Part { parts, level, slice })

@@ -51,7 +51,7 @@ pub struct Record {
 impl Record {
     /// Encodes a value.
     pub fn of<T: Serialize + ?Sized>(value: &T) -> Self {
-        let mut bytes = Vec::with_capacity(128);
+        let mut bytes = Vec::new();
         let level = encode_into(value, &mut bytes);
         Self { level, bytes }
     }
@@ -96,7 +96,7 @@ impl Record {
 /// form above the first one ends with the number of its level, so that equal bytes mean equal
 /// values.
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(128);
+    let mut bytes = Vec::new();
     let level = encode_into(value, &mut bytes);
     if level > Level::FIRST {
         bytes.push(level.number());
@@ -107,16 +107,23 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 /// Appends an encoded value to a buffer, in the oldest form that can hold it. Returns the level of
 /// that form.
 pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Level {
-    let begin = bytes.len();
-    let mut level = Level::FIRST;
-    loop {
-        let (_, Written { complete, .. }) = encode_form(level, value, bytes);
-        if complete <= level {
-            return level;
-        }
-        bytes.truncate(begin);
-        level = complete;
-    }
+    encode_after(0, value, bytes)
+}
+
+/// Like [`encode_into`], after room for a header of this many bytes. Allocates at most once.
+pub(crate) fn encode_after<T: Serialize + ?Sized>(
+    header: usize,
+    value: &T,
+    bytes: &mut Vec<u8>,
+) -> Level {
+    // A pass that only counts is cheap. With all fields, it finds the form and bounds the length.
+    let mut counter = Scratch { bytes: [], length: 0 };
+    let level = counter.fill(Level::new(u8::MAX), value);
+    // `encode` appends one byte.
+    bytes.reserve(header + counter.length + 1);
+    bytes.resize(bytes.len() + header, 0);
+    encode_form(level, value, bytes);
+    level
 }
 
 /// Returns the length of the encoding, and the levels that the value needs.
@@ -174,7 +181,9 @@ const BUFFERED_BYTES_MAX: usize = 1 << 20;
 pub struct Packer {
     compressor: zstd::bulk::Compressor<'static>,
     /// [`BUFFERED_BYTES_MAX`] bytes.
-    buffer: Vec<u8>,
+    buffer: Scratch<Vec<u8>>,
+    /// The form of the last value. The next one most likely has it, too, and is then encoded once.
+    form: Level,
     /// The level that all readers support.
     readers: Level,
 }
@@ -189,7 +198,8 @@ impl Packer {
     pub(crate) fn for_readers(readers: Level) -> Result<Self> {
         let compressor = zstd::bulk::Compressor::new(PACK_LEVEL);
         let compressor = compressor.map_err(|e| Error::io("preparing to compress records", e))?;
-        Ok(Self { compressor, buffer: vec![0; BUFFERED_BYTES_MAX], readers })
+        let buffer = Scratch { bytes: vec![0; BUFFERED_BYTES_MAX], length: 0 };
+        Ok(Self { compressor, buffer, form: Level::FIRST, readers })
     }
 
     /// Encodes and compresses a value, for [`Record::unpack`].
@@ -200,24 +210,23 @@ impl Packer {
     /// Like [`pack`](Self::pack), in the form of this level or a later one.
     pub(crate) fn pack_from<T: Serialize + ?Sized>(
         &mut self,
-        mut level: Level,
+        mut oldest: Level,
         value: &T,
     ) -> Result<Record> {
+        let mut level = self.form.max(oldest);
         let bytes = loop {
-            let write = || bincode::serde::encode_into_slice(value, &mut self.buffer, config());
-            let (length, written) = match texts::packing(level, || level::write_form(level, write))
-            {
-                (Ok(length), written) => (length, written),
-                // The buffer is too small.
-                (Err(_), _) => texts::packing(level, || encode_form(level, value, &mut io::sink())),
-            };
-            match self.buffer.get(..length) {
-                _ if written.complete > level => level = written.complete,
+            let needed = texts::packing(level, || self.buffer.fill(level, value)).max(oldest);
+            let length = self.buffer.length;
+            match self.buffer.bytes.get(..length) {
+                _ if needed != level => level = needed,
                 Some(encoded) => break self.compressor.compress(encoded),
-                None if level < NUMBERED && self.readers >= NUMBERED => level = NUMBERED,
+                None if level < NUMBERED && self.readers >= NUMBERED => {
+                    (oldest, level) = (NUMBERED, NUMBERED);
+                }
                 None => break texts::packing(level, || pack_stream(level, value, length)),
             }
         };
+        self.form = level;
         let bytes = bytes.map_err(|e| Error::io("compressing a record", e))?;
         Ok(Record { level, bytes })
     }
@@ -260,8 +269,8 @@ pub(crate) mod bytes16 {
 
 /// Encodes a value with version and checksum in front.
 pub fn seal<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    let mut bytes = empty_header();
-    let level = encode_into(value, &mut bytes);
+    let mut bytes = Vec::new();
+    let level = encode_after(HEADER_BYTES, value, &mut bytes);
     write_header(level, &mut bytes);
     bytes
 }
@@ -269,8 +278,8 @@ pub fn seal<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 /// Encodes a value for a reader that supports forms up to a level. Fields of later levels are left
 /// out. `None` if the value has other content that the reader cannot decode.
 pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u8>> {
-    let mut bytes = empty_header();
-    let mut level = encode_into(value, &mut bytes);
+    let mut bytes = Vec::new();
+    let mut level = encode_after(HEADER_BYTES, value, &mut bytes);
     if level > reader {
         bytes.truncate(HEADER_BYTES);
         level = reader;
@@ -284,16 +293,13 @@ pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u
 
 /// Adds version and checksum in front of an encoded body in the form of a level.
 pub fn seal_body(level: Level, body: &[u8]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(HEADER_BYTES + body.len());
-    bytes.resize(HEADER_BYTES, 0);
-    bytes.extend_from_slice(body);
-    write_header(level, &mut bytes);
-    bytes
+    seal_joined(level, &[], body)
 }
 
-fn empty_header() -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(256);
-    bytes.resize(HEADER_BYTES, 0);
+/// Like [`seal_body`], for a body in two pieces.
+pub(crate) fn seal_joined(level: Level, head: &[u8], rest: &[u8]) -> Vec<u8> {
+    let mut bytes = [&[0; HEADER_BYTES], head, rest].concat();
+    write_header(level, &mut bytes);
     bytes
 }
 
@@ -335,16 +341,13 @@ pub fn hash_of<T: Serialize + ?Sized>(tag: u8, value: &T) -> u128 {
 /// encoded once. The hash does not depend on the group.
 pub(crate) fn hash_like<T: Serialize + ?Sized>(tag: u8, group: u8, value: &T) -> u128 {
     thread_local! {
-        static SCRATCH: RefCell<(Scratch, [Level; 16])> =
+        static SCRATCH: RefCell<(Scratch<[u8; 1024]>, [Level; 16])> =
             const { RefCell::new((Scratch { bytes: [0; 1024], length: 0 }, [Level::FIRST; 16])) };
     }
     SCRATCH.with_borrow_mut(|(scratch, forms)| {
         let level = &mut forms[usize::from(group % 16)];
         loop {
-            scratch.length = 0;
-            let write = || bincode::serde::encode_into_writer(value, &mut *scratch, config());
-            let (encoded, Written { complete, .. }) = level::write_form(*level, write);
-            encoded.expect("see `encode_form`");
+            let complete = scratch.fill(*level, value);
             if std::mem::replace(level, complete) == complete {
                 break;
             }
@@ -363,17 +366,29 @@ pub(crate) fn hash_like<T: Serialize + ?Sized>(tag: u8, group: u8, value: &T) ->
 
 /// A buffer that only counts the bytes beyond its end. It never fails, so the compiler removes the
 /// check for an error after each field.
-struct Scratch {
-    bytes: [u8; 1024],
+struct Scratch<B> {
+    bytes: B,
     length: usize,
 }
 
-impl bincode::enc::write::Writer for Scratch {
+impl<B: AsMut<[u8]>> Scratch<B> {
+    /// Replaces the content by a value in the form of a level. Returns [`Written::complete`].
+    #[inline(always)]
+    fn fill<T: Serialize + ?Sized>(&mut self, level: Level, value: &T) -> Level {
+        self.length = 0;
+        let write = || bincode::serde::encode_into_writer(value, self, config());
+        let (encoded, written) = level::write_form(level, write);
+        encoded.expect("see `encode_form`");
+        written.complete
+    }
+}
+
+impl<B: AsMut<[u8]>> bincode::enc::write::Writer for Scratch<B> {
     #[inline(always)]
     fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
         let start = self.length;
         self.length += bytes.len();
-        if let Some(room) = self.bytes.get_mut(start..self.length) {
+        if let Some(room) = self.bytes.as_mut().get_mut(start..self.length) {
             room.copy_from_slice(bytes);
         }
         Ok(())
@@ -473,6 +488,16 @@ mod tests {
         for damaged in [&packed.bytes[..length - 1], b"no frame"] {
             let damaged = Record { bytes: damaged.to_vec(), ..packed };
             assert!(damaged.unpack::<Vec<String>>("it").unwrap_err().is_damage());
+        }
+    }
+
+    #[test]
+    fn packed_form_is_independent_of_earlier_values() {
+        let mut packer = Packer::new().unwrap();
+        for (value, oldest, form) in [(7, 1, 2), (0, 1, 1), (0, 6, 6), (7, 1, 2), (7, 1, 2)] {
+            let packed = packer.pack_from(Level::new(oldest), &Later(value)).unwrap();
+            assert_eq!(packed.level, Level::new(form));
+            assert!(packed.unpack::<Later>("it").unwrap() == Later(value));
         }
     }
 

@@ -8,18 +8,47 @@
 
 use std::{
     cell::{Cell, RefCell},
-    hash::Hash,
+    hash::{BuildHasher, Hash, RandomState},
     sync::Arc,
     thread::LocalKey,
 };
 
+use hashbrown::HashTable;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Level, level::NUMBERED};
 
-// These are never iterated, so their random order has no effect.
-#[allow(clippy::disallowed_types)]
-type Numbers = std::collections::HashMap<Arc<str>, usize>;
+/// The texts that a table has room for at first: the titles and SKUs of a usual page.
+const NUMBERS_CAPACITY: usize = 200;
+
+/// The texts of a packed record, each with its hash and its number.
+struct Numbers {
+    table: HashTable<(u64, Arc<str>, usize)>,
+    /// Random, because clients choose the texts. The numbers do not depend on it.
+    seed: u64,
+}
+
+impl Default for Numbers {
+    fn default() -> Self {
+        let seed = RandomState::new().hash_one(());
+        Self { table: HashTable::with_capacity(NUMBERS_CAPACITY), seed }
+    }
+}
+
+impl Numbers {
+    /// The number of a text that has occurred before. A new one gets the next number.
+    fn find_or_add(&mut self, text: &Arc<str>) -> Option<usize> {
+        let (hash, next) = (xxh3_64_with_seed(text.as_bytes(), self.seed), self.table.len());
+        let found = self.table.find(hash, |(_, known, _)| known == text).map(|entry| entry.2);
+        if found.is_none() {
+            self.table.insert_unique(hash, (hash, Arc::clone(text), next), |entry| entry.0);
+        }
+        found
+    }
+}
+
+// It is never iterated, so its random order has no effect.
 #[allow(clippy::disallowed_types)]
 type Set<T> = std::collections::HashSet<Arc<T>>;
 
@@ -130,11 +159,7 @@ pub(crate) mod numbered {
     #[inline(never)]
     fn number<S: Serializer>(text: &Arc<str>, to: S) -> Result<S::Ok, S::Error> {
         let numbered = WRITTEN.with_borrow_mut(|numbers| {
-            let numbers = numbers.as_mut()?;
-            Some(numbers.get(text).copied().map(Text::Repeated).unwrap_or_else(|| {
-                numbers.insert(Arc::clone(text), numbers.len());
-                Text::New(&**text)
-            }))
+            Some(numbers.as_mut()?.find_or_add(text).map_or(Text::New(&**text), Text::Repeated))
         });
         match numbered {
             Some(numbered) => numbered.serialize(to),

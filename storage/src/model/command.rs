@@ -45,10 +45,9 @@ impl Proposal {
 
     /// The bytes of a proposal with these fields.
     pub fn encode_parts(stamp_ms: LogTimeMs, key: Option<&KeyClaim>, command: &Command) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(96);
-        bytes.push(0);
+        let mut bytes = Vec::new();
         // The fields in their order.
-        let level = codec::encode_into(&(stamp_ms, key, command), &mut bytes);
+        let level = codec::encode_after(1, &(stamp_ms, key, command), &mut bytes);
         bytes[0] = level.number();
         bytes
     }

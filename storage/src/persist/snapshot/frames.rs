@@ -39,9 +39,7 @@ impl<'a> FrameWriter<'a> {
     }
 
     pub(super) fn frame(&mut self, key: Key, record: &Record) -> Result<()> {
-        let mut body = key.encode(0).to_vec();
-        body.extend_from_slice(&record.bytes);
-        self.sealed(record.level, &body)?;
+        self.sealed(&codec::seal_joined(record.level, &key.encode(0), &record.bytes))?;
         self.frames += 1;
         Ok(())
     }
@@ -55,8 +53,7 @@ impl<'a> FrameWriter<'a> {
         self.frame(key, &packed)
     }
 
-    fn sealed(&mut self, level: Level, body: &[u8]) -> Result<()> {
-        let sealed = codec::seal_body(level, body);
+    fn sealed(&mut self, sealed: &[u8]) -> Result<()> {
         let length = u32::try_from(sealed.len())
             .ok()
             .filter(|_| sealed.len() <= codec::RECORD_BYTES_MAX)
@@ -66,14 +63,14 @@ impl<'a> FrameWriter<'a> {
                 limit: codec::RECORD_BYTES_MAX,
             })?;
         self.raw(&length.to_le_bytes())?;
-        self.raw(&sealed)
+        self.raw(sealed)
     }
 
     pub(super) fn end(mut self) -> Result<u64> {
         let mut body = vec![END];
         body.extend_from_slice(&self.frames.to_le_bytes());
         body.extend_from_slice(self.hasher.finalize().as_bytes());
-        self.sealed(Level::FIRST, &body)?;
+        self.sealed(&codec::seal_body(Level::FIRST, &body))?;
         self.out.flush().map_err(|e| Error::io("writing a snapshot", e))?;
         Ok(self.bytes)
     }
