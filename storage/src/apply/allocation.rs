@@ -2,7 +2,7 @@
 //! and the newest one loses missing units first.
 
 use crate::{
-    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, SaleTerms},
+    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, OrderId, SaleTerms},
     state::State,
 };
 
@@ -36,10 +36,11 @@ pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
     if missing > 0 {
         item.unallocate(missing);
     }
+    let mut order = OrderId::MAX;
     while missing > 0 {
-        let order = state.orders.amendments().newest_allocated(item.id);
-        let mut amendment =
-            state.orders.amendment_of(order.expect("allocated units have an order"));
+        let next = state.orders.amendments().newest_allocated(item.id, order);
+        order = next.expect("allocated units have an order");
+        let mut amendment = state.orders.amendment_of(order);
         for line in amendment.open.iter_mut().rev().filter(|line| line.item == item.id) {
             let units = line.allocated.min(missing);
             line.allocated -= units;

@@ -51,9 +51,9 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
     let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
     fetch_amendments(state, [order])?;
     // A cancellation from before the level has left no amendment, but gives the order's version.
-    let has_refund =
-        state.orders.amendments().get(order).is_some_and(|row| row.cancel_refund.is_some());
-    let cancellations = if has_refund { Vec::new() } else { cancellations(state, [order])? };
+    let is_needed = state.orders.cancelled().contains_key(&order)
+        && state.amendment(order).is_none_or(|row| row.cancel_refund.is_none());
+    let cancellations = if is_needed { cancellations(state, [order])? } else { Vec::new() };
     Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
 }
 

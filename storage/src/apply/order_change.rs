@@ -9,8 +9,8 @@ use super::{
 };
 use crate::{
     model::{
-        ChangeKind, ChangeOrder, Event, Metadata, MetadataPatch, OrderChange, Outcome, Rejection,
-        Revision, Sale,
+        Amendment, ChangeKind, ChangeOrder, Event, Metadata, MetadataPatch, OrderChange, Outcome,
+        Rejection, Revision, Sale,
     },
     state::{Owner, State},
 };
@@ -77,7 +77,8 @@ pub(super) fn change_order(
         state.push_change(ChangeKind::Order, order, event);
     }
     // Read again, because returned units may have served this order, too.
-    let amendment = state.orders.amendment_of(order);
+    let unchanged = Amendment { order, ..Amendment::default() };
+    let amendment = state.amendment(order).map_or(&unchanged, Arc::as_ref);
     let version = amendment.index.max(current);
     Ok(Outcome::OrderChanged(Arc::new(Revision::of(amendment, version))))
 }

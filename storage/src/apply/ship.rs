@@ -26,7 +26,7 @@ pub(super) fn ship(
     if !changing.amendment.commits || to_ship(&changing.amendment).next().is_none() {
         return Err(WrongState::OrderShipped { order }.into());
     }
-    let mut wanted = changing.find_lines(named)?;
+    let mut wanted = Vec::from_iter(changing.find_lines(named)?);
     let Changing { amendment, sale, .. } = changing;
     if named.is_empty() {
         let all = |line: &OpenLine| (line.line as usize, (0, line.allocated + line.waiting));
@@ -61,6 +61,8 @@ pub(super) fn ship(
     amendment.open.retain(OpenLine::is_open);
     let (index, at_ms) = (changing.state.index(), changing.state.log_time_ms());
     let reference = reference.map(Arc::from);
+    // Most orders have one shipment.
+    amendment.shipments.reserve_exact(1);
     amendment.shipments.push(Shipment { lines, reference, index, at_ms, taken_back: None });
     // The shipment that completes an order may exceed the limits.
     if to_ship(amendment).next().is_some() {
@@ -69,7 +71,7 @@ pub(super) fn ship(
 
     // Nothing is refused from here on.
     changing.store();
-    for (id, (allocated, waiting)) in items {
+    for (&id, &(allocated, waiting)) in &items {
         if waiting == 0 {
             update_counts(changing.state, id, Event::Shipped, |item| item.allocated -= allocated);
             continue;

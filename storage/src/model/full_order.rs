@@ -39,10 +39,16 @@ pub struct Revision {
 }
 
 impl Revision {
-    pub(crate) fn of(amendment: Amendment, version: LogIndex) -> Self {
-        let Amendment { order, label, metadata, customer, reference, open, .. } = amendment;
-        let waiting = open.iter().filter(|line| line.waiting > 0).copied().collect();
-        Self { order, version, label, metadata, customer, reference, waiting }
+    pub(crate) fn of(amendment: &Amendment, version: LogIndex) -> Self {
+        Self {
+            order: amendment.order,
+            version,
+            label: amendment.label.clone(),
+            metadata: amendment.metadata.clone(),
+            customer: amendment.customer.clone(),
+            reference: amendment.reference.clone(),
+            waiting: amendment.open.iter().filter(|line| line.waiting > 0).copied().collect(),
+        }
     }
 }
 

@@ -18,7 +18,7 @@ use super::{PAGE_KINDS, encode_page, page_of};
 use crate::{
     Error, Result,
     disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
-    model::{OrderId, Pool},
+    model::{Amendment, OrderId, Pool},
     packed::{
         CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence,
         cold_amendments::{self, PageSummary, cold_page_of},
@@ -55,9 +55,9 @@ pub fn write(
     let packer = codec::Packer::for_readers(state.level())?;
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     let archived_below = cold_below(state);
-    let closed: Vec<OrderId> = state.orders.amendments().closed_below(archived_below).collect();
-    let cooled = writer.cool(history, state, &closed)?;
-    let amendments = &dirty.amendments | &closed.into_iter().map(page_of).collect();
+    let closed: Vec<_> = state.orders.amendments().closed_below(archived_below).collect();
+    let cooled = writer.cool(history, &closed)?;
+    let amendments = &dirty.amendments | &closed.iter().map(|row| page_of(row.order)).collect();
     let pages: [_; PAGE_KINDS.len()] =
         [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
     for (kind, pages) in PAGE_KINDS.into_iter().zip(pages) {
@@ -154,18 +154,16 @@ impl BatchWriter<'_> {
         }
     }
 
-    /// Moves the amendments of these orders to their cold pages. Returns the new summaries.
+    /// Moves these amendments to their cold pages. Returns the new summaries.
     fn cool(
         &mut self,
         history: &History,
-        state: &State,
-        orders: &[OrderId],
+        closed: &[&Arc<Amendment>],
     ) -> Result<Vec<(u64, Arc<PageSummary>)>> {
         let mut summaries = Vec::new();
-        for orders in orders.chunk_by(|one, next| cold_page_of(*one) == cold_page_of(*next)) {
-            let page = cold_page_of(orders[0]);
-            let newer =
-                orders.iter().filter_map(|order| state.orders.amendments().get(*order).cloned());
+        for newer in closed.chunk_by(|a, b| cold_page_of(a.order) == cold_page_of(b.order)) {
+            let page = cold_page_of(newer[0].order);
+            let newer = newer.iter().copied().cloned();
             let rows = cold_amendments::merged(history.cold_page(page)?, newer);
             let (records, summary) = cold_amendments::encode(page, &rows, &mut self.packer)?;
             for (key, record) in records {
@@ -222,5 +220,5 @@ fn cold_below(state: &State) -> OrderId {
     }
     let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;
     let end = *state.orders.ids_of_chunk(chunk).start();
-    state.orders.amendments().closed_below(end).nth(COOLED_MAX).unwrap_or(end)
+    state.orders.amendments().closed_below(end).nth(COOLED_MAX).map_or(end, |row| row.order)
 }

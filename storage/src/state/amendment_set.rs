@@ -3,7 +3,14 @@
 
 use std::{ops::RangeBounds, sync::Arc};
 
-use crate::model::{Amendment, ItemId, LogIndex, OpenLine, OrderId};
+use super::Entry;
+use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId};
+
+/// The newest orders are searched one by one. Those that are shipped at once never enter the list
+/// by item, which saves two changes of a tree for each line.
+const UNLISTED: u64 = 128;
+/// The orders that enter that list together.
+const LISTED_TOGETHER: u64 = 16;
 
 /// Orders by a key: an item, or the hash of a text.
 type Index = imbl::OrdSet<(u64, OrderId)>;
@@ -11,20 +18,24 @@ type Index = imbl::OrdSet<(u64, OrderId)>;
 /// Amendments by order. All other fields are derived from them.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct AmendmentSet {
-    rows: imbl::OrdMap<OrderId, Arc<Amendment>>,
-    /// The orders without unshipped units.
+    rows: imbl::OrdMap<OrderId, Entry<Amendment>>,
+    open_count: u64,
+    /// The orders below `swept_below` without unshipped units. The others need no list, because an
+    /// eviction looks at each of them once.
     closed: imbl::OrdSet<OrderId>,
+    swept_below: OrderId,
     /// By [`Amendment::keys`].
     texts: Index,
     /// By the items of which they have waiting units.
     waiting: Index,
-    /// By the items of which they have allocated units.
+    /// Those below `listed_below`, by the items of which they have allocated units.
     allocated: Index,
+    listed_below: OrderId,
 }
 
 impl AmendmentSet {
     pub(crate) fn get(&self, order: OrderId) -> Option<&Arc<Amendment>> {
-        self.rows.get(&order)
+        self.rows.get(&order).map(|(row, _)| row)
     }
 
     /// The amendments of a range of orders.
@@ -32,17 +43,18 @@ impl AmendmentSet {
         &self,
         orders: impl RangeBounds<OrderId>,
     ) -> impl DoubleEndedIterator<Item = &Arc<Amendment>> {
-        self.rows.range(orders).map(|(_, row)| row)
+        self.rows.range(orders).map(|(_, (row, _))| row)
     }
 
     /// The number of orders with unshipped units.
     pub(crate) fn open_count(&self) -> u64 {
-        (self.rows.len() - self.closed.len()) as u64
+        self.open_count
     }
 
-    /// The closed orders with numbers below this one.
-    pub(crate) fn closed_below(&self, end: OrderId) -> impl Iterator<Item = OrderId> {
-        self.closed.range(..end).copied()
+    /// The amendments of the closed orders with numbers below this one.
+    pub(crate) fn closed_below(&self, end: OrderId) -> impl Iterator<Item = &Arc<Amendment>> {
+        let swept = self.closed.range(..end).filter_map(|order| self.get(*order));
+        swept.chain(self.range(self.swept_below.min(end)..end).filter(|row| row.open.is_empty()))
     }
 
     /// Whether one of the orders from `first` to `last` has a text with this key.
@@ -55,60 +67,96 @@ impl AmendmentSet {
         self.waiting.range((item, 0)..=(item, OrderId::MAX)).next().map(|(_, order)| *order)
     }
 
-    /// The newest order with allocated units of an item.
-    pub(crate) fn newest_allocated(&self, item: ItemId) -> Option<OrderId> {
-        self.allocated.range((item, 0)..=(item, OrderId::MAX)).next_back().map(|(_, order)| *order)
+    /// The newest order below a number with allocated units of an item.
+    pub(crate) fn newest_allocated(&self, item: ItemId, end: OrderId) -> Option<OrderId> {
+        let mut unlisted = self.range(self.listed_below.min(end)..end);
+        match unlisted.rfind(|row| allocated_items(row).any(|own| own == item)) {
+            Some(row) => Some(row.order),
+            None => self.allocated.range((item, 0)..(item, end)).next_back().map(|(_, id)| *id),
+        }
     }
 
-    /// Stores an amendment, and returns the one that it replaces.
-    pub(crate) fn insert(&mut self, row: Arc<Amendment>) -> Option<Arc<Amendment>> {
-        let before = self.rows.insert(row.order, Arc::clone(&row));
-        self.reindex(row.order, before.as_deref(), Some(&row));
-        before
+    /// Stores an amendment. Returns its hash, less the hash of the amendment that it replaces.
+    pub(crate) fn insert(&mut self, row: &Arc<Amendment>) -> u128 {
+        self.list_below(row.order.saturating_sub(UNLISTED) / LISTED_TOGETHER * LISTED_TOGETHER);
+        let hash = row.hash();
+        let before = self.rows.insert(row.order, (Arc::clone(row), hash.to_le_bytes()));
+        self.reindex(row.order, before.as_ref().map(|(row, _)| &**row), Some(row));
+        hash.wrapping_sub(before.map_or(0, |(_, hash)| u128::from_le_bytes(hash)))
+    }
+
+    fn list_below(&mut self, end: OrderId) {
+        if end > self.listed_below {
+            for (order, (row, _)) in self.rows.range(self.listed_below..end) {
+                self.allocated.extend(allocated_items(row).map(|item| (item, *order)));
+            }
+            self.listed_below = end;
+        }
     }
 
     /// Removes the amendments of closed orders below a number that have not changed after a log
     /// index.
     pub(crate) fn evict(&mut self, end: OrderId, index: LogIndex) {
-        for order in self.closed.clone().range(..end) {
-            if self.rows.get(order).is_some_and(|row| row.index <= index) {
-                let before = self.rows.remove(order);
-                self.reindex(*order, before.as_deref(), None);
+        let closed: Vec<_> = self.closed_below(end).map(|row| (row.order, row.index)).collect();
+        for (order, changed) in closed {
+            if changed > index {
+                self.closed.insert(order);
+            } else if let Some((before, _)) = self.rows.remove(&order) {
+                self.reindex(order, Some(&before), None);
             }
         }
+        self.swept_below = self.swept_below.max(end);
     }
 
     fn reindex(&mut self, order: OrderId, before: Option<&Amendment>, after: Option<&Amendment>) {
         let rows = [before, after];
-        match rows.map(|row| row.is_some_and(|row| row.open.is_empty())) {
-            [false, true] => self.closed.insert(order),
-            [true, false] => self.closed.remove(&order),
-            [true, true] | [false, false] => None,
-        };
-        update(&mut self.texts, order, rows.map(|row| row.into_iter().flat_map(Amendment::keys)));
-        let items = |units: fn(&OpenLine) -> u64| {
-            rows.map(move |row| {
-                let lines = row.map_or(&[][..], |row| &row.open);
-                lines.iter().filter(move |line| units(line) > 0).map(|line| line.item)
-            })
-        };
-        update(&mut self.waiting, order, items(|line| line.waiting));
-        update(&mut self.allocated, order, items(OpenLine::counted));
+        let open = |row: Option<&Amendment>| u64::from(row.is_some_and(|row| !row.open.is_empty()));
+        self.open_count = self.open_count + open(after) - open(before);
+        if order < self.swept_below {
+            match after.is_some_and(|row| row.open.is_empty()) {
+                true => self.closed.insert(order),
+                false => self.closed.remove(&order),
+            };
+        }
+        update(&mut self.texts, order, rows, Amendment::keys);
+        update(&mut self.waiting, order, rows, |row| items(row, |line| line.waiting));
+        if order < self.listed_below {
+            update(&mut self.allocated, order, rows, allocated_items);
+        }
     }
 
     /// Whether the indexes match the amendments.
     pub(crate) fn is_consistent(&self) -> bool {
-        let mut rebuilt = Self::default();
-        for row in self.rows.values() {
-            rebuilt.insert(Arc::clone(row));
+        let Self { swept_below, listed_below, .. } = *self;
+        let mut rebuilt = Self { swept_below, listed_below, ..Self::default() };
+        for row in self.range(..) {
+            rebuilt.insert(row);
         }
         rebuilt == *self
     }
 }
 
+/// The items of the open lines that have units of some kind.
+fn items(row: &Amendment, units: impl Fn(&OpenLine) -> u64) -> impl Iterator<Item = ItemId> {
+    row.open.iter().filter(move |line| units(line) > 0).map(|line| line.item)
+}
+
+fn allocated_items(row: &Amendment) -> impl Iterator<Item = ItemId> {
+    items(row, OpenLine::counted)
+}
+
 /// Replaces the keys of an order. Touches only those that differ, because an order can have a
 /// thousand lines of which one changes.
-fn update(index: &mut Index, order: OrderId, [before, after]: [impl Iterator<Item = u64>; 2]) {
+fn update<'a, I: Iterator<Item = u64>>(
+    index: &mut Index,
+    order: OrderId,
+    rows: [Option<&'a Amendment>; 2],
+    keys: impl Fn(&'a Amendment) -> I,
+) {
+    if rows.iter().all(|row| row.is_none_or(|row| keys(row).next().is_none())) {
+        return;
+    }
+    let [before, after] = rows.map(|row| row.into_iter().flat_map(&keys));
     let mut before: Vec<(u64, bool)> = before.map(|key| (key, false)).collect();
     before.sort_unstable();
     before.dedup();
@@ -120,5 +168,41 @@ fn update(index: &mut Index, order: OrderId, [before, after]: [impl Iterator<Ite
     }
     for (key, _) in before.into_iter().filter(|(_, stays)| !stays) {
         index.remove(&(key, order));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use rand::{Rng, SeedableRng};
+
+    use super::*;
+    use crate::model::OrderLine;
+
+    /// Orders are opened and closed on both sides of the two bounds, while these advance.
+    #[test]
+    fn lookups_equal_scans() {
+        let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
+        let (mut set, mut model) = (AmendmentSet::default(), BTreeMap::new());
+        for index in 1..1500u64 {
+            let [order, end] = [(); 2].map(|()| index.saturating_sub(random.random_range(0..400)));
+            let item = random.random_range(0..20);
+            let line = OpenLine { item, allocated: 1, ..OpenLine::of(0, &OrderLine::default()) };
+            let open = vec![line; random.random_range(0..3)];
+            let row = Arc::new(Amendment { order, index, open, ..Amendment::default() });
+            let before = model.insert(order, Arc::clone(&row)).map_or(0, |row| row.hash());
+            assert_eq!(set.insert(&row), row.hash().wrapping_sub(before));
+            if index.is_multiple_of(50) {
+                set.evict(end, index - 30);
+                model
+                    .retain(|id, row| *id >= end || !row.open.is_empty() || row.index > index - 30);
+                assert!(set.range(..).eq(model.values()) && set.is_consistent());
+            }
+            let below = || model.range(..end).map(|(_, row)| row);
+            assert!(set.closed_below(end).eq(below().filter(|row| row.open.is_empty())));
+            let newest = below().rfind(|row| row.open.contains(&line));
+            assert_eq!(set.newest_allocated(item, end), newest.map(|row| row.order));
+        }
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     Result,
     disk::level::COLD_AMENDMENTS,
     model::{
-        Amendment, Cancellation, FullOrder, Hashed, Order, OrderId, OrderNumbers, OrderStatus,
+        Amendment, Cancellation, FullOrder, Order, OrderId, OrderNumbers, OrderStatus,
         PersonalFields, RefundRow, StateHash, UsedFields,
     },
     packed::{
@@ -314,16 +314,13 @@ impl Orders {
         }
         self.fields.amend(&amendment);
         self.dirty.push(amendment.order);
-        self.amendments_sum += amendment.hash();
-        if let Some(before) = self.amendments.insert(Arc::new(amendment)) {
-            self.amendments_sum -= before.hash();
-        }
+        self.amendments_sum += self.amendments.insert(&Arc::new(amendment));
     }
 
     /// Brings a cold amendment back into memory, for a change.
     pub(crate) fn recall(&mut self, row: &Arc<Amendment>) {
         self.undo.add(row.order, Arc::clone(row));
-        self.amendments.insert(Arc::clone(row));
+        self.amendments.insert(row);
     }
 
     pub(crate) fn push_refund(&mut self, row: RefundRow) {

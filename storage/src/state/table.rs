@@ -11,7 +11,7 @@ use crate::{model::Hashed, packed::Sequence};
 
 /// A record with its hash. Hashing is half of the work of a sale, so a change does not encode the
 /// old record again. The hash is in bytes, because a number would need padding.
-type Entry<T> = (Arc<T>, [u8; 16]);
+pub(super) type Entry<T> = (Arc<T>, [u8; 16]);
 
 /// Records that change, by number.
 #[derive(Debug, Clone)]

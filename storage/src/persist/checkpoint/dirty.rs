@@ -36,8 +36,11 @@ impl DirtyPages {
 
     /// Adds the page of a reservation. Returns the bytes of titles that this may add.
     pub(crate) fn add_reservation(&mut self, state: &State, id: ReservationId) -> usize {
-        let ids = if self.reservations.insert(page_of(id)) { ids_of(page_of(id)) } else { id..=id };
-        state.holds.all().range(ids).map(|(_, row)| title_bytes(&row.lines)).sum()
+        let (all, page) = (state.holds.all(), page_of(id));
+        match self.reservations.insert(page) {
+            true => all.range(ids_of(page)).map(|(_, row)| title_bytes(&row.lines)).sum(),
+            false => all.get(&id).map_or(0, |row| title_bytes(&row.lines)),
+        }
     }
 
     /// Adds the pages of another set.
