@@ -56,8 +56,9 @@ const AMPLIFICATION: u64 = 4;
 /// The accesses after which a shard of sled's cache evicts.
 const ACCESSES_PER_EVICTION: usize = 64;
 /// A read counts as one access for each of these bytes. Sequential reads then exceed the limit of
-/// the cache by at most 256 × 64 × 512 bytes, or 8 MiB.
-const BYTES_PER_ACCESS: usize = 512;
+/// the cache by at most 256 × 64 × 2 KiB, or 32 MiB. With fewer bytes, the repeated lookups would
+/// be most of the work of a read.
+const BYTES_PER_ACCESS: usize = 2 << 10;
 
 /// The writes of a batch whose garbage one collection frees, at least.
 const WRITES_PER_COLLECTION: usize = 16;
