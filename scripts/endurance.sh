@@ -4,18 +4,19 @@
 #
 #   scripts/endurance.sh                       ten million orders, a lag of a million entries
 #   ORDERS=200000 ENTRIES=50000 FILL_SECONDS=10 scripts/endurance.sh     a quick run
-#   GROWTH_ONLY=1 scripts/endurance.sh         only the growth of the memory
+#   GROWTH_ONLY=1 scripts/endurance.sh         only the checks of the memory
 #   NODES=1 scripts/endurance.sh               the same on a single node, in a temporary directory
 #
 # With three nodes it uses the cluster of this checkout, and runs `make cluster-reset` at the start
 # and at the end. It prints each result immediately. BIN_DIR names a directory with the programs,
 # and skips the build.
 #
-# First, it fills the store with orders that are placed with `commit_until_shipped`, labelled and
-# shipped. It exits with 1 if a node grows by more than GROWTH_MAX_MB from FIRST_ORDERS (a tenth) to
-# ORDERS. Then it measures the effect of snapshots, purges and backups on single orders, and shows
-# the term, which changes with each election. The speed of a machine can change within an hour, so
-# compared values come from interleaved runs, or from different seconds of one run.
+# First, it fills the store with orders that are placed with `commit_until_shipped` and shipped. It
+# exits with 1 if a node grows by more than GROWTH_MAX_MB from FIRST_ORDERS (a tenth) to ORDERS, or
+# if KEYS idempotency keys then take more than KEYS_MAX_MB. Then it measures the effect of
+# snapshots, purges and backups on single orders, and shows the term, which changes with each
+# election. The speed of a machine can change within an hour, so compared values come from
+# interleaved runs, or from different seconds of one run.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -23,13 +24,19 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 ORDERS=${ORDERS:-10000000}
 FIRST_ORDERS=${FIRST_ORDERS:-$((ORDERS / 10))}
 GROWTH_MAX_MB=${GROWTH_MAX_MB:-100}
+KEYS=${KEYS:-$((ORDERS < 10000000 ? ORDERS : 10000000))}
+KEYS_MAX_MB=${KEYS_MAX_MB:-500}
 NODES=${NODES:-3}
 ENTRIES=${ENTRIES:-1000000}
 FILL_SECONDS=${FILL_SECONDS:-300}
 RUNS=${RUNS:-3}
 URL=http://127.0.0.1:8101
-if [[ $NODES != [13] ]] || ((FIRST_ORDERS < 1 || FIRST_ORDERS >= ORDERS)); then
-    echo "cannot run: NODES must be 1 or 3, and FIRST_ORDERS from 1 to ORDERS - 1" >&2
+# Keys and changes grow up to their limits. An order has two keys and more changes, so both have
+# reached this limit at the first size.
+limit=$((FIRST_ORDERS < 1000000 ? FIRST_ORDERS : 1000000))
+if [[ $NODES != [13] ]] || ((FIRST_ORDERS < 1 || FIRST_ORDERS >= ORDERS || KEYS <= limit)); then
+    echo "cannot run: NODES must be 1 or 3, FIRST_ORDERS from 1 to ORDERS - 1," \
+        "and KEYS above $limit" >&2
     exit 2
 fi
 BIN="${BIN_DIR:-${CARGO_TARGET_DIR:-target}/release}/pygmy"
@@ -158,14 +165,53 @@ summary() {
         }' "$work/seconds"
 }
 
-# fill FROM TO: adds the orders between these sizes, and requires that the keys are at their limit.
+# is_building NODE: succeeds while the node builds a snapshot.
+is_building() {
+    local log=run/$1/log
+    [[ -z $single ]] || log=$work/log
+    [[ $(grep -oE '(building|built) a snapshot' "$log" | tail -1) == building* ]]
+}
+
+# Sets `now_mb` to the lowest memory of each node during 20 s without a snapshot. The rows that wait
+# for a checkpoint, and those that a snapshot holds, depend on the load and not on the store's size.
+measure() {
+    local node mb calm_since=$SECONDS deadline=$((SECONDS + 600))
+    now_mb=()
+    while ((SECONDS < calm_since + 20 && SECONDS < deadline)); do
+        # The allocator returns free memory only while it is used, so keep checkpoints coming.
+        "$BIN" policy set "change_history=$limit" --url "$URL" >/dev/null
+        sleep 1
+        for node in "${nodes[@]}"; do
+            if is_building "$node"; then calm_since=$SECONDS; fi
+            mb=$(memory "$node")
+            ((mb > ${now_mb[$node]:-$mb})) || now_mb[$node]=$mb
+        done
+    done
+}
+
+# check_growth WHAT MAX_MB: measures again, and compares each node with the measurement before.
+check_growth() {
+    local node growth verdict
+    local -A before_mb
+    for node in "${nodes[@]}"; do before_mb[$node]=${now_mb[$node]}; done
+    measure
+    for node in "${nodes[@]}"; do
+        growth=$((now_mb[$node] - before_mb[$node]))
+        verdict=ok
+        ((growth <= $2)) || verdict=FAILED status=1
+        say "$verdict: with $1, $node has grown by $growth MB from ${before_mb[$node]} MB;" \
+            "at most $2 MB are allowed"
+    done
+}
+
+# fill COUNT KIND: adds orders of a kind, and requires that the keys are at their limit.
 fill() {
     local from=$SECONDS leader
     leader=$("$BIN" cluster status --json --url "$URL" | grep -o '"leader": *"node[1-3]' || echo 1)
-    "${BIN%/*}/pygmy-chaos" fill --node "127.0.0.1:810${leader: -1}" --orders $(($2 - $1))
-    say "$2 orders are placed, labelled and shipped after $((SECONDS - from)) s; term $(term)"
-    # Meanwhile the followers catch up, and the last checkpoint is written.
-    sleep 10
+    "${BIN%/*}/pygmy-chaos" fill --node "127.0.0.1:810${leader: -1}" --orders "$1" --with "$2"
+    say "added $1 orders ($2) in $((SECONDS - from)) s; term $(term)"
+    # The leader looks at the keys five times a second.
+    sleep 3
     if [[ $("$BIN" cluster status --json --url "$URL") != *key_limit* ]]; then
         say "cannot compare the memory: the cluster status has no warning about key_limit"
         exit 2
@@ -181,23 +227,18 @@ else
     scripts/cluster.sh up >/dev/null
     nodes=(node1 node2 node3)
 fi
-# Keys and changes grow up to their limits, a million each by default. An order has three keys and
-# more changes, so both limits are reached at the first size.
-limit=$((FIRST_ORDERS < 1000000 ? FIRST_ORDERS : 1000000))
 "$BIN" policy set "key_limit=$limit" "change_history=$limit" --url "$URL" >/dev/null
 
-declare -A first_mb
+declare -A now_mb
 status=0
-fill 0 "$FIRST_ORDERS"
-for node in "${nodes[@]}"; do first_mb[$node]=$(memory "$node"); done
-fill "$FIRST_ORDERS" "$ORDERS"
-for node in "${nodes[@]}"; do
-    growth=$(($(memory "$node") - first_mb[$node]))
-    verdict=ok
-    ((growth <= GROWTH_MAX_MB)) || verdict=FAILED status=1
-    say "$verdict: $node has grown by $growth MB from ${first_mb[$node]} MB;" \
-        "at most $GROWTH_MAX_MB MB are allowed"
-done
+fill "$FIRST_ORDERS" shipped
+measure
+fill $((ORDERS - FIRST_ORDERS)) shipped
+check_growth "$((ORDERS - FIRST_ORDERS)) more orders" "$GROWTH_MAX_MB"
+"$BIN" policy set "key_limit=$KEYS" --url "$URL" >/dev/null
+fill $((KEYS - limit)) keys
+# The store had some of the keys before, so the others get their share of the limit.
+check_growth "$((KEYS - limit)) more keys" $((KEYS_MAX_MB * (KEYS - limit) / KEYS))
 ((NODES > 1)) || exit "$status"
 if [[ -n ${GROWTH_ONLY:-} ]]; then
     scripts/cluster.sh reset >/dev/null
@@ -281,5 +322,5 @@ say "orders/s with two nodes: $before; during the catch-up of node3: $catching_u
 cut -d' ' -f2 "$work/during" | tr '\n' ' '
 echo
 scripts/cluster.sh reset >/dev/null
-((status == 0)) || say "FAILED: a node has grown by more than $GROWTH_MAX_MB MB"
+((status == 0)) || say "FAILED: a node has grown by more than is allowed"
 exit "$status"

@@ -1,6 +1,6 @@
-//! Fills a running store with orders that are placed, labelled and shipped, for `make endurance`.
+//! Fills a running store with orders or with idempotency keys, for `make endurance`.
 //!
-//! Orders are placed in batches, and changed one by one. Each order uses three idempotency keys.
+//! Orders are placed in batches, and changed one by one. Each order and each change has a key.
 
 use std::{cell::Cell, net::SocketAddr, ops::Range, time::Duration};
 
@@ -8,7 +8,8 @@ use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use http::Method;
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use crate::client::{Client, Reply};
@@ -16,21 +17,48 @@ use crate::client::{Client, Reply};
 const BATCH_PATH: &str = "/v1/orders/batch";
 /// The orders of a batch.
 const BATCH: u64 = 50;
+/// One of this many orders gets a label. That is enough for every page of amendments to have some.
+const LABELLED: u64 = 10;
 /// The numbers of the items, above those of the example catalog.
 const ITEMS: Range<u64> = 2_000_000_001..2_000_000_101;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of all attempts of a write, which may include an election.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Adds orders to the store of this node. `commit_until_shipped` is on meanwhile, and off after it.
-pub async fn fill(node: SocketAddr, orders: u64, clients: u32) -> Result<()> {
+/// What a store is filled with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Filling {
+    /// Orders with references, which are shipped; some get a label
+    Shipped,
+    /// Orders that leave nothing in memory but their idempotency keys
+    Keys,
+}
+
+#[derive(Deserialize)]
+struct BatchReply {
+    results: Vec<Placed>,
+}
+
+#[derive(Deserialize)]
+struct Placed {
+    order: Numbered,
+}
+
+#[derive(Deserialize)]
+struct Numbered {
+    id: u64,
+}
+
+/// Adds orders to the store of this node. `commit_until_shipped` is off afterwards.
+pub async fn fill(node: SocketAddr, orders: u64, clients: u32, with: Filling) -> Result<()> {
+    let ships = with == Filling::Shipped;
     let writer = || Writer {
         client: Client::new([node].into(), ATTEMPT_TIMEOUT),
         id: rand::random(),
         number: 0,
     };
     let policy = |is_on: bool| json!({"commit_until_shipped": is_on}).to_string();
-    writer().write(Method::PUT, "/v1/policy/stock", policy(true)).await?;
+    writer().write(Method::PUT, "/v1/policy/stock", policy(ships)).await?;
     for id in ITEMS {
         let item = json!({"title": "Item", "topic": "Misc", "price_cents": 100, "stock": orders});
         writer().write(Method::PUT, &format!("/v1/items/{id}"), item.to_string()).await?;
@@ -40,7 +68,7 @@ pub async fn fill(node: SocketAddr, orders: u64, clients: u32) -> Result<()> {
         let mut writer = writer();
         while next.get() < orders {
             let first = next.replace(orders.min(next.get() + BATCH));
-            writer.sell(first..next.get()).await?;
+            writer.sell(first..next.get(), ships).await?;
         }
         anyhow::Ok(())
     }))
@@ -62,21 +90,24 @@ impl Writer {
         format!("{:x}-{}", self.id, self.number)
     }
 
-    async fn sell(&mut self, numbers: Range<u64>) -> Result<()> {
+    async fn sell(&mut self, numbers: Range<u64>, ships: bool) -> Result<()> {
         let order = |number: u64| {
             let (item, key) = (ITEMS.start + number % (ITEMS.end - ITEMS.start), self.next_key());
-            let line = json!({"item": item, "quantity": 1});
-            json!({"lines": [line], "reference": key, "idempotency_key": key})
+            let lines = format!(r#""lines":[{{"item":{item},"quantity":1}}]"#);
+            let reference = if ships { format!(r#","reference":"{key}""#) } else { String::new() };
+            format!(r#"{{{lines},"idempotency_key":"{key}"{reference}}}"#)
         };
-        let orders: Vec<Value> = numbers.map(order).collect();
-        let batch = json!({"atomic": true, "orders": orders}).to_string();
-        let reply: Value = self.write(Method::POST, BATCH_PATH, batch).await?.json()?;
-        let results = reply["results"].as_array().context("a batch has no results")?;
-        ensure!(results.len() == orders.len(), "a batch has too few results: {reply}");
-        for result in results {
-            let id =
-                result["order"]["id"].as_u64().with_context(|| format!("refused: {result}"))?;
-            self.write(Method::PATCH, &format!("/v1/orders/{id}"), r#"{"label":"paid"}"#).await?;
+        let orders: Vec<String> = numbers.map(order).collect();
+        let batch = format!(r#"{{"atomic":true,"orders":[{}]}}"#, orders.join(","));
+        let reply = self.write(Method::POST, BATCH_PATH, batch).await?;
+        let refusal = || format!("a batch is refused: {}", String::from_utf8_lossy(&reply.body));
+        let BatchReply { results } = reply.json().with_context(refusal)?;
+        ensure!(results.len() == orders.len(), refusal());
+        for id in results.iter().map(|placed| placed.order.id).filter(|_| ships) {
+            if id.is_multiple_of(LABELLED) {
+                let path = format!("/v1/orders/{id}");
+                self.write(Method::PATCH, &path, r#"{"label":"paid"}"#).await?;
+            }
             self.write(Method::POST, &format!("/v1/orders/{id}/ship"), "").await?;
         }
         Ok(())

@@ -12,7 +12,7 @@ use pygmy_chaos::{
     cluster::{ClusterSpec, Storage},
     failover::failover,
     faults::FaultKind,
-    fill::fill,
+    fill::{Filling, fill},
     gaps::median,
     history::NodeIndex,
     load::{LoadSpec, Retry},
@@ -44,7 +44,7 @@ enum Command {
     /// Upgrade a cluster of an older build member by member, under load through facades of both
     /// builds
     Upgrade(UpgradeArgs),
-    /// Fill a running store with orders that are placed, labelled and shipped
+    /// Fill a running store with shipped orders or with idempotency keys
     Fill(FillArgs),
 }
 
@@ -56,6 +56,9 @@ struct FillArgs {
     /// Number of orders to add
     #[arg(long)]
     orders: u64,
+    /// Kind of the orders
+    #[arg(long, value_enum, default_value_t = Filling::Shipped)]
+    with: Filling,
     /// Number of clients, each with one request at a time
     #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     clients: u32,
@@ -235,7 +238,9 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Some(Command::Failover(args)) => measure_failover(args).await,
         Some(Command::Bench(args)) => measure(args).await,
         Some(Command::Upgrade(args)) => upgrade_cluster(args).await,
-        Some(Command::Fill(args)) => fill(args.node, args.orders, args.clients).await.map(|()| 0),
+        Some(Command::Fill(args)) => {
+            fill(args.node, args.orders, args.clients, args.with).await.map(|()| 0)
+        }
     }
 }
 
