@@ -48,7 +48,7 @@ struct Calls {
     goaway: bool,
 }
 
-/// Hashes the numbers of calls. The client counts them itself, so nobody can choose collisions.
+/// Hashes the numbers of calls. The client counts them itself, so no peer can choose collisions.
 #[derive(Default)]
 struct NumberHasher(u64);
 
