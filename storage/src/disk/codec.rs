@@ -52,7 +52,7 @@ impl Record {
     /// Encodes a value.
     pub fn of<T: Serialize + ?Sized>(value: &T) -> Self {
         let mut bytes = Vec::new();
-        let level = encode_into(value, &mut bytes);
+        let level = encode_after(0, value, &mut bytes);
         Self { level, bytes }
     }
 
@@ -97,7 +97,7 @@ impl Record {
 /// values.
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::new();
-    let level = encode_into(value, &mut bytes);
+    let level = encode_after(0, value, &mut bytes);
     if level > Level::FIRST {
         bytes.push(level.number());
     }
@@ -105,8 +105,13 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 }
 
 /// Appends an encoded value to a buffer, in the oldest form that can hold it. Returns the level of
-/// that form.
+/// that form. Quickest for a value of the first form, and a buffer with room for it.
 pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Level {
+    let begin = bytes.len();
+    if encode_form(Level::FIRST, value, bytes).1.complete == Level::FIRST {
+        return Level::FIRST;
+    }
+    bytes.truncate(begin);
     encode_after(0, value, bytes)
 }
 
@@ -116,7 +121,7 @@ pub(crate) fn encode_after<T: Serialize + ?Sized>(
     value: &T,
     bytes: &mut Vec<u8>,
 ) -> Level {
-    // A pass that only counts is cheap. With all fields, it finds the form and bounds the length.
+    // A pass that only counts, with all fields, finds the form, and bounds the length.
     let mut counter = Scratch { bytes: [], length: 0 };
     let level = counter.fill(Level::new(u8::MAX), value);
     // `encode` appends one byte.
@@ -488,6 +493,15 @@ mod tests {
         for damaged in [&packed.bytes[..length - 1], b"no frame"] {
             let damaged = Record { bytes: damaged.to_vec(), ..packed };
             assert!(damaged.unpack::<Vec<String>>("it").unwrap_err().is_damage());
+        }
+    }
+
+    #[test]
+    fn appended_value_equals_its_record() {
+        for value in [(5u8, Later(0)), (5, Later(7))] {
+            let mut bytes = vec![9];
+            let level = encode_into(&value, &mut bytes);
+            assert_eq!(Record { level, bytes: bytes.split_off(1) }, Record::of(&value));
         }
     }
 
