@@ -58,8 +58,8 @@ pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
 pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     let mut details = api::ItemDetails::default();
     details.id = item.id;
-    details.title = item.title.to_string();
-    details.topic = item.topic.to_string();
+    details.title = String::from(&*item.title);
+    details.topic = String::from(&*item.topic);
     details.price_cents = item.price_cents;
     details.stock = item.on_hand();
     details.reserved = item.reserved;

@@ -170,7 +170,7 @@ fn line(line: &OrderLine) -> api::OrderLineDetails {
     let mut details = api::OrderLineDetails::default();
     details.item = line.item;
     details.sku = line.sku().map(str::to_owned);
-    details.title = line.title.to_string();
+    details.title = String::from(&*line.title);
     details.quantity = line.quantity;
     details.requires_shipping = line.requires_shipping;
     details.unit_price_cents = line.unit_price_cents;
