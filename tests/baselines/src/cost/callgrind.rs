@@ -14,12 +14,14 @@ pub(super) struct Totals {
     pub(super) system_calls: u64,
 }
 
-/// The command that precedes the program.
+/// The arguments of env(1) that precede the program.
 pub(super) fn command(preload: &Preload) -> Vec<String> {
+    // Valgrind counts the C library's `rep movsb` once for each byte.
+    let copies = "GLIBC_TUNABLES=glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-AVX2,-AVX,-ERMS,-FSRM";
     let valgrind = "valgrind --tool=callgrind --instr-atstart=no --collect-systime=yes \
                     --compress-strings=no";
     let file = format!("--callgrind-out-file={}", preload.path("%p.profile"));
-    valgrind.split(' ').map(str::to_owned).chain([file]).collect()
+    [copies].into_iter().chain(valgrind.split(' ')).map(str::to_owned).chain([file]).collect()
 }
 
 /// Starts to count the server with this process id.
