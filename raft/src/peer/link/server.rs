@@ -165,7 +165,8 @@ async fn read_calls(
             continue;
         };
         let Ok(permit) = permits.clone().acquire_owned().await else { return Ok(()) };
-        let Some(mut reply) = answer(body.freeze()) else { return Ok(()) };
+        // As a `Vec`, the body has memory of its own: a slice would keep the whole read buffer.
+        let Some(mut reply) = answer(Vec::from(body).into()) else { return Ok(()) };
         // Polled here once, in the order of arrival: an append reaches the Raft core before the
         // next one is read.
         match futures_util::poll!(&mut reply) {
@@ -242,6 +243,17 @@ pub(super) mod tests {
         let called = Instant::now();
         tokio::io::copy(&mut near, &mut tokio::io::sink()).await.unwrap();
         assert_eq!(called.elapsed().as_secs(), SERVER_IDLE_MAX.as_secs());
+    }
+
+    #[tokio::test]
+    async fn call_shares_no_memory_with_its_connection() {
+        let (near, far) = tokio::io::duplex(1 << 10);
+        tokio::spawn(serve(far, LIMITS, std::future::pending(), |body| {
+            Some(Box::pin(async move { Ok(vec![body.is_unique().into()]) }))
+        }));
+        let link = Link::new(near, LIMITS.answer_bytes_max, Writes::Coalesced);
+        let answer = link.send(vec![0; 100]).unwrap().await;
+        assert!(matches!(answer, Some(Answer::Reply(is_unique)) if is_unique == [1]));
     }
 
     /// A connection to a server whose calls have four bytes: the length of the requested answer.
