@@ -11,7 +11,7 @@
 # and at the end. It prints each result immediately. BIN_DIR names a directory with the programs,
 # and skips the build.
 #
-# First, it fills the store with orders that are placed with `commit_until_shipped` and shipped. It
+# First, it fills the store with labelled and shipped orders, under `commit_until_shipped`. It
 # exits with 1 if a node grows by more than GROWTH_MAX_MB from FIRST_ORDERS (a tenth) to ORDERS, or
 # if KEYS idempotency keys then take more than KEYS_MAX_MB. Then it measures the effect of
 # snapshots, purges and backups on single orders, and shows the term, which changes with each
@@ -31,7 +31,7 @@ ENTRIES=${ENTRIES:-1000000}
 FILL_SECONDS=${FILL_SECONDS:-300}
 RUNS=${RUNS:-3}
 URL=http://127.0.0.1:8101
-# Keys and changes grow up to their limits. An order has two keys and more changes, so both have
+# Keys and changes grow up to their limits. An order has three keys and more changes, so both have
 # reached this limit at the first size.
 limit=$((FIRST_ORDERS < 1000000 ? FIRST_ORDERS : 1000000))
 if [[ $NODES != [13] ]] || ((FIRST_ORDERS < 1 || FIRST_ORDERS >= ORDERS || KEYS <= limit)); then

@@ -17,8 +17,7 @@ use crate::client::{Client, Reply};
 const BATCH_PATH: &str = "/v1/orders/batch";
 /// The orders of a batch.
 const BATCH: u64 = 50;
-/// One of this many orders gets a label. That is enough for every page of amendments to have some.
-const LABELLED: u64 = 10;
+
 /// The numbers of the items, above those of the example catalog.
 const ITEMS: Range<u64> = 2_000_000_001..2_000_000_101;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -28,7 +27,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(120);
 /// What a store is filled with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Filling {
-    /// Orders with references, which are shipped; some get a label
+    /// Orders with references, which are labelled and shipped
     Shipped,
     /// Orders that leave nothing in memory but their idempotency keys
     Keys,
@@ -104,10 +103,7 @@ impl Writer {
         let BatchReply { results } = reply.json().with_context(refusal)?;
         ensure!(results.len() == orders.len(), refusal());
         for id in results.iter().map(|placed| placed.order.id).filter(|_| ships) {
-            if id.is_multiple_of(LABELLED) {
-                let path = format!("/v1/orders/{id}");
-                self.write(Method::PATCH, &path, r#"{"label":"paid"}"#).await?;
-            }
+            self.write(Method::PATCH, &format!("/v1/orders/{id}"), r#"{"label":"paid"}"#).await?;
             self.write(Method::POST, &format!("/v1/orders/{id}/ship"), "").await?;
         }
         Ok(())
