@@ -205,7 +205,8 @@ fn require(level: Level) {
 /// For a field that a later level added: `#[serde(with = "Since::<2>")]`.
 ///
 /// Forms of earlier levels do not have the field, and decoding them yields its default. The default
-/// must mean the behaviour of the store before the field existed.
+/// must mean the behaviour of the store before the field existed. It must have no content of a
+/// later level, because the codec finds the oldest form of a value from its newest one.
 pub struct Since<const LEVEL: u8>;
 
 impl<const LEVEL: u8> Since<LEVEL> {
