@@ -173,17 +173,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let as_copy = refusals.clone().find(|reason| reason.ends_with(IS_COPY));
         *self.move_witnesses() = replies.keys().copied().filter(|_| as_copy.is_none()).collect();
         self.update_campaigning();
-        if let Some(reason) = as_copy.or_else(|| refusals.next()) {
-            return Err(reason.clone());
-        }
+        let refusal = as_copy.or_else(|| refusals.next());
         if replies.is_empty() {
             self.check_level_for_moves()?;
             if !targets.is_empty() {
                 return Err("no other member answers; check [[cluster.members]]".to_owned());
             }
         }
-        self.record_addresses(self.id(), &own).await;
-        Ok(())
+        // One acceptance is enough, as for the move of a follower. A lagging member that refuses
+        // may need the new address of this leader to catch up.
+        if refusal.is_none() || as_copy.is_none() && replies.values().any(Result::is_ok) {
+            self.record_addresses(self.id(), &own).await;
+        }
+        refusal.cloned().map_or(Ok(()), Err)
     }
 
     /// The addresses at which a member may answer: it may have moved, too.

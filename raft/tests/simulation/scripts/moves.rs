@@ -3,7 +3,7 @@
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::member_change::Action;
 
-use super::{SECOND, buy_many, change, changes::await_voter, check, order_count, within};
+use super::{SECOND, buy, buy_many, change, changes::await_voter, check, cut, order_count, within};
 use crate::{cluster::End, operator, profile::Profile, runtime::Runtime, slot::host};
 
 #[test]
@@ -72,5 +72,32 @@ fn moved_member_reaches_unknown_member_without_leader() {
         cluster.slot(4).moves += 1;
         [3, 4].into_iter().for_each(|slot| cluster.start(slot));
         buy_many(&cluster, 1, "after", 1).await;
+    });
+}
+
+/// The lagging member has never heard of the leader, and each has the other's former address.
+#[test]
+fn moved_leader_records_address_despite_lagging_member() {
+    check(Profile::quiet(5), |cluster| async move {
+        cluster.kill(2, End::Kill);
+        cluster.join_again(1);
+        await_voter(&cluster, 1).await;
+        change(&cluster, Action::Transfer, 1).await.unwrap();
+        buy_many(&cluster, 1, "before", 1).await;
+        [0, 3, 4].into_iter().for_each(|slot| cluster.kill(slot, End::Kill));
+        // With this entry, only its log can win the next election.
+        assert!(buy(&cluster, 1, "unconfirmed").await.is_none());
+        cluster.kill(1, End::Kill);
+        [3, 4].into_iter().for_each(|slot| cut(&cluster, 2, slot));
+        for slot in [2, 1] {
+            cluster.slot(slot).moves += 1;
+            cluster.start(slot);
+            within(10, "it has read its configuration", || async { cluster.node(slot).is_some() })
+                .await;
+        }
+        [3, 4].into_iter().for_each(|slot| cluster.start(slot));
+        within(20, "it leads", || async { cluster.leader() == Some(1) }).await;
+        cluster.reconnect(2);
+        assert_eq!(order_count(&cluster, 2).await, 2);
     });
 }
