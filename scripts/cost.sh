@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Counts what one secured checkout costs a facade and three nodes; see docs/internals/cost.md.
 #
-#   scripts/cost.sh check    fails if a sum is more than 10 % above the recorded one
+#   scripts/cost.sh check    fails if a sum is too far above the recorded one
 #   scripts/cost.sh record   writes the counts to tests/baselines/cost.json
 #
 # Needs valgrind and a C compiler. PYGMY_BIN names another build of the program to count.

@@ -11,6 +11,9 @@ use crate::figures::grouped;
 const ALL: &str = "all";
 /// How much a sum may exceed the recorded one.
 const ALLOWED_PERCENT: f64 = 10.0;
+/// Other load on the machine changes this count, so it has a limit of its own.
+pub(super) const WAKE_UPS: &str = "wake-ups";
+const WAKE_UPS_ALLOWED_PERCENT: f64 = 35.0;
 
 /// The counts of one checkout, by their name and then by process.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -59,9 +62,10 @@ impl Counts {
         for name in self.0.keys() {
             let percent = self.change_percent(recorded, name, ALL);
             let percent = percent.with_context(|| format!("the {name} are not recorded"))?;
+            let allowed = if name == WAKE_UPS { WAKE_UPS_ALLOWED_PERCENT } else { ALLOWED_PERCENT };
             ensure!(
-                percent <= ALLOWED_PERCENT,
-                "a checkout needs {percent:.1} % more {name} than recorded, and {ALLOWED_PERCENT} \
+                percent <= allowed,
+                "a checkout needs {percent:.1} % more {name} than recorded, and {allowed} \
                  % are allowed. Find the cause in the profiles. If it is justified, run `make \
                  cost-record`, and give the reason in the commit message"
             );

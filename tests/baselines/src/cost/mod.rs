@@ -88,8 +88,9 @@ async fn count_work(program: &Path, profiles: &Path, counts: &mut Counts) -> Res
 /// Runs without valgrind, whose threads wake each other to pass on its lock.
 async fn count_wake_ups(program: &Path, counts: &mut Counts) -> Result<()> {
     eprintln!("counting wake-ups");
-    let end =
-        async |_: &str, id, before| Ok(vec![("wake-ups", sleeps(id)?.saturating_sub(before))]);
+    let end = async |_: &str, id, before| {
+        Ok(vec![(counts::WAKE_UPS, sleeps(id)?.saturating_sub(before))])
+    };
     let preload = Preload::compile().await?;
     count(
         program,
