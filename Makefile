@@ -35,7 +35,7 @@ help:
 	@echo "make node-up NODE=node2                 start a process again"
 	@echo "make build                              build the release binary"
 	@echo "make package                            build a Debian package in target/package"
-	@echo "make image [IMAGE=localhost/pygmy]      build a container image; docs/containers.md"
+	@echo "make image [IMAGE=localhost/pygmy]      build a container image"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo "make test                               run all tests"
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"

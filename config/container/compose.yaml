@@ -1,4 +1,4 @@
-# Three nodes, and a facade on 127.0.0.1:8080. See docs/containers.md.
+# Three nodes, and a facade on 127.0.0.1:8080. See docs/operating/containers.md.
 
 name: pygmy
 
@@ -18,7 +18,7 @@ x-node: &node
   networks: [cluster]
 
 x-secret: &secret
-  PYGMY_CLUSTER_SECRET: ${PYGMY_CLUSTER_SECRET:?set it in .env, see docs/containers.md}
+  PYGMY_CLUSTER_SECRET: ${PYGMY_CLUSTER_SECRET:?set it in .env, see docs/operating/containers.md}
 
 services:
   node1:

@@ -1,4 +1,4 @@
-# Three nodes and two facades. Create the secret `pygmy` first; see docs/containers.md.
+# Three nodes and two facades. Create the secret `pygmy` first; see docs/operating/containers.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [nodes.yaml, facade.yaml, network.yaml]

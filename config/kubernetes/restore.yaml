@@ -1,4 +1,5 @@
-# Restores into a new claim of pygmy-0. No kustomization has this file; see docs/containers.md.
+# Restores into a new claim of pygmy-0. No kustomization has this file; see
+# docs/operating/containers.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,5 @@
-# Alert rules for Prometheus, for a job named "pygmy". docs/monitoring.md has the remedies.
+# Alert rules for Prometheus, for a job named "pygmy".
+# docs/operating/monitoring.md has the remedies.
 groups:
   - name: pygmy
     rules:

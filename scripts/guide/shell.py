@@ -11,7 +11,11 @@ INDEX = Path("docs/operating/README.md")
 # The pages of the guide, in the order of the table in its index.
 PAGES = re.findall(r"^\| \[.*?\]\((.*?)\)", INDEX.read_text(), re.MULTILINE)
 assert {INDEX.name, *PAGES} == {page.name for page in INDEX.parent.glob("*.md")}, PAGES
-GUIDE = "\n".join(INDEX.with_name(page).read_text() for page in PAGES)
+# Their commands need other programs or set-ups: tests/e2e and `make image-check` cover them.
+CHECKED_ELSEWHERE = {"containers.md", "monitoring.md", "tls.md", "tokens.md", "tuning.md"}
+GUIDE = "\n".join(
+    INDEX.with_name(page).read_text() for page in PAGES if page not in CHECKED_ELSEWHERE
+)
 BLOCK = re.compile(r"^ *```(\w+)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 # Only a failing check waits this long.
 TIMEOUT_S = 90

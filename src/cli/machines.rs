@@ -120,7 +120,8 @@ pub(super) async fn await_retirement(client: &Client, removed: &str, members: &[
     }
 }
 
-const OWN_ROTATION: &str = "Its machine still has the cluster secret: rotate that (docs/tls.md).";
+const OWN_ROTATION: &str =
+    "Its machine still has the cluster secret: rotate that (docs/operating/tls.md).";
 
 /// Waits until no rotation runs, each running member has stored its end, and `is_done` holds.
 async fn await_rotation(

@@ -148,7 +148,7 @@ impl Machines {
     pub fn require(&self, node: &Node) -> Result<(), ApiError> {
         let detail = "This cluster has no authority of its own: `pygmy cluster init` has not set \
                       it up, or it is just starting. With certificates of your own, see \
-                      docs/tls.md.";
+                      docs/operating/tls.md.";
         self.is_of(node).then_some(()).ok_or_else(|| ApiError::new(Code::WrongState, detail))
     }
 

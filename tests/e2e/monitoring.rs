@@ -103,7 +103,7 @@ async fn metrics_count_requests_and_match_their_files() {
     let all = [of_node, of_facade, of_secured, of_relay].concat();
     let served = names(&all);
     let read = |file| fs::read_to_string(format!("{ROOT}/{file}")).unwrap();
-    assert_eq!(names(&read("docs/monitoring.md")), served);
+    assert_eq!(names(&read("docs/operating/monitoring.md")), served);
     for file in ["config/monitoring/alerts.yml", "config/monitoring/dashboard.json"] {
         let text = read(file);
         assert!(names(&text).len() > 10);
@@ -135,7 +135,8 @@ async fn metrics_show_wrong_clock_stopped_member_and_lost_quorum() {
 #[test]
 fn each_alert_is_documented_and_fires_for_its_cause_only() {
     let read = |file| fs::read_to_string(format!("{ROOT}/{file}")).unwrap();
-    let (cases, guide) = (read("tests/e2e/monitoring/alerts.yml"), read("docs/monitoring.md"));
+    let (cases, guide) =
+        (read("tests/e2e/monitoring/alerts.yml"), read("docs/operating/monitoring.md"));
     let rules = read("config/monitoring/alerts.yml");
     let alerts: Vec<_> = rules.lines().filter_map(|l| l.trim().strip_prefix("- alert: ")).collect();
     assert!(alerts.len() > 10);
