@@ -122,6 +122,46 @@ fn calls<'a>(code: &[&'a str], command: &str) -> Vec<Vec<&'a str>> {
     found
 }
 
+/// Whether Rust source defines `name`. For `Type::name`, it must also have an `impl` of the type.
+fn defines(source: &str, name: &str) -> bool {
+    fn words(line: &str) -> Vec<&str> {
+        line.split(|c: char| !c.is_alphanumeric() && c != '_').collect()
+    }
+    if let Some((owner, method)) = name.split_once("::") {
+        let is_impl = |line: &str| line.starts_with("impl") && words(line).contains(&owner);
+        return source.lines().any(is_impl) && defines(source, method);
+    }
+    source.lines().filter(|line| !line.trim_start().starts_with("//")).any(|line| {
+        words(line)
+            .windows(2)
+            .any(|pair| matches!(pair[0], "fn" | "struct" | "enum" | "trait") && pair[1] == name)
+    })
+}
+
+#[test]
+fn tour_links_name_items_of_their_files() {
+    let tour = root().join("docs/internals/tour.md");
+    let text = fs::read_to_string(&tour).expect("the tour is readable");
+    let mut seen = 0;
+    for link in text.split("[`").skip(1) {
+        let Some((name, rest)) = link.split_once("`](") else { continue };
+        let (path, _) = rest.split_once(')').expect("a link ends with a parenthesis");
+        let source = fs::read_to_string(tour.with_file_name(path)).expect(path);
+        assert!(defines(&source, name), "{path} does not define {name}");
+        seen += 1;
+    }
+    assert!(seen > 0, "no link was found");
+}
+
+#[test]
+fn only_definitions_count_as_items() {
+    let source = "impl<E> Log<E> {\n    // fn old\n    fn append_all() { sync() }\n}";
+    assert!(defines(source, "Log::append_all"));
+    for name in ["Node::append_all", "Log::append", "old", "sync"] {
+        assert!(!defines(source, name), "{name}");
+    }
+}
+
 #[test]
 fn links_lead_to_files_and_headings() {
     let mut broken = Vec::new();
