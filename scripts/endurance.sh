@@ -29,7 +29,7 @@ KEYS_MAX_MB=${KEYS_MAX_MB:-500}
 NODES=${NODES:-3}
 ENTRIES=${ENTRIES:-1000000}
 FILL_SECONDS=${FILL_SECONDS:-300}
-RUNS=${RUNS:-3}
+RUNS=${RUNS:-5}
 URL=http://127.0.0.1:8101
 # Keys and changes grow up to their limits. An order has three keys and more changes, so both have
 # reached this limit at the first size.
@@ -41,7 +41,7 @@ if [[ $NODES != [13] ]] || ((FIRST_ORDERS < 1 || FIRST_ORDERS >= ORDERS || KEYS 
 fi
 BIN="${BIN_DIR:-${CARGO_TARGET_DIR:-target}/release}/pygmy"
 if [[ -z ${BIN_DIR:-} ]]; then
-    cargo build --release --bins --package pygmy --package pygmy-baselines --package pygmy-chaos
+    cargo build --release --bins --package pygmy --package pygmy-chaos
 fi
 export PYGMY_BIN="$BIN" # Without it, cluster.sh builds the program at every start.
 work=$(mktemp -d)
@@ -55,15 +55,29 @@ field() { grep -o "\"$1\":[0-9.]*" | tail -1 | cut -d: -f2; }
 
 bench() { "$BIN" bench --direct --url "$URL" --json "$@"; }
 
-# Prints the orders per second of 64 clients.
-buys() { bench --mix buy --seconds 8 --no-prepare | tail -1 | field orders_per_second; }
-
-# The same for a new empty store, which it starts and stops.
-buys_of_empty() {
-    "${BIN%/*}/pygmy-baselines" --bin "$BIN" --phases buy-64 --rounds 1 --seconds 8 \
-        --out "$work/empty" >/dev/null 2>&1
-    grep '"phase":"buy-64"' "$work/empty" | field per_second
+# cpu_ticks DIRECTORY: prints the CPU time of the three nodes of the cluster there.
+cpu_ticks() {
+    local file
+    for file in "$1"/run/node?/pid; do cat "/proc/$(<"$file")/stat"; done |
+        awk '{ sum += $14 + $15 } END { print sum }'
 }
+
+# checkouts DIRECTORY: starts the cluster there, and stops it again. Prints the whole checkouts per
+# second of 64 clients, and the microseconds of CPU time that the nodes take for one.
+checkouts() (
+    set -e
+    directory=$1
+    trap '"$BIN" down --dir "$directory" >/dev/null' EXIT
+    "$BIN" up --dir "$1" >/dev/null
+    "$BIN" policy set commit_until_shipped=true --url "$URL" >/dev/null
+    bench --checkout --seconds 2 >/dev/null
+    from=$(cpu_ticks "$1")
+    per_second=$(bench --checkout --seconds 10 --warmup 0 --no-prepare | field orders_per_second)
+    per_second=${per_second%.*}
+    cpu_us=$((($(cpu_ticks "$1") - from) * 1000000 / $(getconf CLK_TCK)))
+    echo "$per_second $((cpu_us / (10 * per_second)))"
+    "$BIN" policy set commit_until_shipped=false --url "$URL" >/dev/null
+)
 
 # Prints the number of orders: places one and prints its id.
 orders() { "$BIN" buy 1000000001 --json --url "$URL" | grep -o '"id": *[0-9]*' | grep -o '[0-9]*'; }
@@ -273,14 +287,17 @@ start=$(date +%s.%N)
 say "restored the last backup in $(seconds_since "$start") s"
 rm -rf "$work/restored" "$work/backup"
 
+count=$(orders)
+scripts/cluster.sh down >/dev/null
 for ((run = 0; run < RUNS; run++)); do
-    full=$(buys)
-    # Stop this cluster meanwhile, so that it does not use the CPUs.
-    scripts/cluster.sh down >/dev/null
-    empty=$(buys_of_empty)
-    scripts/cluster.sh up >/dev/null
-    say "with $count orders: $full orders/s, empty: $empty, ratio $(ratio "$full" "$empty")"
+    full=$(checkouts .)
+    empty=$(checkouts "$work/empty-$run")
+    say "with $count orders: ${full% *} checkouts/s of ${full#* } µs of CPU time;" \
+        "empty: ${empty% *} of ${empty#* } µs;" \
+        "$(ratio "${full% *}" "${empty% *}") times the rate" \
+        "and $(ratio "${full#* }" "${empty#* }") times the CPU time"
 done
+scripts/cluster.sh up >/dev/null
 say "a node uses $(disk) MB on disk and $(memory node1) MB of memory"
 say "a killed follower is ready again after $(start_of node2) s"
 
