@@ -24,7 +24,7 @@ IMAGE ?= localhost/pygmy
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
-	vendure-check cost cost-record
+	vendure-check cost cost-record manual-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -34,7 +34,7 @@ help:
 	@echo "make node-kill NODE=node2               kill a process with SIGKILL (NODE=leader: the leader)"
 	@echo "make node-up NODE=node2                 start a process again"
 	@echo "make build                              build the release binary"
-	@echo "make package                            build a Debian package in target/package"
+	@echo "make package                            build the Debian package, clients and plugin"
 	@echo "make image [IMAGE=localhost/pygmy]      build a container image"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo "make test                               run all tests"
@@ -59,6 +59,7 @@ help:
 	@echo "make vendure-lint-check                 check it with tsc and ESLint"
 	@echo "make vendure-check [ARGS=till]          run two Vendure shops on one stock, with faults"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
+	@echo "make manual-check [ARGS=docs/start.md]  execute the tutorial, the concepts and the recipes"
 	@echo "make guide-check                        execute the commands of docs/operating/"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
@@ -174,6 +175,9 @@ ui-check:
 
 guide-check:
 	scripts/guide-check.sh
+
+manual-check:
+	scripts/manual-check.sh $(ARGS)
 
 upgrade-check:
 	scripts/upgrade-check.sh $(FROM) $(ARGS)

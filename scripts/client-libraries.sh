@@ -17,7 +17,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 readonly PYTHON_TYPES=client/python/src/pygmy_client/types.py
 readonly TYPESCRIPT_TYPES=client/typescript/src/openapi.ts
 readonly PYTHON_SOURCES=(
-    client/python/src examples/*/*.py scripts/{client_document,old-records,store-level}.py
+    client/python/src examples/*/*.py scripts/{client_document,manual,old-records,store-level}.py
 )
 
 # shellcheck source=scripts/common.sh
