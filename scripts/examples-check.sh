@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the requests of README.md and docs/api/ against three nodes and a facade, and compares
-# the replies with those in the documents.
+# Runs the requests of README.md, the tour and docs/api/ against three nodes and a facade, and
+# compares the replies with those in the documents.
 #
 #   scripts/examples-check.sh             takes half a minute after the build
 #   scripts/examples-check.sh --record    writes the replies to docs/api/ instead
@@ -24,7 +24,7 @@ source scripts/throwaway-cluster.sh
 
 failed=0
 # Each document has a new store.
-for document in README.md docs/api; do
+for document in README.md docs/internals/tour.md docs/api; do
     cluster
     python3 scripts/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1
