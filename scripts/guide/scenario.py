@@ -6,7 +6,7 @@ import re
 import shutil
 import sys
 import tempfile
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 from shell import (
@@ -68,6 +68,7 @@ def sells():
 
 
 def tries_it_on_one_machine():
+    run("pygmy --version")
     run("make cluster-up", "make node-kill NODE=node2", "make node-up NODE=node2")
     run_block("make node-kill NODE=leader")
     run("make cluster-down", "make cluster-reset")
@@ -82,6 +83,31 @@ def tries_it_on_one_machine():
     run(documented("pygmy erase-customer"))
     assert '"ada"' not in run("pygmy order 1 --json")
     stop("single")
+
+
+def rehearses_on_one_host():
+    enter = documented("mkdir -p machine1")
+
+    def within(number, command):
+        executed.update((enter, command))
+        return f"{enter.replace('machine1', f'machine{number}')} && exec env {command}"
+
+    def launch(number, command, success):
+        start(f"machine{number}", within(number, f"{command} --address 127.0.0.1{number}"))
+        printed(f"machine{number}", success)
+
+    with on(8):
+        launch(1, "pygmy cluster init", "The cluster runs at")
+        for number, role in ((2, "member"), (3, "member"), (4, "facade")):
+            line = printed("machine1", f"PYGMY_JOIN_TOKEN=.*/{role}/.*")
+            launch(number, line, "has joined as a voter|facade1 runs at")
+        run(*(within(1, command) for command in commands_of(block("> items.csv"))))
+        kill("machine1")
+        until(within(2, "pygmy cluster status"), lambda output: "DOWN" in output)
+        line = run(within(2, "pygmy cluster join-token")).strip()
+        launch(5, line.replace(" join", " replace --name node1"), "node1 has joined as a voter")
+        until(within(5, "pygmy verify"), lambda output: "All 3 replicas are sound" in output)
+        stop(*servers)
 
 
 def builds_a_secured_cluster():
@@ -100,7 +126,7 @@ def builds_a_secured_cluster():
     run(f"mv web.token {ROOT[0]}", f"pygmy load {ROOT[0]}/config/catalog.csv")
     run("pygmy stock 1 --set 100", "pygmy token list")
     assert "round trip" in run("pygmy cluster status --watch | sed /round.trip/q")
-    run_block("pygmy cluster status")
+    run_block("pygmy cluster status\npygmy verify")
     sells()
 
 
@@ -189,7 +215,7 @@ def loses_two_of_three():
 
 
 def corrects_times():
-    run_block("pygmy maintenance on")
+    run("pygmy maintenance on", "pygmy backup store.backup")
     lose(*THREE)
     restore(documented("pygmy restore --correct-times"))
     run_block("pygmy maintenance off")
@@ -197,19 +223,53 @@ def corrects_times():
 
 
 def now():
-    return datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+    """With an offset, as in the guide."""
+    return datetime.now(timezone(timedelta(hours=1))).isoformat(timespec="milliseconds")
 
 
-def loses_all_machines_and_goes_back():
-    run("mkdir /mnt/archive /mnt/backups")
-    run_block("age-keygen -o key.txt")
-    run_block("archive_to=/mnt/archive")
+def dated(command, time):
+    """A command of the guide, with a time in place of its example."""
+    executed.add(command)
+    return re.sub(r"(--time|--from) \S+", rf"\1 {time}", command)
+
+
+def archives_a_mistake():
+    """Places an order that a restore must lose, and returns a time before it."""
     until("pygmy cluster status", lambda output: "restorable to" in output)
     sells()
     time = now()
-    mistake = json.loads(run("pygmy buy 1 --json"))["index"]
+    mistake = json.loads(run("pygmy buy 1 --reference mistake --json"))["index"]
     archived = lambda output: int(re.search(r"restorable to .*?index (\d+)", output)[1]) >= mistake
     until("pygmy cluster status", archived)
+    return time
+
+
+def goes_back_in_time():
+    run("mkdir /mnt/archive /mnt/backups")
+    run_block("age-keygen -o key.txt")
+    run_block("archive_to=/mnt/archive")
+    time = archives_a_mistake()
+    old_folder = run("ls -d /mnt/archive/*/").strip()
+    run("pygmy token create too-late --scope read")
+    assert "T14:05:00+" in run(documented("yesterday 14:05"))
+    run(dated(documented("key.txt --dry-run"), time))
+    run(*(dated(command, time) for command in commands_of(block("lost-orders.csv"))))
+    assert "mistake" in run("cat lost-orders.csv")
+    stop("facade", *THREE)
+    for name in THREE:
+        with at(name):
+            run(documented("data.old"))
+    restore(dated(documented("/mnt/archive --time"), time))
+    assert "too-late" not in run("pygmy token list")
+    with at("facade"):
+        start("facade", documented("pygmy facade --config"))
+        until(documented("pygmy wait --url"))
+    sells()
+    run(f"rm -r {old_folder}")
+
+
+def loses_all_machines_and_goes_back():
+    time = archives_a_mistake()
     kill(*THREE, "facade")
     assert run("find /mnt/archive -type f ! -name '*.age*' ! -name 'probe-*'") == ""
     run(f"mv key.txt {ROOT[0]}")
@@ -217,9 +277,7 @@ def loses_all_machines_and_goes_back():
         with at(name):
             run("rm -r ./*")
     run("pygmy cluster init --no-start", f"mv {ROOT[0]}/key.txt .")
-    for command in commands_of(block("/mnt/archive --time")):
-        run(re.sub(r"--time \S+", f"--time {time}", command))
-        executed.add(command)
+    run(dated(documented("/mnt/archive --time"), time) + " --skip-orders 10000")
     serve("node1")
     until("pygmy cluster machines")
     for name in THREE[1:]:
@@ -258,9 +316,10 @@ def main(directory):
         del os.environ[name]
     os.environ.update(TIMES, PYGMY_BIN="pygmy", PATH=f"{directory}/bin:{os.environ['PATH']}")
     for step in (
-        tries_it_on_one_machine, builds_a_secured_cluster, grows_to_five_and_shrinks,
-        replaces_a_dead_machine, upgrades, backs_up_and_drills, loses_two_of_three, corrects_times,
-        loses_all_machines_and_goes_back, encrypts_its_backups, moves_a_member,
+        tries_it_on_one_machine, rehearses_on_one_host, builds_a_secured_cluster,
+        grows_to_five_and_shrinks, replaces_a_dead_machine, upgrades, backs_up_and_drills,
+        loses_two_of_three, corrects_times, goes_back_in_time, loses_all_machines_and_goes_back,
+        encrypts_its_backups, moves_a_member,
     ):
         try:
             with on(None if step is tries_it_on_one_machine else 1):

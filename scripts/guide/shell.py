@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 INDEX = Path("docs/operating/README.md")
-# The pages of the guide, in the order of the table in its index.
-PAGES = re.findall(r"^\| \[.*?\]\((.*?)\)", INDEX.read_text(), re.MULTILINE)
+# The pages of the guide. The index must link to each.
+PAGES = sorted(set(re.findall(r"\]\(([\w-]+\.md)", INDEX.read_text())))
 assert {INDEX.name, *PAGES} == {page.name for page in INDEX.parent.glob("*.md")}, PAGES
 # Their commands need other programs or set-ups: tests/e2e and `make image-check` cover them.
 CHECKED_ELSEWHERE = {"containers.md", "monitoring.md", "tls.md", "tokens.md", "tuning.md"}
@@ -85,9 +85,10 @@ def commands_of(code):
     return [" ".join(line.split(" #")[0].split()) for line in lines]
 
 
-def documented(start):
-    """The first command in a block of the guide that starts with a text."""
-    return next(command for command in commands_of(block(start)) if command.startswith(start))
+def documented(text):
+    """The shortest command in the blocks of the guide that has a text."""
+    commands = [command for _, code in BLOCK.findall(GUIDE) for command in commands_of(code)]
+    return min((command for command in commands if text in command), key=len)
 
 
 def not_executed():
