@@ -23,6 +23,9 @@ def hold(checkout: str, sku: str, quantity: int, seconds: int) -> None:
         ttl_seconds=seconds,
         key=f"hold:{checkout}",
     )
+    # A repeated request gets the first reply again, even if the reservation has ended since.
+    if store.get_reservation(held["id"])["status"] != "held":
+        sys.exit(f"{checkout}: this checkout has ended; take no payment, and begin a new one")
     print(f"{checkout}: ask the customer for {held['total_cents']} cents")
 
 

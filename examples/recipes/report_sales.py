@@ -17,6 +17,8 @@ def read_receipts(path: str) -> dict[str, list[NewOrderLine]]:
     with open(path, newline="", encoding="utf-8-sig") as file:
         for row in csv.DictReader(file, restval=""):
             quantity, cents = int(row["quantity"]), int(row["unit_price_cents"])
+            if quantity < 1 or cents < 0 or not row["receipt"]:
+                raise ValueError(f"{row} is no sale; book a return with `pygmy return`")
             line = NewOrderLine(sku=row["sku"], quantity=quantity, unit_price_cents=cents)
             receipts.setdefault(row["receipt"], []).append(line)
     return receipts
@@ -31,7 +33,10 @@ def report(reference: str, lines: list[NewOrderLine], handed_over: bool) -> str:
             reference=reference,
             unique_reference=True,
         )
-    except ReferenceTaken:
+    except ReferenceTaken as error:
+        total = sum(line["quantity"] * (line["unit_price_cents"] or 0) for line in lines)
+        if (booked := error.problem["order"]) and booked["total_cents"] != total:
+            raise  # The receipt has changed, or its number was used again.
         return "was booked before"
     return f"booked as order {order['id']}"
 
