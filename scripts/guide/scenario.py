@@ -193,7 +193,7 @@ def backs_up_and_drills():
 
 def restore(command):
     """Restores on node1. The others have their credentials, and no data."""
-    run(command)
+    assert "Add --join unless the cluster is from `pygmy cluster init`" in run(command)
     start("node1", documented("pygmy serve --config node.toml"))
     for name in THREE[1:]:
         serve(name)

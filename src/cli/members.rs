@@ -134,7 +134,7 @@ fn members(cluster: &ClusterStatus) -> String {
             Some((time, index)) => {
                 format!("\narchive: restorable to {time} (index {index}), at most {lag_s} s behind")
             }
-            None => "\narchive: no base backup yet".to_owned(),
+            None => "\narchive: the leader has not found or written a base backup yet".to_owned(),
         }
     });
     let summary = format!("cluster {cluster_id}, term {term}, feature level {level}");

@@ -95,7 +95,10 @@ impl<'a> Reader<'a> {
                 let (from, to) = (time(bases[0].last.log_time_ms), time(end.log_time_ms));
                 clusters += &format!("\n  {folder}  from {from} to {to}, order {}", end.last_order);
             }
-            bail!("it has the archives of several clusters; add one of these folders:{clusters}");
+            bail!(
+                "it has the archives of several clusters; add one of these folders:{clusters}\nA \
+                 restored cluster begins at its restored time, but has writes only from its start."
+            );
         }
         listing.files.retain(|(name, _)| names::stem(name, BACKUP).is_some());
         match (found.pop(), listing.files.iter().max_by_key(|(_, written)| written)) {

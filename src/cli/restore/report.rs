@@ -112,8 +112,9 @@ impl Outcome {
         }
         if self.restored.is_some() && !job.is_single {
             lines.push(
-                "Then start each other member with an empty directory: pygmy serve --config FILE \
-                 --join\nWhen all are back, rotate the cluster secret: lost members have it."
+                "On each other member, move only the data directory away, and start the member. \
+                 Add --join unless the cluster is from `pygmy cluster init`.\nWhen all are back, \
+                 rotate the cluster secret to lock out lost machines, and start the facades."
                     .to_owned(),
             );
         }
@@ -147,7 +148,10 @@ impl Outcome {
             None => format!("Writes after {log_time} are not in this backup."),
         });
         lines.extend(report.point.map(|Point { index, state_hash, verified_index }| {
-            format!("State hash at index {index}: {state_hash}, checked up to {verified_index}.")
+            format!(
+                "The last kept entry has the index {index}; later ones are the restore's own.\n\
+                 State hash at index {index}: {state_hash}, checked up to {verified_index}."
+            )
         }));
         if let Some(Repeated { erased_orders, erased_reservations, revoked_tokens }) =
             report.repeated
