@@ -253,8 +253,8 @@ def goes_back_in_time():
     run("pygmy token create too-late --scope read")
     assert "T14:05:00+" in run(documented("yesterday 14:05"))
     run(dated(documented("key.txt --dry-run"), time))
-    run(*(dated(command, time) for command in commands_of(block("lost-orders.csv"))))
-    assert "mistake" in run("cat lost-orders.csv")
+    run(*(dated(command, time) for command in commands_of(block("lost-orders.ndjson"))))
+    assert "mistake" in run("cat lost-orders.ndjson")
     stop("facade", *THREE)
     for name in THREE:
         with at(name):

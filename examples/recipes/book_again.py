@@ -1,0 +1,77 @@
+"""Books the orders again that a restore has lost, each one once.
+
+docs/recipes/lost-orders.md explains it.
+"""
+
+import argparse
+import json
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+from connection import store
+from pygmy_client import PygmyError, ReferenceTaken, Refused
+from pygmy_client.types import Order
+
+OF_LINE = ("quantity", "unit_price_cents", "discount_cents", "tax_cents")
+OF_ORDER = ("customer", "discount_cents", "shipping_cents", "tax_cents", "tax_included")
+
+
+def fields(record: Mapping[str, object], *names: str) -> Any:
+    return {name: record[name] for name in names if name in record}
+
+
+def book_again(lost: Order) -> int:
+    """Returns the new number of the order."""
+    if "reservation" in lost:
+        for held in store.list_reservations(status="held", **fields(lost, "reference")):
+            if held["id"] == lost["reservation"] and held["created_at"] <= lost["placed_at"]:
+                store.release(held["id"])
+    former = f"{lost['id']} of {lost['placed_at']}"
+    try:
+        return store.place_order(
+            lines=[fields(x, "sku" if "sku" in x else "item", *OF_LINE) for x in lost["lines"]],
+            separate_lines=True,
+            expected_total_cents=lost["total_cents"],
+            already_sold=True,
+            handed_over=lost.get("fulfillment") in (None, "shipped"),
+            reference=lost.get("reference") or f"lost:{former}",
+            unique_reference=True,
+            metadata={**lost.get("metadata", {}), "lost_order": former},
+            **fields(lost, *OF_ORDER),
+        )["id"]
+    except ReferenceTaken as error:
+        booked = error.problem["order"]
+        if not booked or booked.get("metadata", {}).get("lost_order") != former:
+            raise
+        return booked["id"]
+
+
+def is_plain(lost: Order) -> bool:
+    """Returns whether a single sale has the same effect on stock and money as the lost order."""
+    is_half_shipped = lost.get("shipments") and lost.get("fulfillment") != "shipped"
+    has_history = lost.get("returns") or lost.get("imported") or is_half_shipped
+    return lost["status"] == "placed" and not has_history
+
+
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("file", help="from `pygmy export --what orders --format ndjson`")
+path = parser.parse_args().file
+try:
+    with open(path, encoding="utf-8-sig") as file:
+        orders: list[Order] = [json.loads(line) for line in file if line.strip()]
+except (OSError, ValueError) as error:
+    sys.exit(f"cannot read {path}: {error!r}. Nothing was booked; --help has the format")
+left = []
+for order in orders:
+    try:
+        if is_plain(order):
+            print(f"order {order['id']} is now order {book_again(order)}", flush=True)
+        else:
+            left.append(f"order {order['id']}: cancelled, refunded, partly shipped or imported")
+    except Refused as error:
+        left.append(f"order {order['id']}: {error}")
+    except PygmyError as error:
+        sys.exit(f"order {order['id']}: {error}\nRun this again.")
+if left:
+    sys.exit("\n".join(["NOT booked:", *left]))
