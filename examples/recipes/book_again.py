@@ -21,12 +21,16 @@ def fields(record: Mapping[str, object], *names: str) -> Any:
     return {name: record[name] for name in names if name in record}
 
 
-def book_again(lost: Order) -> int:
-    """Returns the new number of the order."""
+def release_hold(lost: Order) -> None:
+    """Ends the reservation of the order, if the restore has brought it back."""
     if "reservation" in lost:
         for held in store.list_reservations(status="held", **fields(lost, "reference")):
             if held["id"] == lost["reservation"] and held["created_at"] <= lost["placed_at"]:
                 store.release(held["id"])
+
+
+def book_again(lost: Order) -> int:
+    """Returns the new number of the order."""
     former = f"{lost['id']} of {lost['placed_at']}"
     try:
         return store.place_order(
@@ -65,6 +69,7 @@ except (OSError, ValueError) as error:
 left = []
 for order in orders:
     try:
+        release_hold(order)
         if is_plain(order):
             print(f"order {order['id']} is now order {book_again(order)}", flush=True)
         else:
