@@ -29,8 +29,8 @@ def release_hold(lost: Order) -> None:
                 store.release(held["id"])
 
 
-def book_again(lost: Order) -> int:
-    """Returns the new number of the order."""
+def sell_again(lost: Order) -> Order:
+    """Returns the new order, also if an earlier run has placed it."""
     former = f"{lost['id']} of {lost['placed_at']}"
     try:
         return store.place_order(
@@ -38,21 +38,28 @@ def book_again(lost: Order) -> int:
             separate_lines=True,
             expected_total_cents=lost["total_cents"],
             already_sold=True,
-            handed_over=lost.get("fulfillment") in (None, "shipped"),
+            handed_over="fulfillment" not in lost,
             reference=lost.get("reference") or f"lost:{former}",
             unique_reference=True,
             metadata={**lost.get("metadata", {}), "lost_order": former},
             **fields(lost, *OF_ORDER),
-        )["id"]
+        )
     except ReferenceTaken as error:
         booked = error.problem["order"]
         if not booked or booked.get("metadata", {}).get("lost_order") != former:
             raise
-        return booked["id"]
+        return booked
+
+
+def book_again(lost: Order) -> int:
+    order = sell_again(lost)
+    if lost.get("fulfillment") == "shipped" and order.get("fulfillment") in ("ready", "waiting"):
+        store.ship(order["id"], already_shipped=True, **fields(lost["shipments"][-1], "reference"))
+    return order["id"]
 
 
 def is_plain(lost: Order) -> bool:
-    """Returns whether a single sale has the same effect on stock and money as the lost order."""
+    """Returns whether a sale and at most one shipment have the same effect as the lost order."""
     is_half_shipped = lost.get("shipments") and lost.get("fulfillment") != "shipped"
     has_history = lost.get("returns") or lost.get("imported") or is_half_shipped
     return lost["status"] == "placed" and not has_history
