@@ -192,8 +192,6 @@ measure() {
     local node mb calm_since=$SECONDS deadline=$((SECONDS + 600))
     now_mb=()
     while ((SECONDS < calm_since + 20 && SECONDS < deadline)); do
-        # The allocator returns free memory only while it is used, so keep checkpoints coming.
-        "$BIN" policy set "change_history=$limit" --url "$URL" >/dev/null
         sleep 1
         for node in "${nodes[@]}"; do
             if is_building "$node"; then calm_since=$SECONDS; fi

@@ -1,12 +1,21 @@
 //! The program `pygmy`: parses the command line, runs the command, and returns its exit code.
 
-use std::process::ExitCode;
+use std::{process::ExitCode, time::Duration};
 
 use clap::Parser;
 use pygmy::cli::{Cli, Exit, interrupted, run};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// mimalloc returns free memory to the system only in the course of later allocations. Without
+/// this, a server that falls idle after a rush would keep all the memory of the rush.
+async fn return_free_memory() -> ! {
+    loop {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        mimalloc::collect(false);
+    }
+}
 
 fn main() -> ExitCode {
     let cli = Cli::parse();
@@ -19,6 +28,7 @@ fn main() -> ExitCode {
                 // Exits immediately, because a thread may wait for input.
                 code = interrupted => std::process::exit(code),
                 exit = run(cli) => exit.into(),
+                never = return_free_memory() => never,
             }
         }),
         Err(error) => {
