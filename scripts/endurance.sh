@@ -12,18 +12,23 @@
 # and skips the build.
 #
 # First, it fills the store with labelled and shipped orders, under `commit_until_shipped`. It
-# exits with 1 if a node grows by more than GROWTH_MAX_MB from FIRST_ORDERS (a tenth) to ORDERS, or
-# if KEYS idempotency keys then take more than KEYS_MAX_MB. Then it measures the effect of
-# snapshots, purges and backups on single orders, and shows the term, which changes with each
-# election. The speed of a machine can change within an hour, so compared values come from
-# interleaved runs, or from different seconds of one run.
+# exits with 1 if, from FIRST_ORDERS (a tenth) to ORDERS, a running node grows by more than
+# GROWTH_MAX_MB or a newly started one by more than STARTED_GROWTH_MAX_MB, or if KEYS idempotency
+# keys then take more than KEYS_MAX_MB. Then it measures the effect of snapshots, purges and backups
+# on single orders, and shows the term, which changes with each election. The speed of a machine can
+# change within an hour, so compared values come from interleaved runs, or from different seconds of
+# one run.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 ORDERS=${ORDERS:-10000000}
 FIRST_ORDERS=${FIRST_ORDERS:-$((ORDERS / 10))}
-GROWTH_MAX_MB=${GROWTH_MAX_MB:-100}
+# Six bytes stay of each order. sled's cache can exceed its size by 32 MiB, and in a running node
+# the allocator also keeps partly used pages; docs/internals/storage.md explains both.
+summaries_mb=$((6 * (ORDERS - FIRST_ORDERS) >> 20))
+STARTED_GROWTH_MAX_MB=${STARTED_GROWTH_MAX_MB:-$((summaries_mb + 32))}
+GROWTH_MAX_MB=${GROWTH_MAX_MB:-$((summaries_mb + 100))}
 KEYS=${KEYS:-$((ORDERS < 10000000 ? ORDERS : 10000000))}
 KEYS_MAX_MB=${KEYS_MAX_MB:-500}
 NODES=${NODES:-3}
@@ -31,6 +36,8 @@ ENTRIES=${ENTRIES:-1000000}
 FILL_SECONDS=${FILL_SECONDS:-300}
 RUNS=${RUNS:-5}
 URL=http://127.0.0.1:8101
+# The address of a second store: first a copy of the full one, later an empty cluster.
+OTHER_URL=http://127.0.0.1:8201
 # Keys and changes grow up to their limits. An order has three keys and more changes, so both have
 # reached this limit at the first size.
 limit=$((FIRST_ORDERS < 1000000 ? FIRST_ORDERS : 1000000))
@@ -46,7 +53,15 @@ fi
 export PYGMY_BIN="$BIN" # Without it, cluster.sh builds the program at every start.
 work=$(mktemp -d)
 single= # The process id of the single node.
-trap '[[ -z $single ]] || { kill "$single" && wait "$single"; } || true; rm -rf "$work"' EXIT
+copy=   # The process id of a node that serves a copy of the store.
+
+clean_up() {
+    local pid
+    for pid in $single $copy; do { kill "$pid" && wait "$pid"; } || true; done
+    [[ ! -d $work/empty/run ]] || "$BIN" down --dir "$work/empty" >/dev/null || true
+    rm -rf "$work"
+}
+trap clean_up EXIT
 
 say() { printf '%(%H:%M:%S)T  %s\n' -1 "$*"; }
 
@@ -55,29 +70,40 @@ field() { grep -o "\"$1\":[0-9.]*" | tail -1 | cut -d: -f2; }
 
 bench() { "$BIN" bench --direct --url "$URL" --json "$@"; }
 
-# cpu_ticks DIRECTORY: prints the CPU time of the three nodes of the cluster there.
+# cpu_ticks PID...: prints the CPU time of these processes.
 cpu_ticks() {
-    local file
-    for file in "$1"/run/node?/pid; do cat "/proc/$(<"$file")/stat"; done |
-        awk '{ sum += $14 + $15 } END { print sum }'
+    local pid
+    for pid; do cat "/proc/$pid/stat"; done | awk '{ sum += $14 + $15 } END { print sum }'
 }
 
-# checkouts DIRECTORY: starts the cluster there, and stops it again. Prints the whole checkouts per
-# second of 64 clients, and the microseconds of CPU time that the nodes take for one.
+# checkouts DIRECTORY URL: prints the whole checkouts per second of 64 clients in the cluster there,
+# and the microseconds of CPU time that its nodes take for one.
 checkouts() (
     set -e
-    directory=$1
-    trap '"$BIN" down --dir "$directory" >/dev/null' EXIT
-    "$BIN" up --dir "$1" >/dev/null
+    URL=$2
+    mapfile -t pids < <(awk 1 "$1"/run/node?/pid)
     "$BIN" policy set commit_until_shipped=true --url "$URL" >/dev/null
     bench --checkout --seconds 2 >/dev/null
-    from=$(cpu_ticks "$1")
+    from=$(cpu_ticks "${pids[@]}")
     per_second=$(bench --checkout --seconds 10 --warmup 0 --no-prepare | field orders_per_second)
     per_second=${per_second%.*}
-    cpu_us=$((($(cpu_ticks "$1") - from) * 1000000 / $(getconf CLK_TCK)))
+    cpu_us=$((($(cpu_ticks "${pids[@]}") - from) * 1000000 / $(getconf CLK_TCK)))
     echo "$per_second $((cpu_us / (10 * per_second)))"
     "$BIN" policy set commit_until_shipped=false --url "$URL" >/dev/null
+    await_idle "${pids[@]}"
 )
+
+# await_idle PID...: waits for the end of their background work, such as a checkpoint, a snapshot,
+# or the scrubbing that follows a start.
+await_idle() {
+    local from deadline=$((SECONDS + 600))
+    while from=$(cpu_ticks "$@") && sleep 5 && ((SECONDS < deadline)); do
+        # Idle means below 3 % of a CPU for each process.
+        (($(cpu_ticks "$@") - from > $# * $(getconf CLK_TCK) * 15 / 100)) || return 0
+    done
+    echo "cannot measure: the processes $* are not idle after 600 s" >&2
+    return 2
+}
 
 # Prints the number of orders: places one and prints its id.
 orders() { "$BIN" buy 1000000001 --json --url "$URL" | grep -o '"id": *[0-9]*' | grep -o '[0-9]*'; }
@@ -86,8 +112,11 @@ seconds_since() { awk -v from="$1" -v to="$(date +%s.%N)" 'BEGIN { printf "%.1f"
 
 disk() { du -sm run/node1/data | cut -f1; }
 
-# memory NODE: prints its resident memory in MB.
-memory() { awk '/^VmRSS/ { printf "%d", $2 / 1024 }' "/proc/${single:-$(<"run/$1/pid")}/status"; }
+# resident PID: prints its resident memory in MB.
+resident() { awk '/^VmRSS/ { printf "%d", $2 / 1024 }' "/proc/$1/status"; }
+
+# memory NODE: the same for a node of the store.
+memory() { resident "${single:-$(<"run/$1/pid")}"; }
 
 # start_of NODE: kills the node, starts it, and prints the seconds until it is ready.
 start_of() {
@@ -201,18 +230,36 @@ measure() {
     done
 }
 
+# Sets `started_mb` to the memory of a new node with a copy of the store. No load has left partly
+# used pages in its allocator, so it shows what the data needs.
+measure_started() {
+    "$BIN" backup "$work/backup" --url "$URL" >/dev/null
+    "$BIN" restore --single --data "$work/copy" "$work/backup" >/dev/null
+    "$BIN" serve --single --data "$work/copy" --listen "${OTHER_URL#http://}" &>"$work/copy.log" &
+    copy=$!
+    "$BIN" wait --timeout 600 --url "$OTHER_URL" &>/dev/null
+    await_idle "$copy"
+    started_mb=$(resident "$copy")
+    kill "$copy" && wait "$copy"
+    copy=
+    rm -r "$work/copy" "$work/backup"
+}
+
+# judge WHAT WHO BEFORE_MB NOW_MB MAX_MB
+judge() {
+    local verdict=ok
+    (($4 - $3 <= $5)) || verdict=FAILED status=1
+    say "$verdict: with $1, $2 has grown by $(($4 - $3)) MB from $3 MB; at most $5 MB are allowed"
+}
+
 # check_growth WHAT MAX_MB: measures again, and compares each node with the measurement before.
 check_growth() {
-    local node growth verdict
+    local node
     local -A before_mb
     for node in "${nodes[@]}"; do before_mb[$node]=${now_mb[$node]}; done
     measure
     for node in "${nodes[@]}"; do
-        growth=$((now_mb[$node] - before_mb[$node]))
-        verdict=ok
-        ((growth <= $2)) || verdict=FAILED status=1
-        say "$verdict: with $1, $node has grown by $growth MB from ${before_mb[$node]} MB;" \
-            "at most $2 MB are allowed"
+        judge "$1" "$node" "${before_mb[$node]}" "${now_mb[$node]}" "$2"
     done
 }
 
@@ -245,8 +292,13 @@ declare -A now_mb
 status=0
 fill "$FIRST_ORDERS" shipped
 measure
+measure_started
+first_mb=$started_mb
 fill $((ORDERS - FIRST_ORDERS)) shipped
-check_growth "$((ORDERS - FIRST_ORDERS)) more orders" "$GROWTH_MAX_MB"
+added="$((ORDERS - FIRST_ORDERS)) more orders"
+check_growth "$added" "$GROWTH_MAX_MB"
+measure_started
+judge "$added" "a newly started node" "$first_mb" "$started_mb" "$STARTED_GROWTH_MAX_MB"
 "$BIN" policy set "key_limit=$KEYS" --url "$URL" >/dev/null
 fill $((KEYS - limit)) keys
 # The store had some of the keys before, so the others get their share of the limit.
@@ -285,17 +337,24 @@ start=$(date +%s.%N)
 say "restored the last backup in $(seconds_since "$start") s"
 rm -rf "$work/restored" "$work/backup"
 
+# The full cluster keeps running, because the scrubbing after a start would slow its checkouts down.
 count=$(orders)
-scripts/cluster.sh down >/dev/null
+mkdir -p "$work/empty/config/cluster"
+for file in config/cluster/*.toml; do
+    sed -E 's/:([89])10([1-3])/:\120\2/g; s/:8080/:8280/' "$file" >"$work/empty/$file"
+done
+"$BIN" up --dir "$work/empty" >/dev/null
+# shellcheck disable=SC2046
+await_idle $(awk 1 run/node?/pid)
 for ((run = 0; run < RUNS; run++)); do
-    full=$(checkouts .)
-    empty=$(checkouts "$work/empty-$run")
+    full=$(checkouts . "$URL")
+    empty=$(checkouts "$work/empty" "$OTHER_URL")
     say "with $count orders: ${full% *} checkouts/s of ${full#* } µs of CPU time;" \
         "empty: ${empty% *} of ${empty#* } µs;" \
         "$(ratio "${full% *}" "${empty% *}") times the rate" \
         "and $(ratio "${full#* }" "${empty#* }") times the CPU time"
 done
-scripts/cluster.sh up >/dev/null
+"$BIN" down --dir "$work/empty" >/dev/null
 say "a node uses $(disk) MB on disk and $(memory node1) MB of memory"
 say "a killed follower is ready again after $(start_of node2) s"
 
