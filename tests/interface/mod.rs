@@ -1,9 +1,9 @@
 //! Programs written against a released version keep working: compares its HTTP interface, command
 //! line, configuration, metrics and `make` targets with the current ones.
 //!
-//! Each directory beside this file is named after a released commit and contains the recorded
-//! interfaces of that version. It may leave out files and lines that an earlier release has. These
-//! files are never edited. New routes, fields, flags and keys are always allowed. The program
+//! Each directory beside this file is named after a released commit or version, and contains its
+//! recorded interfaces. It may leave out files and lines that an earlier release has. These files
+//! are never edited. New routes, fields, flags and keys are always allowed. The program
 //! `tests/released-client` tests the Rust interface.
 
 mod command_line;
@@ -19,8 +19,8 @@ use std::{fs, io::Read, path::PathBuf};
 
 use flate2::read::GzDecoder;
 
-/// The released commits, oldest first.
-const RELEASES: [&str; 3] = ["e829025", "136c74c", "993a832"];
+/// The released commits and versions, oldest first.
+const RELEASES: [&str; 4] = ["e829025", "136c74c", "993a832", "0.5.0"];
 
 /// A recorded file of each release that has it, with the commit. Names that end with `.gz` are
 /// decompressed.
