@@ -63,7 +63,18 @@ clean_up() {
 }
 trap clean_up EXIT
 
+die() { printf 'cannot measure: %s\n' "$*" >&2 && exit 2; }
+
 say() { printf '%(%H:%M:%S)T  %s\n' -1 "$*"; }
+
+# require_free_ports PORT...: otherwise the script could change another store, or fail late.
+require_free_ports() {
+    local port
+    for port; do
+        ! (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null ||
+            die "port $port is in use; stop the process that listens there"
+    done
+}
 
 # field NAME: prints a number at the top level of the JSON line on standard input.
 field() { grep -o "\"$1\":[0-9.]*" | tail -1 | cut -d: -f2; }
@@ -72,8 +83,12 @@ bench() { "$BIN" bench --direct --url "$URL" --json "$@"; }
 
 # cpu_ticks PID...: prints the CPU time of these processes.
 cpu_ticks() {
-    local pid
-    for pid; do cat "/proc/$pid/stat"; done | awk '{ sum += $14 + $15 } END { print sum }'
+    local pid stat sum=0
+    for pid; do
+        read -ra stat 2>/dev/null <"/proc/$pid/stat" || die "the node with pid $pid has ended"
+        sum=$((sum + stat[13] + stat[14]))
+    done
+    echo "$sum"
 }
 
 # checkouts DIRECTORY URL: prints the whole checkouts per second of 64 clients in the cluster there,
@@ -87,7 +102,8 @@ checkouts() (
     from=$(cpu_ticks "${pids[@]}")
     per_second=$(bench --checkout --seconds 10 --warmup 0 --no-prepare | field orders_per_second)
     per_second=${per_second%.*}
-    cpu_us=$((($(cpu_ticks "${pids[@]}") - from) * 1000000 / $(getconf CLK_TCK)))
+    to=$(cpu_ticks "${pids[@]}")
+    cpu_us=$(((to - from) * 1000000 / $(getconf CLK_TCK)))
     echo "$per_second $((cpu_us / (10 * per_second)))"
     "$BIN" policy set commit_until_shipped=false --url "$URL" >/dev/null
     await_idle "${pids[@]}"
@@ -96,13 +112,15 @@ checkouts() (
 # await_idle PID...: waits for the end of their background work, such as a checkpoint, a snapshot,
 # or the scrubbing that follows a start.
 await_idle() {
-    local from deadline=$((SECONDS + 600))
-    while from=$(cpu_ticks "$@") && sleep 5 && ((SECONDS < deadline)); do
-        # Idle means below 3 % of a CPU for each process.
-        (($(cpu_ticks "$@") - from > $# * $(getconf CLK_TCK) * 15 / 100)) || return 0
+    local from to deadline=$((SECONDS + 600))
+    while ((SECONDS < deadline)); do
+        from=$(cpu_ticks "$@")
+        sleep 5
+        to=$(cpu_ticks "$@")
+        # An idle node takes 2 % of a CPU, and throttled work 11 %. The limit between them is 5 %.
+        ((to - from > $# * 5 * $(getconf CLK_TCK) * 5 / 100)) || return 0
     done
-    echo "cannot measure: the processes $* are not idle after 600 s" >&2
-    return 2
+    die "the nodes with the pids $* are not idle after 600 s"
 }
 
 # Prints the number of orders: places one and prints its id.
@@ -237,7 +255,8 @@ measure_started() {
     "$BIN" restore --single --data "$work/copy" "$work/backup" >/dev/null
     "$BIN" serve --single --data "$work/copy" --listen "${OTHER_URL#http://}" &>"$work/copy.log" &
     copy=$!
-    "$BIN" wait --timeout 600 --url "$OTHER_URL" &>/dev/null
+    "$BIN" wait --timeout 600 --url "$OTHER_URL" &>/dev/null ||
+        die "the copy of the store did not start: $(tail -n 1 "$work/copy.log")"
     await_idle "$copy"
     started_mb=$(resident "$copy")
     kill "$copy" && wait "$copy"
@@ -278,11 +297,13 @@ fill() {
 }
 
 if ((NODES == 1)); then
+    require_free_ports 8101 8201
     "$BIN" serve --single --data "$work/data" --listen "${URL#http://}" &>"$work/log" &
     single=$!
     nodes=(node1)
 else
     scripts/cluster.sh reset >/dev/null
+    require_free_ports {8,9}{1,2}0{1,2,3} 8080 8280
     scripts/cluster.sh up >/dev/null
     nodes=(node1 node2 node3)
 fi
@@ -344,8 +365,8 @@ for file in config/cluster/*.toml; do
     sed -E 's/:([89])10([1-3])/:\120\2/g; s/:8080/:8280/' "$file" >"$work/empty/$file"
 done
 "$BIN" up --dir "$work/empty" >/dev/null
-# shellcheck disable=SC2046
-await_idle $(awk 1 run/node?/pid)
+mapfile -t pids < <(awk 1 run/node?/pid)
+await_idle "${pids[@]}"
 for ((run = 0; run < RUNS; run++)); do
     full=$(checkouts . "$URL")
     empty=$(checkouts "$work/empty" "$OTHER_URL")
