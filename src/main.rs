@@ -9,7 +9,8 @@ use pygmy::cli::{Cli, Exit, interrupted, run};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// mimalloc returns free memory to the system only in the course of later allocations. Without
-/// this, a server that falls idle after a rush would keep all the memory of the rush.
+/// this, a node that falls idle after a rush would keep all the memory of the rush. The pages that
+/// a worker thread still owns are returned only when that thread works again.
 async fn return_free_memory() -> ! {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
