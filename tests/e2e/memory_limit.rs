@@ -7,6 +7,7 @@ use std::{
 };
 
 use pygmy_harness::{
+    DEADLINE,
     cluster::{Cluster, Spec},
     process::Process,
     until,
@@ -63,6 +64,13 @@ fn workbook(declared: &str) -> Vec<u8> {
     archive.finish().unwrap().into_inner()
 }
 
+/// The report of an import. On a busy machine these files outlast the limit of other requests.
+async fn import(cluster: &Cluster, query: &str, file: Vec<u8>) -> Value {
+    let url = cluster.node("node1", &format!("/v1/import{query}"));
+    let request = cluster.http.request(Method::POST, &url).header("content-type", "text/csv");
+    request.body(file).timeout(DEADLINE).send().await.unwrap().json().await.unwrap()
+}
+
 #[tokio::test]
 async fn small_workbooks_end_neither_node_nor_load() {
     let mut cluster = Cluster::prepare(Spec::one());
@@ -70,9 +78,7 @@ async fn small_workbooks_end_neither_node_nor_load() {
     cluster.await_serving().await;
     for declared in ["1", "10000000000000000"] {
         let file = workbook(declared);
-        let url = cluster.node("node1", "/v1/import?dry_run=true");
-        let request = cluster.http.request(Method::POST, &url).header("content-type", "text/csv");
-        let report: Value = request.body(file.clone()).send().await.unwrap().json().await.unwrap();
+        let report = import(&cluster, "?dry_run=true", file.clone()).await;
         assert_eq!(report["rows"], ROWS, "{report}");
 
         let [path, log] = ["xlsx", "log"].map(|ending| format!("{declared}.{ending}"));
@@ -95,9 +101,7 @@ async fn long_titles_do_not_end_node() {
     let row = |id| format!("{id},{},t,1,1000\n", Alphanumeric.sample_string(&mut random, 1000));
     let file =
         format!("id,title,topic,price_cents,stock\n{}", String::from_iter((1..=ITEMS).map(row)));
-    let request = cluster.http.request(Method::POST, &cluster.node("node1", "/v1/import"));
-    let reply = request.header("content-type", "text/csv").body(file).send().await.unwrap();
-    assert_eq!(reply.json::<Value>().await.unwrap()["created"], ITEMS);
+    assert_eq!(import(&cluster, "", file.into_bytes()).await["created"], ITEMS);
 
     let mut lines = (1..=ITEMS).cycle().map(|id| json!({ "item": id, "quantity": 1 }));
     let url = cluster.node("node1", "/v1/orders/batch");
