@@ -83,20 +83,22 @@ class Workspace:
         crate, item = self.definitions[key]
         self.exports.setdefault(key, Export(crate, item, path[0])).paths.append(path)
         if "module" in item["inner"]:
-            for name, child in self.children(key):
+            for name, child in self.children(crate, item):
                 if child in self.definitions and is_hidden(self.definitions[child][1]):
                     continue
                 self.modules[key].add(name)
                 if child in self.definitions:
                     self.visit(child, (*path, name))
 
-    def children(self, module: Key) -> Iterator[tuple[str, Key | None]]:
-        crate, item = self.definitions[module]
-        for child in crate.visible(item["inner"]["module"]["items"]):
+    def children(self, crate: Crate, module: Json) -> Iterator[tuple[str, Key | None]]:
+        for child in crate.visible(module["inner"]["module"]["items"]):
             use = child["inner"].get("use")
             if not use:
                 yield child["name"], crate.key(child["id"])
             elif use["is_glob"]:
-                yield from self.children(crate.key(use["id"]))
+                # A private module has no key.
+                key = crate.key(use["id"])
+                source = self.definitions[key] if key else (crate, crate.item(use["id"]))
+                yield from self.children(*source)
             else:
                 yield use["name"], crate.key(use["id"])

@@ -42,6 +42,7 @@ SAMPLES = {
     "Input": "`pygmy::shop::Terminal`",
     "Into": "String",
     "Read": "`std::io::Empty`",
+    "Request": "`pygmy_client::request::GetItem`",
     "Transport": "`pygmy_raft::network::http::HttpTransport`",
     "Write": "`std::io::Sink`",
 }

@@ -19,7 +19,7 @@
 //! paths, signatures, fields, variants and traits. `scripts/released-api.sh` writes such a module,
 //! and `assertions` explains its entries. The types of `pygmy-raft` and `pygmy-storage` may gain
 //! fields and variants, and items with a type of openraft are listed only by name.
-//! `commit_993a832` is the same list for that commit.
+//! `commit_993a832` and `v0_5_0` are the same list for that commit and for version 0.5.0.
 
 // A later version may deprecate a name and must keep it.
 #![allow(deprecated)]
@@ -39,6 +39,9 @@ mod types;
 #[rustfmt::skip]
 #[allow(unused, clippy::all, reason = "an entry that compiles is the test")]
 mod v0_4_0;
+#[rustfmt::skip]
+#[allow(unused, clippy::all, reason = "an entry that compiles is the test")]
+mod v0_5_0;
 
 use anyhow::Context;
 use pygmy::config::{LogFormat, LogSection};
