@@ -21,13 +21,16 @@ mod release;
 use std::fs;
 
 use content::{expect_content, expect_keys_replay};
-use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
 };
 use release::{Archive, LEVELS, RELEASES, Release};
 use serde_json::{Value, json};
+
+/// Clusters that one test runs at a time. With all at once, reads on two CPUs miss their deadline.
+const CLUSTERS_MAX: usize = 2;
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release) {
@@ -68,12 +71,12 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
 
 #[tokio::test]
 async fn released_data_directories_open() {
-    join_all(RELEASES.iter().map(open_data_directories)).await;
+    stream::iter(&RELEASES).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
 }
 
 #[tokio::test]
 async fn data_directories_of_each_level_open() {
-    join_all(LEVELS.iter().map(open_data_directories)).await;
+    stream::iter(&LEVELS).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
 }
 
 async fn open_data_directories(archive: &Archive) {
@@ -96,7 +99,7 @@ async fn open_data_directories(archive: &Archive) {
 
 #[tokio::test]
 async fn released_backup_restores() {
-    join_all(RELEASES.iter().map(restore_backup)).await;
+    stream::iter(&RELEASES).for_each_concurrent(CLUSTERS_MAX, restore_backup).await;
 }
 
 async fn restore_backup(archive: &Archive) {
