@@ -8,6 +8,7 @@ import { Amendments } from "./amendments.js";
 import { PygmyBooking } from "./booking.js";
 import { Holds } from "./holds.js";
 import { holdsExactly, isPacked } from "./lines.js";
+import { Policies } from "./policies.js";
 import type { Receipt } from "./receipt.js";
 import { SoldOut } from "./sold-out.js";
 import { LOG_CONTEXT, Store } from "./store.js";
@@ -24,12 +25,18 @@ function lacksItem(error: unknown): boolean {
   return isRefused(error, "not_found") && error.problem.line !== undefined;
 }
 
+/** A sale stands if Pygmy has accepted it before, or if a clerk has acted on it. */
+function stands({ sale }: PygmyBooking, order: Order): boolean {
+  return sale !== null || order.state === "Cancelled" || order.fulfillments.some(isPacked);
+}
+
 @Injectable()
 export class Bookkeeper {
   constructor(
     private readonly db: TransactionalConnection,
     private readonly store: Store,
     private readonly holds: Holds,
+    private readonly policies: Policies,
     private readonly soldOut: SoldOut,
   ) {}
 
@@ -41,6 +48,12 @@ export class Bookkeeper {
       if (await this.wasRenamed(booking)) {
         const advice = "its reference was erased or changed in Pygmy; repeat the change there";
         return Logger.error(`cannot book order ${order.code}: ${advice}`, LOG_CONTEXT);
+      }
+      if (await this.policies.isForeign(order.currencyCode)) {
+        const reason = `Pygmy cannot book an order in ${order.currencyCode}.`;
+        if (stands(booking, order)) throw new Error(reason);
+        await this.holds.release(order);
+        return this.soldOut.refund(booking, reason);
       }
       sale = await this.sell(booking, order);
       // Two clicks at once can have made two holds.
@@ -83,7 +96,8 @@ export class Bookkeeper {
   }
 
   /** Returns nothing if the units are gone and the customer must get the money back. */
-  private async sell({ receipt, sale }: PygmyBooking, order: Order): Promise<Sale | undefined> {
+  private async sell(booking: PygmyBooking, order: Order): Promise<Sale | undefined> {
+    const { receipt } = booking;
     const { client, settings } = this.store;
     const body = {
       ...receipt,
@@ -96,8 +110,8 @@ export class Bookkeeper {
     const lines = receipt.lines.map(({ unit_price_cents, total_cents, tax_cents }, line) => {
       return { line, unit_price_cents, total_cents, tax_cents };
     });
-    const hold = await this.holdFor(order, receipt);
     try {
+      const hold = await this.holdFor(order, receipt);
       if (hold && !hold.lines.some(({ short }) => short)) {
         const unchanged = { ifVersion: hold.version };
         return await client.confirm(hold.id, { ...body, lines, after_expiry: true }, unchanged);
@@ -109,10 +123,9 @@ export class Bookkeeper {
       if (isRefused(error) && error.problem.order) return error.problem.order;
       if (!isRefused(error, ...GONE) && !lacksItem(error)) throw error;
     }
-    // A sale stands if Pygmy has accepted it before, or if a clerk has acted on it.
-    const isFinal =
-      sale !== null || order.state === "Cancelled" || order.fulfillments.some(isPacked);
+    const isFinal = stands(booking, order);
     if (!isFinal && settings.whenSoldOut === "refund") return undefined;
+    await this.holds.release(order);
     return place(true).catch((error: unknown) => {
       if (isFinal || !lacksItem(error)) throw error;
       return undefined;
@@ -125,6 +138,11 @@ export class Bookkeeper {
       const holds = await this.store.holdsOf(order, status);
       const hold = holds.find((one) => holdsExactly(one, lines));
       if (hold) return hold;
+      // The cart has changed since its last payment intent.
+      if (status === "held" && holds[0]) {
+        const units = lines.map(({ sku, quantity }) => ({ sku, quantity }));
+        return this.store.client.replaceLines(holds[0].id, { lines: units, separate_lines: true });
+      }
     }
   }
 }

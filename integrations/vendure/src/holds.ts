@@ -1,29 +1,37 @@
 // Holds the units of an order during its payment.
 
 import { Injectable } from "@nestjs/common";
-import { ConfigService, Logger, type Order } from "@vendure/core";
+import { assertFound, Logger, type Order, OrderService, type RequestContext } from "@vendure/core";
 import { isRefused, PygmyError, type Reservation } from "pygmy-client";
 
 import { holdsExactly, linesOf, unitsOf } from "./lines.js";
+import { Policies } from "./policies.js";
 import { LOG_CONTEXT, Store } from "./store.js";
 
-const POLICY_INTERVAL_MS = 60_000;
 /** For customers, who must not see the addresses in an error of the client. */
 const UNAVAILABLE = "The stock cannot be checked right now. Please try again in a moment.";
 
 @Injectable()
 export class Holds {
-  private checked = { currency: "", until: 0 };
   private isOutOfReach = false;
   private waiting = 0;
 
   constructor(
     private readonly store: Store,
-    private readonly config: ConfigService,
+    private readonly policies: Policies,
+    private readonly orders: OrderService,
   ) {}
 
   /** Makes or prolongs the hold. If that fails, returns the reason in words for the customer. */
-  async secure(order: Order): Promise<string | undefined> {
+  async secure(
+    ctx: RequestContext,
+    cart: Order,
+    soldOut = (names: string) => `Sold out: ${names}.`,
+  ): Promise<string | undefined> {
+    // Vendure's active order comes without its relations.
+    const isLoaded = cart.customer && cart.lines?.every((line) => line.productVariant);
+    const order = isLoaded ? cart : await assertFound(this.orders.findOne(ctx, cart.id));
+    if (order.orderPlacedAt || linesOf(order).length === 0) return undefined;
     const names = (positions: number[]): string =>
       linesOf(order)
         .filter((_, at) => positions.includes(at))
@@ -35,17 +43,22 @@ export class Holds {
     let isAnswered = true;
     this.waiting += 1;
     try {
-      failure = await this.checkPolicies(order.currencyCode);
+      failure = await this.policies.check(order.currencyCode);
       if (!failure) {
         const { lines } = await this.hold(order);
         const lost = lines.flatMap(({ short }, at) => (short ? [at] : []));
-        return lost.length > 0 ? `Sold out: ${names(lost)}.` : undefined;
+        return lost.length > 0 ? soldOut(names(lost)) : undefined;
       }
     } catch (error) {
       if (isRefused(error, "out_of_stock", "not_for_sale", "customer_limit_exceeded")) {
-        const why = error.code === "customer_limit_exceeded" ? "Over your limit" : "Sold out";
         const lines = error.lines.filter(({ code }) => code === error.code);
-        return `${why}: ${names(lines.map(({ line }) => line))}.`;
+        const goods = names(lines.map(({ line }) => line));
+        const isOverLimit = error.code === "customer_limit_exceeded";
+        return isOverLimit ? `Over your limit: ${goods}.` : soldOut(goods);
+      }
+      if (isRefused(error, "not_found") && typeof error.problem.line === "number") {
+        Logger.error(`cannot hold the units of order ${order.code}: ${error.message}`, LOG_CONTEXT);
+        return soldOut(names([error.problem.line]));
       }
       if (!(error instanceof PygmyError)) throw error;
       failure = error.message;
@@ -74,7 +87,7 @@ export class Holds {
     const { client, settings } = this.store;
     const cart = { lines: linesOf(order).map(unitsOf), separate_lines: true };
     const ttl_seconds = settings.holdSeconds;
-    const [held] = await this.store.holdsOf(order, "held");
+    const held = (await this.store.holdsOf(order, "held")).at(-1);
     if (held) {
       try {
         if (!holdsExactly(held, cart.lines)) await client.replaceLines(held.id, cart);
@@ -86,23 +99,19 @@ export class Holds {
     }
     const customer = order.customer?.emailAddress;
     const reference = this.store.referenceOf(order);
-    return client.reserve({ ...cart, ttl_seconds, customer, reference });
-  }
-
-  /** Returns why the store would book an order in this currency wrongly, if it would. */
-  private async checkPolicies(currency: string): Promise<string | undefined> {
-    if (this.checked.currency === currency && performance.now() < this.checked.until) return;
-    const stock = await this.store.client.request("GET", "/v1/policy/stock", {});
-    if (!stock.commit_until_shipped) {
-      return "the store records no shipments; switch on its policy commit_until_shipped";
+    const made = await client
+      .reserve({ ...cart, ttl_seconds, customer, reference })
+      .catch((error: unknown) => {
+        if (isRefused(error)) return error;
+        throw error;
+      });
+    // Another request for this order may have been faster, and then its hold serves both.
+    const oldest = (await this.store.holdsOf(order, "held")).at(-1);
+    if (oldest && holdsExactly(oldest, cart.lines)) {
+      if (!isRefused(made) && made.id !== oldest.id) await client.release(made.id);
+      return oldest;
     }
-    const money = await this.store.client.request("GET", "/v1/policy/money", {});
-    const theirs = `${money.currency ?? "no currency"} with ${money.decimals ?? 2} decimals`;
-    const decimals = this.config.entityOptions.moneyStrategy.precision ?? 2;
-    const ours = `${currency} with ${decimals} decimals`;
-    if (ours !== theirs) {
-      return `the order has ${ours}, and the store has ${theirs}; give both the same currency`;
-    }
-    this.checked = { currency, until: performance.now() + POLICY_INTERVAL_MS };
+    if (isRefused(made)) throw made;
+    return made;
   }
 }

@@ -1,15 +1,18 @@
 // Adds the parts of the plugin to Vendure.
 
+import { APP_INTERCEPTOR } from "@nestjs/core";
 import { PluginCommonModule, VendurePlugin } from "@vendure/core";
 
 import { PygmyBooking } from "./booking.js";
 import { Bookkeeper } from "./bookkeeper.js";
-import { holdChecker, holdProcess } from "./checkout.js";
+import { holdChecker, withHolds } from "./checkout.js";
 import { Holds } from "./holds.js";
+import { Intents } from "./intents.js";
 import { Modifications } from "./modifications.js";
 import { type PygmyOptions, type Settings, settingsOf } from "./options.js";
 import { Outbox } from "./outbox.js";
 import { packingProcess } from "./packing.js";
+import { Policies } from "./policies.js";
 import { SoldOut } from "./sold-out.js";
 import { SharedStock } from "./stock.js";
 import { Store } from "./store.js";
@@ -23,10 +26,12 @@ import { Store } from "./store.js";
   entities: [PygmyBooking],
   providers: [
     { provide: Store, useFactory: (): Store => PygmyPlugin.connect() },
+    { provide: APP_INTERCEPTOR, useClass: Intents },
     Bookkeeper,
     Holds,
     Modifications,
     Outbox,
+    Policies,
     SoldOut,
   ],
   compatibility: "^3.8.2",
@@ -35,8 +40,9 @@ import { Store } from "./store.js";
     if (orderOptions.orderSellerStrategy.splitOrder !== undefined) {
       throw new Error("cannot start PygmyPlugin: it cannot book orders that are split by seller");
     }
-    catalogOptions.stockLocationStrategy = new SharedStock();
-    orderOptions.process = [...orderOptions.process, holdProcess()];
+    const stock = new SharedStock();
+    catalogOptions.stockLocationStrategy = stock;
+    orderOptions.process = withHolds(orderOptions.process, stock);
     shippingOptions.process = [...shippingOptions.process, packingProcess()];
     const checkers = paymentOptions.paymentMethodEligibilityCheckers ?? [];
     paymentOptions.paymentMethodEligibilityCheckers = [...checkers, holdChecker()];

@@ -10,6 +10,7 @@ import {
   Order,
   OrderService,
   type Payment,
+  PaymentMethodService,
   type RequestContext,
   RequestContextService,
   TransactionalConnection,
@@ -42,6 +43,7 @@ export class SoldOut {
     private readonly contexts: RequestContextService,
     private readonly channels: ChannelService,
     private readonly orders: OrderService,
+    private readonly methods: PaymentMethodService,
     private readonly events: EventBus,
   ) {}
 
@@ -49,16 +51,16 @@ export class SoldOut {
    * The cancellation is committed before any money moves, so no retry can pay twice, or sell an
    * order that is refunded. Its note stands in for a refund that a killed process has left undone.
    */
-  async refund({ id, orderId }: PygmyBooking): Promise<void> {
+  async refund({ id, orderId }: PygmyBooking, reason = REASON): Promise<void> {
     const outer = await this.contextOf(orderId);
     const order = await this.db.withTransaction(outer, async (ctx) => {
       const claim = await this.db
         .getRepository(ctx, PygmyBooking)
         .update({ id, isSoldOut: false, sale: IsNull() }, { isSoldOut: true });
       if (claim.affected === 0) return undefined;
-      const note = `${REASON} Pay the money back, unless a settled refund follows this note.`;
+      const note = `${reason} Pay the money back, unless a settled refund follows this note.`;
       await this.orders.addNoteToOrder(ctx, { id: orderId, note, isPublic: false });
-      const input = { orderId, cancelShipping: true, reason: REASON };
+      const input = { orderId, cancelShipping: true, reason };
       const result = await this.orders.cancelOrder(ctx, input);
       if (isGraphQlErrorResult(result)) throw new Error(`cannot cancel it: ${result.message}`);
       return result;
@@ -66,7 +68,7 @@ export class SoldOut {
     if (!order) return;
     let isRefunded = true;
     for (const payment of await this.orders.getOrderPayments(outer, orderId)) {
-      const paying = this.db.withTransaction(outer, (ctx) => this.payBack(ctx, payment));
+      const paying = this.db.withTransaction(outer, (ctx) => this.payBack(ctx, payment, reason));
       const failure = await paying.catch(String);
       if (failure) {
         isRefunded = false;
@@ -78,15 +80,23 @@ export class SoldOut {
   }
 
   /** Returns the reason if the customer does not have the money yet. */
-  private async payBack(ctx: RequestContext, payment: Payment): Promise<string | undefined> {
+  private async payBack(
+    ctx: RequestContext,
+    payment: Payment,
+    reason: string,
+  ): Promise<string | undefined> {
     if (payment.state === "Authorized") {
       const result = await this.orders.cancelPayment(ctx, payment.id);
-      return isGraphQlErrorResult(result) ? result.message : undefined;
+      if (isGraphQlErrorResult(result)) return result.message;
+      // Mollie's plugin does not pass a cancellation on.
+      const { handler } = await this.methods.getMethodAndOperations(ctx, payment.method);
+      const isKept = handler.code === "mollie-payment-handler";
+      return isKept ? "release the authorization at Mollie" : undefined;
     }
     const refunds = payment.refunds.filter(({ state }) => state !== "Failed");
     const amount = payment.amount - sum(refunds.map(({ total }) => total));
     if (payment.state !== "Settled" || amount <= 0) return undefined;
-    const input = { paymentId: payment.id, amount, reason: REASON };
+    const input = { paymentId: payment.id, amount, reason };
     const result = await this.orders.refundOrder(ctx, input);
     if (isGraphQlErrorResult(result)) return result.message;
     return result.state === "Settled" ? undefined : `the refund is ${result.state}`;

@@ -7,15 +7,17 @@ import {
   type Injector,
   type LocationWithQuantity,
   Logger,
+  Order,
   type OrderLine,
   ProductVariant,
   type RequestContext,
   type StockLocation,
 } from "@vendure/core";
 import DataLoader from "dataloader";
-import { type Item, PygmyError } from "pygmy-client";
+import { type Item, PygmyError, type Reservation } from "pygmy-client";
 import { In } from "typeorm";
 
+import { sum } from "./lines.js";
 import { LOG_CONTEXT, Store } from "./store.js";
 
 const NOTHING: AvailableStock = { stockOnHand: 0, stockAllocated: 0 };
@@ -36,6 +38,8 @@ function stockOf(item: Item): AvailableStock {
 }
 
 export class SharedStock extends BaseStockLocationStrategy {
+  /** Transitions in which Vendure's check of the stock must pass, because Pygmy decides. */
+  readonly unchecked = new WeakSet<RequestContext>();
   private store!: Store;
   private readonly loaders = new WeakMap<RequestContext, DataLoader<ID, AvailableStock>>();
   /** The last stock that Pygmy has reported for each SKU, the oldest report first. */
@@ -47,7 +51,8 @@ export class SharedStock extends BaseStockLocationStrategy {
     this.store = injector.get(Store);
   }
 
-  getAvailableStock(ctx: RequestContext, variant: ID): Promise<AvailableStock> {
+  async getAvailableStock(ctx: RequestContext, variant: ID): Promise<AvailableStock> {
+    if (this.unchecked.has(ctx)) return { stockOnHand: UNLIMITED, stockAllocated: 0 };
     const options = { cache: false, maxBatchSize: SKUS_PER_REQUEST };
     const loader =
       this.loaders.get(ctx) ?? new DataLoader((ids: readonly ID[]) => this.read(ctx, ids), options);
@@ -70,13 +75,19 @@ export class SharedStock extends BaseStockLocationStrategy {
       .getRepository(ctx, ProductVariant)
       .find({ where: { id: In(ids) }, select: { id: true, sku: true }, loadEagerRelations: false });
     const skus = new Map(variants.map(({ id, sku }) => [String(id), sku]));
-    if (performance.now() >= this.pausedUntil) {
-      await this.refresh([...skus.values()].filter((sku) => sku.trim()));
-    }
-    return ids.map((id) => this.known.get(skus.get(String(id)) ?? "") ?? NOTHING);
+    const wanted = [...skus.values()].filter((sku) => sku.trim());
+    const hold = performance.now() < this.pausedUntil ? undefined : await this.refresh(ctx, wanted);
+    return ids.map((id) => {
+      const sku = skus.get(String(id)) ?? "";
+      const { stockOnHand, stockAllocated } = this.known.get(sku) ?? NOTHING;
+      const lines = hold?.lines.filter((line) => line.sku === sku) ?? [];
+      const own = sum(lines.map(({ quantity, short }) => quantity - (short ?? 0)));
+      return { stockOnHand, stockAllocated: stockAllocated - own };
+    });
   }
 
-  private async refresh(skus: string[]): Promise<void> {
+  /** Returns the hold of the customer's cart, whose units are available to that customer. */
+  private async refresh(ctx: RequestContext, skus: string[]): Promise<Reservation | undefined> {
     try {
       const items = await this.store.pages.getItemsBySku(skus);
       for (const sku of skus) this.known.delete(sku);
@@ -85,6 +96,10 @@ export class SharedStock extends BaseStockLocationStrategy {
         if (this.known.size <= REMEMBERED_MAX) break;
         this.known.delete(sku);
       }
+      const id = ctx.session?.activeOrderId;
+      if (!id || !items.some(({ reserved }) => reserved > 0)) return undefined;
+      const cart = await this.connection.getRepository(ctx, Order).findOneBy({ id, active: true });
+      return cart ? (await this.store.holdsOf(cart, "held", this.store.pages)).at(-1) : undefined;
     } catch (error) {
       if (!(error instanceof PygmyError)) throw error;
       this.pausedUntil = performance.now() + PAUSE_MS;

@@ -36,10 +36,14 @@ export class Store {
   }
 
   /** The holds of an order in this state, the newest first. */
-  async holdsOf(order: Order, status: "held" | "expired"): Promise<Reservation[]> {
+  async holdsOf(
+    order: Order,
+    status: "held" | "expired",
+    client = this.client,
+  ): Promise<Reservation[]> {
     const holds = [];
     const reference = this.referenceOf(order);
-    for await (const hold of this.client.listReservations({ reference, status })) {
+    for await (const hold of client.listReservations({ reference, status })) {
       holds.unshift(hold);
     }
     return holds;
