@@ -50,11 +50,44 @@ obey() {
     esac
 }
 
+# configure NAME SECTION [LINE]...: adds a certificate and these lines to a section.
+configure() {
+    printf '%s\n' "tls_cert_file = '$DIR/certs/$1.pem'" "tls_key_file = '$DIR/certs/$1.key'" \
+        "${@:3}" | sed -i "/^\[$2\]/r /dev/stdin" "$DIR/$1.toml"
+}
+
+# Starts three nodes and a facade, which all require TLS and tokens.
+secured_cluster() {
+    local name ca=$DIR/certs/ca.pem
+    unset PYGMY_TOKEN PYGMY_TOKEN_FILE
+    URL=$(python3 tests/clients/loopback.py "$DIR")
+    URL=https:${URL#http:}
+    "$BIN" certs init --dir "$DIR/certs" >/dev/null
+    for name in node1 node2 node3 facade scenes; do
+        "$BIN" certs issue "$name" --host 127.0.0.1 --dir "$DIR/certs" >/dev/null
+    done
+    export PYGMY_CA_FILE=$ca
+    for name in node1 node2 node3; do
+        configure "$name" api "require_token = true"
+        configure "$name" peer "tls_ca_file = '$ca'"
+        start_node "$name"
+    done
+    for name in admin:admin facade:read north:order south:order; do
+        (umask 077 && "$BIN" token create "${name%:*}" --scope "${name#*:}" --timeout 60 \
+            --config "$DIR/node1.toml" >"$DIR/${name%:*}.token")
+    done
+    configure facade facade "nodes_ca_file = '$ca'" "token_file = '$DIR/facade.token'" \
+        "deadline_ms = $((REQUEST_MS + 1000))" "attempt_timeout_ms = $((REQUEST_MS + 500))"
+    start facade facade
+    export PYGMY_TOKEN_FILE=$DIR/admin.token
+    "$BIN" wait --quiet --timeout 60 --url "$URL"
+}
+
 scripts/vendure.sh scenes
 start_postgres
 # The default of a node. The shops keep all CPUs busy.
 REQUEST_MS=5000
-cluster
+secured_cluster
 mkfifo "$DIR/requests" "$DIR/replies"
 node --enable-source-maps "$SCENES/main.js" "$URL" "$pattern" 3>"$DIR/requests" <"$DIR/replies" &
 PIDS[scenes]=$!

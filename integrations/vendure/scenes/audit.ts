@@ -7,7 +7,7 @@ import type { Order } from "pygmy-client";
 
 import { transfers } from "./bank.js";
 import { all, type Business } from "./business.js";
-import { eventually } from "./script.js";
+import { eventually, TIMEOUT_MS } from "./script.js";
 import type { ShopOrder } from "./shop.js";
 
 /** Units of an order: those that the customer keeps, and those of them that have left the shelf. */
@@ -79,7 +79,13 @@ async function auditMoney(
 }
 
 async function auditLedger(business: Business, goods: Goods[], sales: Order[]): Promise<void> {
-  const reply = await fetch(`${business.url}/v1/export?what=ledger&format=ndjson`);
+  const reply = await business.fetch(`${business.url}/v1/export?what=ledger&format=ndjson`, {
+    method: "GET",
+    body: undefined,
+    redirect: "manual",
+    headers: { Authorization: `Bearer ${business.token}` },
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
   const text = await reply.text();
   assert(reply.ok, text);
   const rows = text

@@ -1,13 +1,19 @@
 // The business of the scenes: two shops, a till, and the warehouse that reports to Pygmy.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 
 import { Client, type Item, type NewItem, type Order, type Reservation } from "pygmy-client";
+import { trusting } from "pygmy-client/node";
 
 import { transfer } from "./bank.js";
+import { mollie } from "./mollie.js";
+import { serveProviders } from "./provider.js";
 import { Purchase, type Units } from "./purchase.js";
 import { eventually, TIMEOUT_MS } from "./script.js";
 import { Shop } from "./shop.js";
+import { stripe } from "./stripe.js";
+import { ca } from "./tls.js";
 
 export async function all<Row>(rows: AsyncIterable<Row>): Promise<Row[]> {
   const list = [];
@@ -21,19 +27,22 @@ export class Business {
   readonly south = new Shop("south", "backorder");
   readonly shops = [this.north, this.south];
   readonly store: Client;
+  readonly token = readFileSync(`${process.env.SCENES_DIR}/admin.token`, "utf8").trim();
+  readonly fetch = trusting(ca);
   /** The units of each counted SKU that have arrived. */
   readonly received = new Map<string, number>();
   /** The SKU of each unit that the till has sold, by its receipt. */
   readonly till = new Map<string, string>();
 
   constructor(readonly url: string) {
-    this.store = new Client(url, { timeoutMs: TIMEOUT_MS });
+    this.store = new Client(url, { token: this.token, fetch: this.fetch, timeoutMs: TIMEOUT_MS });
   }
 
   async open(): Promise<void> {
     await this.store.request("PUT", "/v1/policy/stock", { body: { commit_until_shipped: true } });
     await this.store.request("PUT", "/v1/policy/money", { body: { currency: "USD" } });
-    await Promise.all(this.shops.map((shop) => shop.open(this.url)));
+    const providersPort = await serveProviders([stripe, mollie]);
+    await Promise.all(this.shops.map((shop) => shop.open(this.url, providersPort)));
   }
 
   /** Puts an item on sale in both shops. Without the plugin, each gets half of the units. */
@@ -82,11 +91,18 @@ export class Business {
 
   /** An order whose customer has stayed on the payment page until the hold has expired. */
   async expired(shop: Shop, units: Units): Promise<Purchase> {
-    shop.wire.shortensHolds = true;
-    const purchase = await Purchase.held(shop, units);
-    shop.wire.shortensHolds = false;
-    await eventually(async () => assert.equal((await this.holdOf(purchase)).status, "expired"));
+    const purchase = await Purchase.cart(shop, units);
+    await this.expire(purchase, () => purchase.goTo("ArrangingPayment"));
     return purchase;
+  }
+
+  /** Takes a step that makes a hold, and waits until the hold has expired. */
+  async expire<T>(purchase: Purchase, step: () => Promise<T>): Promise<T> {
+    purchase.shop.wire.shortensHolds = true;
+    const result = await step();
+    purchase.shop.wire.shortensHolds = false;
+    await eventually(async () => assert.equal((await this.holdOf(purchase)).status, "expired"));
+    return result;
   }
 }
 

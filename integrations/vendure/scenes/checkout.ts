@@ -9,7 +9,7 @@ import type { Business } from "./business.js";
 import { Purchase } from "./purchase.js";
 import { eventually } from "./script.js";
 
-/** Vendure's own check may come first, with the stock that it has from Pygmy. */
+/** A transition is refused in Vendure's words. */
 export const SOLD_OUT = /Sold out|insufficient stock/;
 
 export async function abandonedCart(business: Business): Promise<void> {
@@ -18,7 +18,7 @@ export async function abandonedCart(business: Business): Promise<void> {
   const undecided = await Purchase.held(business.north, { lamp: 1 });
   const { created_at, expires_at } = await business.holdOf(undecided);
   assert.equal(Date.parse(expires_at) - Date.parse(created_at), 1_200_000);
-  await assert.rejects(other.goTo("ArrangingPayment"), SOLD_OUT);
+  await assert.rejects(other.goTo("ArrangingPayment"), /insufficient stock of lamp/);
   await undecided.goTo("AddingItems");
   assert.equal((await business.holdOf(undecided)).status, "released");
   await audit(business);

@@ -6,10 +6,11 @@ import { audit } from "./audit.js";
 import { transfers } from "./bank.js";
 import type { Business } from "./business.js";
 import { SOLD_OUT } from "./checkout.js";
+import type { Provider } from "./provider.js";
 import { Purchase } from "./purchase.js";
 import { ask, eventually } from "./script.js";
 
-const UNAVAILABLE = /The stock cannot be checked right now/;
+export const UNAVAILABLE = /The stock cannot be checked right now/;
 const CUSTOMERS = 200;
 const UNITS = 20;
 /** Each checkout takes a connection to the database of its shop. */
@@ -49,11 +50,12 @@ export async function wrongPolicies(business: Business): Promise<void> {
   await purchase.pay("card");
 }
 
-export async function rush(business: Business): Promise<void> {
-  await business.offer("ticket", UNITS);
+export async function rush(business: Business, provider?: Provider): Promise<void> {
+  const sku = `${provider?.name ?? "card"}-ticket`;
+  await business.offer(sku, UNITS);
   const carts: Purchase[] = [];
   const shops = Array.from({ length: CUSTOMERS / 2 }, () => business.shops).flat();
-  await crowd(shops, async (shop) => carts.push(await Purchase.cart(shop, { ticket: 1 })));
+  await crowd(shops, async (shop) => carts.push(await Purchase.cart(shop, { [sku]: 1 })));
 
   // The leader dies when half of the units are requested. The next few requests race with its
   // death, and the others wait for it, so that the last units are always sold by another leader.
@@ -70,13 +72,19 @@ export async function rush(business: Business): Promise<void> {
   }
   const before = transfers().length;
   await crowd(carts, async (cart) => {
-    if (await persist(() => cart.goTo("ArrangingPayment"))) await persist(() => cart.pay("card"));
+    if (provider) {
+      await persist(async () => (await provider.begin(cart)).pay());
+    } else if (await persist(() => cart.goTo("ArrangingPayment"))) {
+      await persist(() => cart.pay("card"));
+    }
   });
   const paid = transfers().length - before;
   assert.equal(paid, UNITS, `${paid} of ${CUSTOMERS} customers paid for ${UNITS} units`);
   assert(killing, "the leader was not killed");
   for (const { wire } of business.shops) wire.mend();
   await ask("start-killed-node");
+  await audit(business);
+  assert.equal((await business.item(sku)).committed, UNITS);
 }
 
 /** One shop dies before Pygmy gets its confirmation, and the other before it gets the reply. */

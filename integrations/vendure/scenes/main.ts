@@ -6,9 +6,33 @@ import { audit } from "./audit.js";
 import { all, Business } from "./business.js";
 import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
+import * as intents from "./intents.js";
+import { mollie } from "./mollie.js";
 import * as office from "./office.js";
+import type { Provider } from "./provider.js";
+import { stripe } from "./stripe.js";
 
-const SCENES: Record<string, (business: Business) => Promise<void>> = {
+type Scenes = Record<string, (business: Business) => Promise<void>>;
+
+const PROVIDER_SCENES = {
+  "two customers for the last unit": intents.lastUnit,
+  "a storefront that enters ArrangingPayment first": intents.arrangedFirst,
+  "a cart that changes during its payment": intents.changedCart,
+  "payments during an outage": intents.outage,
+  "late payments for a sold, a deleted and a free unit": intents.latePayments,
+  "an order in another currency": intents.otherCurrency,
+  "a rush of 200 customers for 20 units, with the leader killed": faults.rush,
+};
+
+function scenesWith(provider: Provider): Scenes {
+  const scenes: Scenes = {};
+  for (const [name, play] of Object.entries(PROVIDER_SCENES)) {
+    scenes[`${provider.name}: ${name}`] = (business) => play(business, provider);
+  }
+  return scenes;
+}
+
+const SCENES: Scenes = {
   "a store with the wrong policies": faults.wrongPolicies,
   "a rush of 200 customers for 20 units, with the leader killed": faults.rush,
   "an abandoned cart": checkout.abandonedCart,
@@ -26,6 +50,11 @@ const SCENES: Record<string, (business: Business) => Promise<void>> = {
   "an erased customer": office.erasedCustomer,
   "a shop killed between payment and confirmation": faults.killedShop,
   "Pygmy out of reach": faults.outOfReach,
+  ...scenesWith(stripe),
+  "stripe: a double click, and a cancelled cart": intents.doubleClick,
+  ...scenesWith(mollie),
+  "mollie: authorized payments": intents.authorized,
+  "mollie: a clerk's payment link for a sold unit": intents.clerksLink,
 };
 
 async function main(url = "", pattern = ""): Promise<void> {

@@ -8,11 +8,12 @@ import type { Shop, ShopOrder } from "./shop.js";
 /** Units by SKU. */
 export type Units = Record<string, number>;
 
+const CHOOSE_SHIPPING = `mutation { setOrderShippingMethod(shippingMethodId: [1]) { ${ERROR} } }`;
 const ORDER_ERROR = `${ERROR} ... on OrderStateTransitionError { transitionError }`;
 const PARCEL_ERROR = `${ERROR} ... on FulfillmentStateTransitionError { transitionError }`;
 
 export class Purchase {
-  private readonly customer: Session;
+  readonly customer: Session;
   code = "";
 
   private constructor(readonly shop: Shop) {
@@ -26,7 +27,7 @@ export class Purchase {
     const { code, customer } = purchase;
     const person = { emailAddress: `${code}@example.com`, firstName: "Customer", lastName: code };
     await customer.mutate("setCustomerForOrder", "CreateCustomerInput", person);
-    await customer.call(`mutation { setOrderShippingMethod(shippingMethodId: [1]) { ${ERROR} } }`);
+    await customer.call(CHOOSE_SHIPPING);
     return purchase;
   }
 
@@ -53,6 +54,12 @@ export class Purchase {
       const query = `mutation { addItemToOrder(${item}) { ${ERROR} ... on Order { code } } }`;
       this.code = (await this.customer.call<{ code: string }>(query)).code;
     }
+  }
+
+  async replace(units: Units): Promise<void> {
+    await this.customer.call(`mutation { removeAllOrderLines { ${ERROR} } }`);
+    await this.add(units);
+    await this.customer.call(CHOOSE_SHIPPING);
   }
 
   async applyCoupon(code: string): Promise<void> {

@@ -1,14 +1,16 @@
-// A Vendure server with the packed plugin: server.js NAME PYGMY_URL WHEN_SOLD_OUT
+// A Vendure server with the packed plugin: server.js NAME PYGMY_URL PROVIDERS_PORT WHEN_SOLD_OUT
 
 import { randomUUID } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 
 import * as v from "@vendure/core";
 import { type PygmyOptions, PygmyPlugin, PygmySoldOutEvent } from "pygmy-vendure-plugin";
 
 import { transfer } from "./bank.js";
+import { mendMollie, paymentPlugins } from "./payment-plugins.js";
+import { ca } from "./tls.js";
 
-const [shop = "", url = "", policy] = process.argv.slice(2);
+const [shop = "", url = "", providersPort, policy] = process.argv.slice(2);
 const whenSoldOut = policy as PygmyOptions["whenSoldOut"];
 const hasPlugin = process.env.WITH_PLUGIN === "true";
 const languageCode = v.LanguageCode.en;
@@ -31,6 +33,11 @@ const bank = new v.PaymentMethodHandler({
   },
 });
 
+function method(name: string, code: string, values: Record<string, string>) {
+  const args = Object.entries(values).map(([name, value]) => ({ name, value }));
+  return { name, handler: { code, arguments: args } };
+}
+
 async function populate(app: Awaited<ReturnType<typeof v.bootstrap>>): Promise<void> {
   const ctx = await app.get(v.RequestContextService).create({ apiType: "admin" });
   if (ctx.channel.defaultTaxZone) return;
@@ -41,8 +48,12 @@ async function populate(app: Awaited<ReturnType<typeof v.bootstrap>>): Promise<v
     countries: [{ code: "US", name: "United States", zone: "Home" }],
     taxRates: [{ name: "Standard", percentage: 19 }],
     shippingMethods: [{ name: "Post", price: 500 }],
-    // The money of a transfer has moved when Vendure hears of it, so it has no checker.
-    paymentMethods: [{ name: "transfer", handler }],
+    // The money of these methods has moved when Vendure hears of it, so they have no checker.
+    paymentMethods: [
+      { name: "transfer", handler },
+      method("stripe", "stripe", { apiKey: "sk_test_scenes", webhookSecret: shop }),
+      method("mollie", "mollie-payment-handler", { apiKey: "test_scenes", redirectUrl: "/thanks" }),
+    ],
     collections: [],
   });
   await app.get(v.PaymentMethodService).create(ctx, {
@@ -55,6 +66,8 @@ async function populate(app: Awaited<ReturnType<typeof v.bootstrap>>): Promise<v
 }
 
 async function main(): Promise<void> {
+  const token = readFileSync(`${shop}.token`, "utf8").trim();
+  const pygmy = PygmyPlugin.init({ url, shop, token, ca, holdSeconds: 1200, whenSoldOut });
   const app = await v.bootstrap({
     apiOptions: { hostname: "127.0.0.1", port: 0, cors: false },
     authOptions: {
@@ -63,8 +76,9 @@ async function main(): Promise<void> {
     },
     dbConnectionOptions: { type: "postgres", database: shop, synchronize: true, poolSize: 60 },
     paymentOptions: { paymentMethodHandlers: [bank] },
-    plugins: hasPlugin ? [PygmyPlugin.init({ url, shop, holdSeconds: 1200, whenSoldOut })] : [],
+    plugins: [...paymentPlugins(Number(providersPort)), ...(hasPlugin ? [pygmy] : [])],
   });
+  mendMollie(app);
   await populate(app);
   app
     .get(v.EventBus)

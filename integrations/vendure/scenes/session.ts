@@ -25,9 +25,12 @@ export class Session {
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     this.token = reply.headers.get("vendure-auth-token") ?? this.token;
-    const body = (await reply.json()) as { data?: Record<string, object>; errors?: object };
+    const body = (await reply.json()) as {
+      data?: Record<string, object | string>;
+      errors?: object;
+    };
     const [result] = Object.values(body.data ?? {});
-    if (body.errors || !result || "errorCode" in result) {
+    if (body.errors || !result || (typeof result === "object" && "errorCode" in result)) {
       throw new Error(JSON.stringify(body.errors ?? result));
     }
     return result as T;

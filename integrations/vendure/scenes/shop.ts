@@ -27,13 +27,15 @@ export class Shop {
   /** The id of the variant with each SKU. */
   readonly variants = new Map<string, string>();
   url = "";
+  private providersPort = 0;
 
   constructor(
     readonly name: string,
     private readonly whenSoldOut = "",
   ) {}
 
-  async open(store: string): Promise<void> {
+  async open(store: string, providersPort: number): Promise<void> {
+    this.providersPort = providersPort;
     await sql("postgres", `CREATE DATABASE ${this.name}`);
     await this.wire.open(store);
     const password = await this.start();
@@ -45,7 +47,7 @@ export class Shop {
   async start(): Promise<string> {
     const file = `${process.env.SCENES_DIR}/${this.name}.json`;
     rmSync(file, { force: true });
-    await ask("start-shop", this.name, this.wire.url, this.whenSoldOut);
+    await ask("start-shop", this.name, this.wire.url, this.providersPort, this.whenSoldOut);
     const started = await eventually(
       () => JSON.parse(readFileSync(file, "utf8")) as { url: string; password: string },
     );

@@ -1,9 +1,10 @@
 // The connection from a shop to Pygmy, as a proxy that a scene can watch and cut.
 
-import { once } from "node:events";
-import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { request } from "node:https";
 import { buffer, text } from "node:stream/consumers";
+
+import { ca, listen } from "./tls.js";
 
 /** Sees a request such as `POST /v1/orders`. If it returns false, the connection breaks. */
 type Tap = (request: string) => boolean | Promise<boolean>;
@@ -18,11 +19,10 @@ export class Wire {
   url = "";
 
   async open(store: string): Promise<void> {
-    const server = createServer((incoming, outgoing) => {
+    const port = await listen((incoming, outgoing) => {
       this.pass(store, incoming, outgoing).catch(() => outgoing.destroy());
     });
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    this.url = `https://127.0.0.1:${port}`;
   }
 
   mend(): void {
@@ -37,7 +37,7 @@ export class Wire {
     }
     if ((await this.before?.(`${method} ${path}`)) === false) throw new Error("cut");
     const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(store, { method, path, headers }, resolve).on("error", reject).end(body);
+      request(store, { method, path, headers, ca }, resolve).on("error", reject).end(body);
     });
     const content = await buffer(reply);
     if ((await this.after?.(`${method} ${path}`)) === false) throw new Error("cut");
