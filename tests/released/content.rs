@@ -65,7 +65,7 @@ pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
 
 /// An order without the fields that its later changes have set.
 fn as_placed(order: &Value) -> Value {
-    const CHANGED: [&str; 12] = [
+    const CHANGED: [&str; 13] = [
         "returns",
         "returned",
         "refunded_cents",
@@ -75,6 +75,7 @@ fn as_placed(order: &Value) -> Value {
         "backordered",
         "shipments",
         "shipped",
+        "to_ship",
         "cancelled_at",
         "cancel_refund_cents",
         "cancel_tax_cents",

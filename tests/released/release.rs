@@ -22,7 +22,7 @@ const ONE_MEMBER: &[(u16, u16)] = &[(27101, 27111)];
 const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
 
 /// The archives that have a backup, oldest first.
-pub(crate) const RELEASES: [Archive; 8] = [
+pub(crate) const RELEASES: [Archive; 9] = [
     // Written by commit e829025, with format version 1.
     Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
@@ -38,6 +38,8 @@ pub(crate) const RELEASES: [Archive; 8] = [
     Archive { file: "level-13.tar.zst", time: "2026-12-29T14:03:00Z", ports: ONE_MEMBER },
     // Written by the commit that added it.
     Archive { file: "level-14.tar.zst", time: "2026-12-30T01:50:00Z", ports: ONE_MEMBER },
+    // Version 0.5.0, at feature level 14.
+    Archive { file: "824ff40.tar.zst", time: "2026-12-31T03:11:00Z", ports: THREE_MEMBERS },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
