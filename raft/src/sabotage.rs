@@ -59,12 +59,15 @@ pub(crate) const TRUST_MONOTONIC_CLOCK: &str = "trust_monotonic_clock";
 /// A jump of the wall clock is followed at once.
 pub(crate) const FOLLOW_CLOCK_JUMPS: &str = "follow_clock_jumps";
 
+/// openraft confirms read indexes, also by late replies to earlier appends.
+pub(crate) const TRUST_LATE_REPLIES: &str = "trust_late_replies";
+
 /// A facade takes an attempt whose connection has failed for one that was not sent.
 #[doc(hidden)]
 pub const FORGET_LOST_ANSWER: &str = "forget_lost_answer";
 
 /// All switches.
-pub const ALL: [&str; 19] = [
+pub const ALL: [&str; 20] = [
     ACK_BEFORE_SYNC,
     NO_READ_INDEX,
     IGNORE_KEYS,
@@ -84,6 +87,7 @@ pub const ALL: [&str; 19] = [
     COUNT_COPIED_STATE,
     TRUST_MONOTONIC_CLOCK,
     FOLLOW_CLOCK_JUMPS,
+    TRUST_LATE_REPLIES,
 ];
 
 /// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.

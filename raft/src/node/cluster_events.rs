@@ -16,7 +16,6 @@ use super::Node;
 use crate::{
     environment::{Environment, millis},
     member::NodeId,
-    node::staleness::quorum_age,
     peer::Transport,
     types::TypeConfig,
 };
@@ -104,7 +103,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let metrics = self.raft.metrics();
         let leads = self.is_leader();
         let age = match leads {
-            true => quorum_age(&metrics.borrow_watched()),
+            true => self.quorum_age(&metrics.borrow_watched()),
             false => self
                 .contact
                 .quorum_at()

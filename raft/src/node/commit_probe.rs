@@ -16,8 +16,12 @@ use pygmy_storage::model::{Command, Proposal};
 
 use super::Node;
 use crate::{
-    disk_state::DiskState, environment::Environment, member::NodeId, peer::Transport,
-    proposal::EntryData, types::TypeConfig,
+    disk_state::DiskState,
+    environment::Environment,
+    member::NodeId,
+    peer::{Transport, quorum::is_quorum},
+    proposal::EntryData,
+    types::TypeConfig,
 };
 
 /// How long a member may take to acknowledge the probe.
@@ -71,5 +75,5 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
 /// Whether some members are a majority of each configuration.
 pub(super) fn has_quorum(voters: &[BTreeSet<NodeId>], members: &BTreeSet<NodeId>) -> bool {
-    voters.iter().all(|voters| voters.intersection(members).count() * 2 > voters.len())
+    is_quorum(voters, |id| members.contains(&id))
 }

@@ -9,7 +9,7 @@ use std::{sync::Weak, time::Duration};
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::disk::level::HEARTBEAT_AGES;
 
-use super::{Node, commit_probe::has_quorum, staleness::quorum_age};
+use super::{Node, commit_probe::has_quorum};
 use crate::{
     environment::Environment,
     peer::{Transport, quorum::QuorumAck},
@@ -41,10 +41,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let is_understood = self.level() >= HEARTBEAT_AGES;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
+        let voters = metrics.membership_config.membership().get_joint_config();
         let acknowledged = is_understood.then(|| QuorumAck {
             leader: self.id(),
-            voters: metrics.membership_config.membership().get_joint_config().clone(),
-            sent_at: metrics.last_quorum_acked.as_deref().copied(),
+            voters: voters.clone(),
+            sent_at: self.quorum.accepted_at(metrics.vote, voters),
         });
         drop(metrics);
         self.quorum.set(acknowledged);
@@ -54,8 +55,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// quorum answers its appends or its surveys.
     fn silence(&self) -> Duration {
         let config = self.raft.config();
-        let lease = Duration::from_millis(config.election_timeout_max);
-        let age = quorum_age(&self.raft.metrics().borrow_watched());
+        let lease = self.election_timeout();
+        let age = self.quorum_age(&self.raft.metrics().borrow_watched());
         if !self.is_leader() || age.is_some_and(|age| age <= lease) {
             return Duration::ZERO;
         }

@@ -11,7 +11,9 @@ use std::{
     time::Duration,
 };
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::{
+    Raft, async_runtime::watch::WatchReceiver, raft::VoteRequest, type_config::TypeConfigExt,
+};
 
 use super::{Node, clock_check::is_off, cluster_events::LeaderExit, commit_probe::has_quorum};
 use crate::{
@@ -21,11 +23,17 @@ use crate::{
     member::NodeId,
     peer::{Transport, wire::HelloReply},
     sabotage,
-    types::TypeConfig,
+    state_machine::StateMachine,
+    types::{
+        TypeConfig,
+        alias::{LogId, Vote},
+    },
 };
 
 /// The timeout of a leadership transfer.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
+/// The election timeouts after which a transfer expires. Another voter usually leads within three.
+const EXPIRY_TIMEOUTS: u32 = 4;
 /// How long a leader whose disk hangs waits for the outcomes of writes in flight, before it
 /// transfers leadership.
 const OUTCOMES_TIMEOUT: Duration = Duration::from_secs(1);
@@ -173,17 +181,20 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let last = self.log.last_index().unwrap_or(0);
             drop(TypeConfig::<E>::timeout(OUTCOMES_TIMEOUT, self.read_views.at_index(last)).await);
         }
-        // The voters may have changed meanwhile. A transfer cannot be taken back, and if no other
-        // voter is left, no election would end it.
+        // The voters may have changed meanwhile.
         if self.voters().pop().is_none_or(|voters| !voters.contains(&to)) {
             return false;
         }
+        let own = |vote: &Vote| vote.leader_id.node_id == self.id();
+        let Some(vote) = self.vote().filter(own) else { return false };
         self.record_leader_exit(self.id(), LeaderExit::Transferred);
         if let Err(error) = self.raft.trigger().transfer_leader(to).await {
             tracing::warn!(%error, "the Raft core stopped before the leadership transfer");
             return false;
         }
         self.disk.record_transfer();
+        let after = self.election_timeout() * EXPIRY_TIMEOUTS;
+        drop(TypeConfig::<E>::spawn(expire(self.raft.clone(), vote, after)));
         tracing::info!(to, "transferring leadership");
         true
     }
@@ -207,6 +218,29 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         }
     }
+}
+
+/// Ends the term of a leader that still has this vote after its transfer, so that it can be elected
+/// again. openraft would refuse writes until another voter wins.
+async fn expire<E: Environment>(
+    raft: Raft<TypeConfig<E>, StateMachine<E>>,
+    vote: Vote,
+    after: Duration,
+) {
+    let mut metrics = raft.server_metrics();
+    let succeeded = async {
+        while metrics.borrow_and_update().vote == vote && metrics.changed().await.is_ok() {}
+    };
+    if TypeConfig::<E>::timeout(after, succeeded).await.is_ok() {
+        return;
+    }
+    tracing::warn!("no voter has taken the leadership; ending this term");
+    // A leader steps down when it votes for another node. No member has the id 0, and each real
+    // candidate of the next term ranks above it.
+    let vote = Vote::new(vote.leader_id.term + 1, 0);
+    let last_log_id = Some(LogId::new(vote.leader_id, 0));
+    // It fails only if the Raft core has stopped.
+    drop(raft.vote(VoteRequest { vote, last_log_id, leadership_transfer: true }).await);
 }
 
 /// Transfers leadership whenever another voter is better suited. Runs until the node is dropped or

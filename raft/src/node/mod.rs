@@ -30,6 +30,7 @@ mod pacing;
 mod purge;
 mod purge_status;
 mod read;
+mod read_index;
 mod reconfiguration;
 mod recovery;
 mod scrub;
@@ -203,9 +204,9 @@ pub struct Node<E: Environment, T: Transport> {
     recovered: AtomicBool,
     draining: AtomicBool,
     control: control::ControlState,
-    /// The queue of [`read::run_rounds`]. When one of these three queues is full, the request fails
-    /// as overloaded.
-    read_index: mpsc::Sender<read::PendingRead>,
+    /// The queue of [`read_index::run_rounds`]. When one of these three queues is full, the request
+    /// fails as overloaded.
+    read_index: mpsc::Sender<read_index::PendingRead>,
     /// The queue of [`write::run_submitter`].
     submit: mpsc::Sender<write::Submitted<E>>,
     /// The queue of [`forward::run_forwarder`].
@@ -376,6 +377,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if let Err(error) = self.raft.shutdown().await {
             tracing::error!(%error, "the Raft core failed to shut down");
         }
+    }
+
+    /// The longest election timeout in force.
+    fn election_timeout(&self) -> Duration {
+        Duration::from_millis(self.raft.config().election_timeout_max)
     }
 
     fn since_start_ms(&self) -> u64 {

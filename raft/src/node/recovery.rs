@@ -1,7 +1,7 @@
 //! Recovery after a restart: reads are refused until the state is as new as before. In a new
 //! cluster they also wait for its first feature level and policy.
 //!
-//! Premise 6 of [`node::read`](super::read).
+//! Premise 6 of [`node::read_index`](super::read_index).
 
 use std::{
     sync::{Weak, atomic::Ordering},

@@ -32,7 +32,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let is_caught_up = metrics
             .last_applied
             .is_some_and(|id| id.committed_leader_id().term == metrics.current_term);
-        if is_caught_up && let Some(age) = quorum_age(&metrics) {
+        if is_caught_up && let Some(age) = self.quorum_age(&metrics) {
             // Recorded for the time after this node has lost leadership.
             self.contact.reached(self.since_start_ms().saturating_sub(millis(age)));
             return Some(age);
@@ -48,6 +48,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let since = |ms: u64| Duration::from_millis(self.since_start_ms().saturating_sub(ms));
         let as_follower = since(self.contact.quorum_at().unwrap_or(0));
         self.staleness().map_or(as_follower, |staleness| staleness.min(as_follower))
+    }
+
+    /// The time since a quorum acknowledged this node as the leader; `None` if none did, and if
+    /// this node does not lead.
+    pub(super) fn quorum_age(&self, metrics: &RaftMetrics<TypeConfig<E>>) -> Option<Duration> {
+        if metrics.current_leader != Some(metrics.id) {
+            return None;
+        }
+        // The only voter is a quorum at any time.
+        let voters = metrics.membership_config.membership().get_joint_config();
+        if !voters.is_empty() && voters.iter().all(|voters| voters.iter().eq([&metrics.id])) {
+            return Some(Duration::ZERO);
+        }
+        let now = TypeConfig::<E>::now();
+        self.quorum.accepted_at(metrics.vote, voters).map(|at| now - at.min(now))
     }
 
     /// Whether this node was up to date with a leader within the failure window.
@@ -95,21 +110,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.contact.quorum.fetch_max(at + 1, Ordering::AcqRel);
         self.contact.heard(at, committed.index + 1, self.read_views.next());
     }
-}
-
-/// The time since a quorum acknowledged this node as the leader; `None` if none did, and if this
-/// node does not lead.
-pub(super) fn quorum_age<E: Environment>(metrics: &RaftMetrics<TypeConfig<E>>) -> Option<Duration> {
-    if metrics.current_leader != Some(metrics.id) {
-        return None;
-    }
-    // The only voter is a quorum at any time.
-    let voters = metrics.membership_config.membership().get_joint_config();
-    if !voters.is_empty() && voters.iter().all(|voters| voters.iter().eq([&metrics.id])) {
-        return Some(Duration::ZERO);
-    }
-    let now = TypeConfig::<E>::now();
-    metrics.last_quorum_acked.as_ref().map(|acked| now - (**acked).min(now))
 }
 
 /// Measures the age of a follower's state. Times are in milliseconds since the node started.

@@ -21,8 +21,9 @@ use tokio::sync::mpsc;
 
 use super::{
     Node, Settings, Timing, address_change, background, bootstrap, clock, cluster_events, disk,
-    election_timeout, exclusion, forward, heartbeat, leadership_transfer, level, membership, read,
-    recovery, snapshot_receiver, staleness, start_error::StartError, survey, warnings, write,
+    election_timeout, exclusion, forward, heartbeat, leadership_transfer, level, membership,
+    read_index, recovery, snapshot_receiver, staleness, start_error::StartError, survey, warnings,
+    write,
 };
 use crate::{
     credentials::{Credentials, SecretProof},
@@ -166,7 +167,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let weak = Arc::downgrade(&node);
         drop(TypeConfig::<E>::spawn(survey::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(leadership_transfer::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(read::run_rounds(weak.clone(), reads)));
+        drop(TypeConfig::<E>::spawn(read_index::run_rounds(weak.clone(), reads)));
         drop(TypeConfig::<E>::spawn(write::run_submitter(node.raft.clone(), submitted)));
         drop(TypeConfig::<E>::spawn(forward::run_forwarder(
             weak.clone(),
@@ -303,9 +304,9 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         quorum_loss_probe_interval: Some(election_max * 6),
         // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
-        // Must be off: premise 4 of `node::read`. With the line above, replicas would diverge: a
-        // restored leader continues in its old term, and gives the log ids of entries that it had
-        // sent but not synced to new entries.
+        // Must be off: premise 4 of `node::read_index`. With the line above, replicas would
+        // diverge: a restored leader continues in its old term, and gives the log ids of entries
+        // that it had sent but not synced to new entries.
         enable_leader_restore: Some(sabotage::active(sabotage::LEADER_RESTORE)),
         // Must be off: a member that has lost acknowledged entries could vote for a candidate that
         // lacks them, too.

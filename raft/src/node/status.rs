@@ -9,7 +9,6 @@ use super::Node;
 use crate::{
     environment::{Environment, millis},
     member::{ClusterId, Member, NodeId},
-    node::staleness::quorum_age,
     peer::{
         Transport,
         call::call,
@@ -257,7 +256,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) async fn acknowledged_status(&self) -> Result<LeaderStatus, NotLeader> {
         let mut metrics = self.raft.metrics();
         let acknowledged = async {
-            while self.is_leader() && quorum_age(&metrics.borrow_and_update()).is_none() {
+            while self.is_leader() && self.quorum_age(&metrics.borrow_and_update()).is_none() {
                 if metrics.changed().await.is_err() {
                     return;
                 }
@@ -280,7 +279,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Err(NotLeader { leader: self.leader() });
         };
         // openraft still reports a leader that has lost its quorum as the leader.
-        if quorum_age(&metrics).is_none_or(|age| age > self.settings.failure_window) {
+        if self.quorum_age(&metrics).is_none_or(|age| age > self.settings.failure_window) {
             return Err(NotLeader { leader: None });
         }
         let now = TypeConfig::<E>::now();

@@ -153,6 +153,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         let quorum = self.is_for_heartbeats.then_some(&self.quorum);
         let quorum_age = quorum.and_then(|quorum| quorum.age_for(self.target));
         let reply_time = quorum.and_then(|quorum| quorum.replace_reply_time(self.target, None));
+        let (vote, sent_at) = (rpc.vote, TypeConfig::<E>::now());
         let request = PeerRequest::Append(rpc, quorum_age, reply_time);
         let result = match self.call(request, timeout).await {
             Ok(PeerResponse::Append(response, reply_time)) => {
@@ -167,6 +168,9 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };
+        if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
+            self.quorum.record_accepted(self.target, vote, sent_at);
+        }
         result.map_err(|e| self.rpc_error(RPCTypes::AppendEntries, e))
     }
 
@@ -338,7 +342,12 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
         let result = match self.call(PeerRequest::PreVote(rpc), call_timeout(&option)).await {
-            Ok(PeerResponse::Vote(response)) => self.check_voter(response),
+            Ok(PeerResponse::Vote(mut response)) => {
+                // openraft adopts a greater vote as uncommitted. A committed one would stay
+                // greater, so each refusal would end the pre-vote and restart the election timer.
+                response.vote.committed = false;
+                self.check_voter(response)
+            }
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };

@@ -4,6 +4,9 @@
 //! its quorum still sends heartbeats, while another leader may confirm writes elsewhere. They also
 //! return the time of the follower's last reply, because the age says nothing about a heartbeat
 //! that was delayed on its way, for example while the follower's process was paused.
+//!
+//! The times are recorded here, call by call. Those of openraft can be too late: it credits a reply
+//! with the sending time of a later append without entries.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,7 +20,7 @@ use crate::{
     environment::{Environment, millis},
     member::NodeId,
     peer::wire::ReplyTime,
-    types::TypeConfig,
+    types::{TypeConfig, alias::Vote},
 };
 
 /// The interval of checks whether a silent leader has a quorum again.
@@ -27,10 +30,15 @@ const SILENCE_STEP: Duration = Duration::from_millis(50);
 /// followers to heartbeats.
 pub(crate) struct QuorumContact<E: Environment> {
     acknowledged: Mutex<Option<QuorumAck<E>>>,
+    accepted: Mutex<Accepted<E>>,
     reply_times: Mutex<BTreeMap<NodeId, ReplyTime>>,
     /// See [`keep_silent`](Self::keep_silent). Zero unless this node leads without a quorum.
     silence: Mutex<Duration>,
 }
+
+/// The newest vote with which this node has led, and for each member the sending time of the newest
+/// append that it has accepted with that vote.
+type Accepted<E> = (Option<Vote>, BTreeMap<NodeId, InstantOf<TypeConfig<E>>>);
 
 /// The last acknowledgement of a leader by a quorum.
 pub(crate) struct QuorumAck<E: Environment> {
@@ -43,8 +51,8 @@ pub(crate) struct QuorumAck<E: Environment> {
 
 impl<E: Environment> Default for QuorumContact<E> {
     fn default() -> Self {
-        let (acknowledged, reply_times, silence) = Default::default();
-        Self { acknowledged, reply_times, silence }
+        let (acknowledged, accepted, reply_times, silence) = Default::default();
+        Self { acknowledged, accepted, reply_times, silence }
     }
 }
 
@@ -53,6 +61,37 @@ impl<E: Environment> QuorumContact<E> {
     /// [`HEARTBEAT_AGES`].
     pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
         *self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
+    }
+
+    /// Records that a member has accepted the vote of an append that was sent at this time.
+    pub(super) fn record_accepted(
+        &self,
+        member: NodeId,
+        vote: Vote,
+        sent_at: InstantOf<TypeConfig<E>>,
+    ) {
+        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        if accepted.0 < Some(vote) {
+            *accepted = (Some(vote), BTreeMap::new());
+        }
+        if accepted.0 == Some(vote) {
+            let newest = accepted.1.entry(member).or_insert(sent_at);
+            *newest = sent_at.max(*newest);
+        }
+    }
+
+    /// The latest time after which a quorum has accepted the leader with this vote.
+    pub(crate) fn accepted_at(
+        &self,
+        vote: Vote,
+        voters: &[BTreeSet<NodeId>],
+    ) -> Option<InstantOf<TypeConfig<E>>> {
+        let accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let times = (accepted.0 == Some(vote)).then_some(&accepted.1)?;
+        let leader = vote.leader_id.node_id;
+        let has_quorum =
+            |at: &_| is_quorum(voters, |id| id == leader || times.get(&id) >= Some(at));
+        times.values().copied().filter(has_quorum).max()
     }
 
     pub(crate) fn set_silence(&self, silence: Duration) {
@@ -90,7 +129,7 @@ impl<E: Environment> QuorumContact<E> {
         let contact = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         let QuorumAck { leader, voters, sent_at } = contact.as_ref()?;
         // By accepting the heartbeat, the follower completes the quorum itself.
-        if is_quorum(voters, *leader, follower) {
+        if is_quorum(voters, |id| id == *leader || id == follower) {
             return Some(0);
         }
         let now = TypeConfig::<E>::now();
@@ -98,10 +137,7 @@ impl<E: Environment> QuorumContact<E> {
     }
 }
 
-/// Whether two nodes are a majority of each configuration.
-pub(crate) fn is_quorum(voters: &[BTreeSet<NodeId>], one: NodeId, other: NodeId) -> bool {
-    voters.iter().all(|voters| {
-        let both = usize::from(voters.contains(&one)) + usize::from(voters.contains(&other));
-        both > voters.len() / 2
-    })
+/// Whether some nodes are a majority of each configuration.
+pub(crate) fn is_quorum(voters: &[BTreeSet<NodeId>], is_counted: impl Fn(NodeId) -> bool) -> bool {
+    voters.iter().all(|all| all.iter().filter(|id| is_counted(**id)).count() * 2 > all.len())
 }

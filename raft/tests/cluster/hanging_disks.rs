@@ -2,10 +2,18 @@
 
 use std::{sync::Arc, time::Duration};
 
-use pygmy_raft::proposal::WriteError;
+use pygmy_raft::{
+    credentials::{CallHeader, SecretProof},
+    environment::Tokio,
+    network::wire::{PeerRequest, SnapshotChunk},
+    proposal::WriteError,
+    read_view::decode_raft,
+    types::alias::{SnapshotMeta, Vote},
+};
 use pygmy_storage::{
-    disk::MemoryEngine,
+    disk::{Level, MemoryEngine, codec},
     model::{Command, Precondition, PutItem},
+    persist::snapshot,
 };
 
 use super::harness::{Cluster, DEADLINE, ITEM, SHORT, eventually};
@@ -110,4 +118,40 @@ async fn only_member_refuses_writes_while_disk_hangs() {
     })
     .await;
     cluster.assert_equal().await;
+}
+
+/// The follower has applied the entries of the snapshot, so it installs nothing. Its reply counts
+/// as an acknowledgement of them all the same.
+#[tokio::test(flavor = "multi_thread")]
+async fn redundant_snapshot_is_acknowledged_after_sync() {
+    let cluster = started(3).await;
+    let view = cluster.assert_equal().await;
+    let leader = cluster.leader().await;
+    let follower = cluster.node(cluster.others(leader)[0]);
+    log(&cluster, follower.id()).hang_syncs(true);
+    cluster.buy_with_retries("not synced").await;
+
+    let mut data = Vec::new();
+    snapshot::export(&view, &mut data).unwrap();
+    let (last_log_id, last_membership) = decode_raft(view.state.raft()).unwrap();
+    let request = PeerRequest::<Tokio>::Snapshot(SnapshotChunk {
+        vote: Vote::new_committed(follower.status().term, leader),
+        meta: SnapshotMeta { last_log_id, last_membership },
+        transfer: 1,
+        offset: 0,
+        data: data.into(),
+        last: true,
+    });
+    let header = CallHeader {
+        cluster: follower.cluster(),
+        from: leader,
+        target: follower.id(),
+        proof: SecretProof::new(&cluster.name, &follower.settings().secret),
+        level: Level::LATEST,
+    };
+    let mut reply = follower.clone().handle_peer(header, codec::seal(&request).into());
+    let early = tokio::time::timeout(SHORT, &mut reply).await;
+    log(&cluster, follower.id()).hang_syncs(false);
+    assert!(early.is_err(), "it has answered while its log was not synced");
+    reply.await.unwrap();
 }

@@ -43,6 +43,9 @@ pub(crate) async fn write_once(
     key: Option<KeyClaim>,
     command: &Command,
 ) -> Result<Reply, ObservedOutcome> {
+    if cluster.slot(slot).avoided_until > cluster.trace.now() {
+        return Err(ObservedOutcome::NotApplied);
+    }
     let command = command.clone();
     let write = cluster.ask(slot, |node| async move { node.write(key, command, TIMEOUT).await });
     // The client's timeout is slightly longer than that of the node.
@@ -146,31 +149,30 @@ pub(crate) async fn read(cluster: Arc<SimCluster>, name: String, until: Duration
         let slot = chance.index(cluster.profile.nodes);
         let linearizable = chance.percent(70);
         let freshness = if linearizable { Freshness::Linearizable } else { Freshness::Stale(None) };
-        let began = cluster.trace.now();
-        let (oracle, address) = (cluster.oracle.clone(), host(slot));
-        let read = cluster.ask(slot, |node| async move {
-            let view = node.read(freshness, TIMEOUT).await?;
-            oracle.observe_shown(&address, &view);
-            if linearizable {
-                oracle.observe_read(began, view.index(), &address);
-            }
-            Ok::<u64, pygmy_raft::node::ReadError>(view.index())
-        });
-        match read.await {
-            Ok(Ok(index)) => {
-                cluster.trace.event(format!("{name} read {freshness:?} {index} from {slot}"));
-                cluster.trace.count(if linearizable {
-                    "linearizable reads"
-                } else {
-                    "stale reads"
-                });
-            }
-            Ok(Err(error)) => {
-                cluster.trace.event(format!("{name} failed to read from {slot}: {error}"));
-            }
-            Err(_) => {}
-        }
+        read_once(cluster.clone(), slot, freshness).await;
         Runtime::sleep(chance.millis(2, 30)).await;
+    }
+}
+
+/// Reads from a node, and tells the oracle what it has shown.
+pub(crate) async fn read_once(cluster: Arc<SimCluster>, slot: usize, freshness: Freshness) {
+    let (began, linearizable) = (cluster.trace.now(), freshness == Freshness::Linearizable);
+    let (oracle, address) = (cluster.oracle.clone(), host(slot));
+    let read = cluster.ask(slot, |node| async move {
+        let view = node.read(freshness, TIMEOUT).await?;
+        oracle.observe_shown(&address, &view);
+        if linearizable {
+            oracle.observe_read(began, view.index(), &address);
+        }
+        Ok::<u64, pygmy_raft::node::ReadError>(view.index())
+    });
+    match read.await {
+        Ok(Ok(index)) => {
+            cluster.trace.event(format!("read {freshness:?} {index} from {slot}"));
+            cluster.trace.count(if linearizable { "linearizable reads" } else { "stale reads" });
+        }
+        Ok(Err(error)) => cluster.trace.event(format!("failed to read from {slot}: {error}")),
+        Err(_) => {}
     }
 }
 

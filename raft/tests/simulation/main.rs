@@ -49,7 +49,7 @@ use crate::{
 /// The default number of seeds.
 const SEEDS: u64 = 28;
 /// The duration of the fault injection, in virtual time.
-const FAULTS_DURATION: Duration = Duration::from_secs(8);
+const FAULTS_DURATION: Duration = Duration::from_millis(8500);
 /// The largest error of log time at the end of a run.
 const TIME_ERROR_MAX_MS: u64 = 1000;
 /// The longest run, in virtual time.
@@ -328,6 +328,7 @@ fn invariants_hold_for_all_seeds() {
         "graceful stops",
         "nodes isolated",
         "links cut",
+        "late replies",
         "unreliable networks",
         "slow disks",
         "leadership transfers",

@@ -3,13 +3,18 @@
 use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime;
-use pygmy_raft::member_change::{Action, Control};
+use pygmy_raft::{
+    member_change::{Action, Control},
+    node::Freshness,
+};
 use pygmy_storage::{
     disk::{self, Volume},
+    model::Command,
     persist::store,
 };
 
 use crate::{
+    clients,
     cluster::{End, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
     operator,
@@ -33,6 +38,10 @@ pub(crate) struct Nemesis {
 impl Nemesis {
     pub(crate) async fn inject_faults(self) {
         let SimCluster { chance, profile, trace, .. } = &*self.cluster;
+        // Once by itself, because beside other faults a successor is seldom elected in time.
+        if profile.has(Kind::LateReplies) {
+            hold_replies(self.cluster.clone()).await;
+        }
         loop {
             Runtime::sleep(chance.millis(50, 400)).await;
             let Some(kind) = profile.choose(chance).filter(|_| trace.is_before(self.until)) else {
@@ -83,6 +92,7 @@ impl Nemesis {
                     cluster.network.restore(host(slot), host(other))
                 });
             }
+            Kind::LateReplies => self.spawn(hold_replies(cluster)),
             Kind::UnreliableNetwork => {
                 trace.count("unreliable networks");
                 network.set_unreliable(chance.within(0, 30), 20, chance.within(5, 150));
@@ -196,6 +206,35 @@ impl Nemesis {
             }
         });
     }
+}
+
+/// Holds the links of the leader for about as long as an election takes, while it gets reads. The
+/// replies to it then arrive one after the other, and the requests later.
+async fn hold_replies(cluster: Arc<SimCluster>) {
+    let SimCluster { chance, network, scope, trace, .. } = &*cluster;
+    let Some(leader) = cluster.leader() else { return };
+    let others = || cluster.slots().filter(|slot| *slot != leader).map(host);
+    trace.count("late replies");
+    let until = trace.now() + chance.millis(600, 1400);
+    // A lull, because a leader sends appends without entries only while it has no new writes.
+    cluster.slot(leader).avoided_until = until;
+    Runtime::sleep(chance.millis(0, 100)).await;
+    others().for_each(|other| network.hold_at_entries(host(leader), other));
+    let timeout = Duration::from_millis(10);
+    drop(
+        cluster
+            .ask(leader, |node| async move { node.write(None, Command::Tick, timeout).await })
+            .await,
+    );
+    while trace.is_before(until) {
+        drop(scope.spawn(clients::read_once(cluster.clone(), leader, Freshness::Linearizable)));
+        Runtime::sleep(chance.millis(10, 60)).await;
+    }
+    for other in others() {
+        network.release_replies(host(leader), other);
+        Runtime::sleep(chance.millis(0, 20)).await;
+    }
+    others().for_each(|other| network.release_requests(host(leader), other));
 }
 
 /// Crashes nodes whose power was cut by a fuse, and restarts them after a delay.

@@ -1,4 +1,5 @@
-//! The simulated network. It delays, loses, repeats and reorders messages, and links can be cut.
+//! The simulated network. It delays, loses, repeats and reorders messages, and links can be cut
+//! or held.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -45,11 +46,25 @@ pub(crate) struct Listener {
     pub(crate) is_old_copy: bool,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Message {
+    Request,
+    Reply,
+}
+
+/// The additional delay of a request from one host to another; `None` drops it.
+pub(crate) type Rule = fn(&str, &str, &PeerRequest<Sim>) -> Option<Duration>;
+
 /// The faults of the links.
 #[derive(Debug, Default)]
 struct Faults {
     /// Links that drop all messages, as pairs of sending and receiving host.
     cut: BTreeSet<(String, String)>,
+    /// The messages that wait until they are released, with the calling and the called host.
+    held: BTreeSet<(Message, String, String)>,
+    /// A host whose link to another one is held, both ways, once that one has got its next entries.
+    held_at_entries: BTreeSet<(String, String)>,
+    rule: Option<Rule>,
     /// Two hosts between which no message is dropped.
     pinned: Option<[String; 2]>,
     /// Links that are cut when the first membership is sent on them.
@@ -132,6 +147,37 @@ impl Network {
         lock(&self.faults).cut.remove(&(from, to));
     }
 
+    /// Delivers the next entries from a host to another one, and then holds all messages between
+    /// the two, beginning with the reply.
+    pub(crate) fn hold_at_entries(&self, from: String, to: String) {
+        lock(&self.faults).held_at_entries.insert((from, to));
+    }
+
+    /// Delivers the held replies to the calls from a host to another one.
+    pub(crate) fn release_replies(&self, from: String, to: String) {
+        let (link, mut faults) = ((from, to), lock(&self.faults));
+        faults.held_at_entries.remove(&link);
+        faults.held.remove(&(Message::Reply, link.0, link.1));
+    }
+
+    /// Delivers the held requests between two hosts.
+    pub(crate) fn release_requests(&self, one: String, other: String) {
+        let held = &mut lock(&self.faults).held;
+        held.remove(&(Message::Request, one.clone(), other.clone()));
+        held.remove(&(Message::Request, other, one));
+    }
+
+    async fn await_release(&self, message: Message, from: &str, to: &str) {
+        let call = (message, host_of(from), host_of(to));
+        while lock(&self.faults).held.contains(&call) {
+            Runtime::sleep(Duration::from_millis(2)).await;
+        }
+    }
+
+    pub(crate) fn set_rule(&self, rule: Rule) {
+        lock(&self.faults).rule = Some(rule);
+    }
+
     /// Cuts links from a host when it sends the next membership on them.
     pub(crate) fn cut_at_membership(&self, from: String, to: Vec<String>) {
         lock(&self.faults).cut_at_membership =
@@ -148,6 +194,14 @@ impl Network {
         let PeerRequest::Append(rpc, ..) = request else { return false };
         let (link, mut faults) = ((from.to_owned(), host_of(to)), lock(&self.faults));
         let is_garbled = faults.garbled.contains(&link.1);
+        if !rpc.entries.is_empty() && faults.held_at_entries.remove(&link) {
+            let (from, to) = (|| link.0.clone(), || link.1.clone());
+            faults.held.extend([
+                (Message::Reply, from(), to()),
+                (Message::Request, from(), to()),
+                (Message::Request, to(), from()),
+            ]);
+        }
         for entry in &mut rpc.entries {
             match &mut entry.payload {
                 EntryPayload::Normal(data) if is_garbled => {
@@ -185,7 +239,9 @@ impl Network {
 
     /// Restores all links.
     pub(crate) fn restore_all(&self) {
-        lock(&self.faults).cut.clear();
+        let mut faults = lock(&self.faults);
+        (faults.cut, faults.held, faults.held_at_entries) = Default::default();
+        drop(faults);
         self.set_reliable();
     }
 
@@ -218,6 +274,7 @@ impl Network {
         body: Bytes,
         reply: oneshot::Sender<Result<Vec<u8>, CallError>>,
     ) {
+        self.await_release(Message::Request, &from, &to).await;
         let name = describe(&body);
         let broken =
             |detail: &str| CallError::Broken { address: to.clone(), detail: detail.to_owned() };
@@ -229,8 +286,10 @@ impl Network {
         if is_snapshot && self.listener(&to).is_some() {
             Runtime::sleep(self.snapshot_time).await;
         }
-        Runtime::sleep(self.delay()).await;
-        if self.is_lost(&from, &to) {
+        let rule = lock(&self.faults).rule.zip(request.as_ref());
+        let ruled = rule.map(|(rule, request)| rule(&from, &host_of(&to), request));
+        Runtime::sleep(self.delay() + ruled.flatten().unwrap_or_default()).await;
+        if self.is_lost(&from, &to) || ruled == Some(None) {
             self.scope.trace.event(format!("{from} -> {to} {name} lost"));
             Runtime::sleep(SILENCE_MAX).await;
             let _ = reply.send(Err(broken("no answer")));
@@ -260,6 +319,7 @@ impl Network {
         });
         self.oracle.observe_state(&to, &node);
         drop(node);
+        self.await_release(Message::Reply, &from, &to).await;
         Runtime::sleep(self.delay()).await;
         if self.is_lost(&to, &from) {
             self.scope.trace.event(format!("{from} <- {to} {name} lost"));

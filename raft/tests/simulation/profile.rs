@@ -19,6 +19,7 @@ pub(crate) enum Kind {
     Stop,
     Isolation,
     CutLink,
+    LateReplies,
     UnreliableNetwork,
     SlowDisk,
     HangingDisk,
@@ -36,7 +37,7 @@ pub(crate) enum Kind {
 }
 
 /// The kinds with their weights, and whether they need the newest version on all members.
-const KINDS: [(Kind, usize, bool); 20] = [
+const KINDS: [(Kind, usize, bool); 21] = [
     (Kind::Crash, 6, false),
     (Kind::CrashAll, 2, false),
     (Kind::PowerCutInOperation, 4, false),
@@ -57,6 +58,7 @@ const KINDS: [(Kind, usize, bool); 20] = [
     (Kind::ChangeOfVoters, 4, true),
     (Kind::Drain, 2, true),
     (Kind::Move, 2, true),
+    (Kind::LateReplies, 3, false),
 ];
 
 /// The voters that no change of the voters takes away, if the cluster has more.

@@ -45,6 +45,8 @@ pub(crate) struct Slot {
     pub(crate) is_protected: bool,
     /// Whether it is not started.
     pub(crate) is_held_down: bool,
+    /// Until this time, clients send their writes to other nodes.
+    pub(crate) avoided_until: std::time::Duration,
 }
 
 /// A node process, from its start to its end.

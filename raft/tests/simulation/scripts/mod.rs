@@ -3,7 +3,9 @@
 mod changes;
 mod clocks;
 mod copies;
+mod elections;
 mod forwarding;
+mod late_replies;
 mod moves;
 mod replicas;
 mod twins;
@@ -18,13 +20,15 @@ use pygmy_raft::{
 use pygmy_storage::model::{Applied, Command, KeyClaim, PlaceOrder, PlaceOrderLine, PutItem};
 
 use crate::{
-    Fault, RUN_MAX, clients, cluster::SimCluster, liveness, profile::Profile, runtime::Runtime,
-    slot::host, trace::Run,
+    Fault, clients, cluster::SimCluster, liveness, profile::Profile, runtime::Runtime, slot::host,
+    trace::Run,
 };
 
 type Cluster = Arc<SimCluster>;
 
 const SECOND: Duration = Duration::from_secs(1);
+/// The longest script, in virtual time. It outlasts the five minutes of a doubted clock.
+const SCRIPT_MAX: Duration = Duration::from_secs(400);
 
 /// Runs a script on a cluster with one item, in which slot 0 leads. It must cause no violation.
 fn check<F>(profile: Profile, script: impl FnOnce(Cluster) -> F + Send + 'static)
@@ -51,7 +55,7 @@ where
             change(&scripted, Action::Transfer, 0).await.unwrap();
             script(scripted).await;
         });
-        let has_ended = matches!(Runtime::timeout(RUN_MAX, script).await, Ok(Ok(())));
+        let has_ended = matches!(Runtime::timeout(SCRIPT_MAX, script).await, Ok(Ok(())));
         cluster.end();
         let run = cluster.trace.to_run();
         assert!(has_ended, "{:#?}", run.violations);
