@@ -8,6 +8,7 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
+use nix::time::ClockId;
 use openraft::AsyncRuntime;
 
 /// The environment of the replication: a runtime, a place for blocking work, a clock.
@@ -61,6 +62,13 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
 
     /// The wall clock in milliseconds since the Unix epoch, for log time.
     fn clock_ms() -> u64;
+
+    /// The time since the machine has booted, including its sleep. Without it, log time uses the
+    /// monotonic clock of the runtime.
+    #[doc(hidden)]
+    fn uptime() -> Option<Duration> {
+        None
+    }
 
     /// Random bytes, for ids.
     fn random_bytes() -> [u8; 16];
@@ -135,6 +143,14 @@ impl Environment for Tokio {
     fn clock_ms() -> u64 {
         let since_epoch = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
         since_epoch.map_or(0, |d| u64::try_from(d.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    fn uptime() -> Option<Duration> {
+        #[cfg(target_os = "linux")]
+        const CLOCK: ClockId = ClockId::CLOCK_BOOTTIME;
+        #[cfg(not(target_os = "linux"))]
+        const CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
+        CLOCK.now().ok().map(Duration::from)
     }
 
     fn random_bytes() -> [u8; 16] {

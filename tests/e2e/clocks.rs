@@ -83,3 +83,30 @@ async fn glitch_of_all_clocks_changes_no_outcome() {
     cluster.names().iter().for_each(|name| cluster.clock(name).set(Timestamp::now()));
     assert_eq!(place("pay-1").await, first);
 }
+
+/// The host of all members sleeps for a weekend.
+#[tokio::test]
+async fn dates_are_right_after_sleep() {
+    let mut cluster = Cluster::prepare(Spec::three());
+    cluster.set_clocks(Timestamp::now());
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+    let (url, held) =
+        (cluster.facade("/v1/reservations"), json!({"lines": [{"item": 5, "quantity": 1}]}));
+    assert_eq!(cluster.http.post(&url, &held, Some("friday")).await.status, 201);
+    for name in cluster.names() {
+        cluster.process(&name).pause();
+    }
+    cluster.names().iter().for_each(|name| cluster.clock(name).sleep(JUMP * 2));
+    for name in cluster.names() {
+        cluster.process(&name).resume();
+    }
+
+    let new = cluster.http.post(&url, &held, Some("monday")).await.json();
+    let expires: Timestamp = new["expires_at"].as_str().unwrap().parse().unwrap();
+    let left = expires.duration_since(cluster.clock("node1").now());
+    assert!((14..=15).contains(&left.as_mins()), "{new}");
+    assert_eq!(cluster.http.get(&format!("{url}/1")).await.json()["status"], "expired");
+    assert_eq!(cluster.http.post(&url, &held, Some("monday")).await.json(), new);
+}

@@ -3,8 +3,10 @@
 //! Idempotency keys, reservations and all dates use log time, so it must depend on no single clock,
 //! wall or monotonic, and must survive a short glitch of all wall clocks. It has three steps:
 //!
-//! 1. Each member reports its *steady clock*: its wall clock, whose jumps count only after
-//!    [`JUMP_IGNORED_FOR`]. Members often share their time source, so they can all jump together.
+//! 1. Each member reports its *steady clock*. That is its wall clock, except for five minutes after
+//!    a jump away from an [established](Steady::is_established) time: members often share their
+//!    time source, so they can all jump together. Sleep is no jump, because the monotonic clock of
+//!    this file counts it.
 //! 2. Each node keeps an *estimate* of the right time, which each survey corrects: forward to a
 //!    time that the steady clocks of a majority of all voters have reached, and back to one that
 //!    those of a majority have not passed. If all answer, that is their median. So a minority of
@@ -12,6 +14,8 @@
 //!    bridges the time between two surveys, and the next one takes back what it has gained.
 //! 3. The times of entries never fall. If they are far ahead of the estimate, log time continues
 //!    with that *lead*, so that timeouts keep their length. The lead shrinks by [`SLOWDOWN`].
+//!    If the estimate jumps forward instead, timeouts keep their length because the leader puts a
+//!    `SkipTime` before its next entry.
 
 use std::{
     pin::pin,
@@ -29,6 +33,8 @@ use crate::{
 
 /// How long a jump of the wall clock must last before the steady clock follows it, in milliseconds.
 const JUMP_IGNORED_FOR: u64 = 300_000;
+/// A clock is wrong if it differs from the agreed time by more than this.
+pub(super) const CLOCK_OFF_MS: u64 = 10_000;
 /// Differences up to this are measurement errors.
 const TOLERANCE_MS: u64 = 100;
 /// The most that the monotonic clock may gain on the wall clock between two surveys.
@@ -56,21 +62,26 @@ impl<E: Environment> LogClock<E> {
     /// Reads the clocks under the lock, so that the readings arrive in order.
     fn read(&self) -> (MutexGuard<'_, Clocks>, Reading) {
         let clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
-        let monotonic_ms = millis(TypeConfig::<E>::now() - self.started);
-        (clocks, Reading { monotonic_ms, wall_ms: E::clock_ms() })
+        (clocks, Reading { monotonic_ms: self.monotonic_ms(), wall_ms: E::clock_ms() })
+    }
+
+    /// The uptime of the machine. If that is unknown, the machine counts as booted long ago.
+    pub(super) fn monotonic_ms(&self) -> u64 {
+        let of_runtime = || JUMP_IGNORED_FOR + millis(TypeConfig::<E>::now() - self.started);
+        E::uptime().map_or_else(of_runtime, millis)
     }
 
     /// The log time, at least that of the newest entry, `applied_ms`. `None` until the members'
     /// clocks were compared.
-    pub(super) fn now(&self, applied_ms: u64) -> Option<u64> {
+    pub(super) fn now(&self, applied_ms: u64) -> Option<LogTime> {
         let (clocks, now) = self.read();
-        Some(clocks.estimate?.log_time_ms(now).max(applied_ms))
+        Some(clocks.estimate?.log_time(now, applied_ms))
     }
 
     /// The steady clock of this member.
-    pub(super) fn steady_ms(&self) -> u64 {
+    pub(super) fn steady_ms(&self, applied_ms: u64) -> u64 {
         let (mut clocks, now) = self.read();
-        clocks.steady_ms(now)
+        clocks.steady_ms(now, applied_ms)
     }
 
     /// Waits until the members' clocks were compared.
@@ -85,14 +96,27 @@ impl<E: Environment> LogClock<E> {
 
     /// Corrects the estimate by the steady clocks of the voters of each configuration in force;
     /// `None` stands for a voter that did not answer. Returns the estimate, unless too few have
-    /// answered.
-    pub(super) fn correct(&self, clocks_ms: &[Vec<Option<u64>>], applied_ms: u64) -> Option<u64> {
+    /// answered, and whether the clocks of a majority have ever agreed on it.
+    pub(super) fn correct(
+        &self,
+        clocks_ms: &[Vec<Option<u64>>],
+        applied_ms: u64,
+    ) -> Option<(u64, bool)> {
         let (mut clocks, now) = self.read();
         let estimate_ms = clocks.correct(now, clocks_ms, applied_ms)?;
+        let is_agreed = clocks.is_agreed;
         drop(clocks);
         self.changed.notify_waiters();
-        Some(estimate_ms)
+        Some((estimate_ms, is_agreed))
     }
+}
+
+/// The log time at one moment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct LogTime {
+    pub(super) now_ms: u64,
+    /// The same without a forward jump that no entry has yet.
+    pub(super) before_jump_ms: u64,
 }
 
 /// The two clocks of this machine at one moment.
@@ -116,6 +140,9 @@ impl Reading {
 struct Clocks {
     steady: Option<Steady>,
     estimate: Option<Estimate>,
+    /// Whether the clocks of a majority have agreed since the start. Until then the estimate is
+    /// only the earliest time that can be right.
+    is_agreed: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -125,6 +152,21 @@ struct Steady {
     at_ms: u64,
     /// The monotonic clock when it last agreed with the wall clock.
     agreed_at_ms: u64,
+    /// The time that it showed at the start, or after the last jump that it has followed.
+    since_ms: u64,
+}
+
+impl Steady {
+    /// Whether a jump away from this time is more likely a glitch than a correction: the majority
+    /// has the same time, and it is in use or has lasted. Clocks are set soon after a boot, so
+    /// nothing is established then.
+    fn is_established(self, agreed_ms: Option<u64>, applied_ms: u64) -> bool {
+        let Self { time_ms, at_ms: uptime_ms, since_ms, .. } = self;
+        let is_in_use = since_ms < applied_ms && applied_ms <= time_ms.saturating_add(CLOCK_OFF_MS);
+        agreed_ms.is_some_and(|agreed_ms| agreed_ms.abs_diff(time_ms) <= CLOCK_OFF_MS)
+            && (is_in_use || time_ms.saturating_sub(since_ms) >= JUMP_IGNORED_FOR)
+            && uptime_ms >= JUMP_IGNORED_FOR
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -132,6 +174,8 @@ struct Estimate {
     time_ms: u64,
     /// How far log time is ahead of it, in units of 1 / [`SLOWDOWN`] ms.
     lead: u64,
+    /// How far log time has jumped forward since the newest entry.
+    jump_ms: u64,
     at: Reading,
 }
 
@@ -139,32 +183,44 @@ impl Estimate {
     fn advanced(self, now: Reading) -> Self {
         let elapsed_ms = now.since(self.at);
         let time_ms = self.time_ms.saturating_add(elapsed_ms);
-        Self { time_ms, lead: self.lead.saturating_sub(elapsed_ms), at: now }
+        Self { time_ms, lead: self.lead.saturating_sub(elapsed_ms), at: now, ..self }
     }
 
     fn log_time_ms(self, now: Reading) -> u64 {
         let Self { time_ms, lead, .. } = self.advanced(now);
         time_ms.saturating_add(lead / SLOWDOWN)
     }
+
+    fn log_time(self, now: Reading, applied_ms: u64) -> LogTime {
+        let time_ms = self.log_time_ms(now);
+        let (now_ms, before_ms) = (time_ms.max(applied_ms), time_ms.saturating_sub(self.jump_ms));
+        let is_in_log = applied_ms > before_ms.saturating_add(STANDSTILL_MAX_MS);
+        LogTime {
+            now_ms,
+            before_jump_ms: if is_in_log { now_ms } else { before_ms.max(applied_ms) },
+        }
+    }
 }
 
 impl Clocks {
-    fn steady_ms(&mut self, now: Reading) -> u64 {
+    fn steady_ms(&mut self, now: Reading, applied_ms: u64) -> u64 {
         let Reading { monotonic_ms: at_ms, wall_ms } = now;
-        let estimate_ms = self.estimate.map(|estimate| estimate.advanced(now).time_ms);
-        let despite_jump = |last: Steady| {
-            let time_ms = last.time_ms.saturating_add(at_ms.saturating_sub(last.at_ms));
-            let earliest = last.time_ms.saturating_sub(TOLERANCE_MS);
-            let has_jumped = !(earliest..=time_ms.saturating_add(TOLERANCE_MS)).contains(&wall_ms);
-            // A jump towards the time of the majority repairs a clock that was wrong.
-            let is_repair =
-                estimate_ms.is_some_and(|right| wall_ms.abs_diff(right) < time_ms.abs_diff(right));
-            let has_lasted = at_ms.saturating_sub(last.agreed_at_ms) >= JUMP_IGNORED_FOR
-                || sabotage::active(sabotage::FOLLOW_CLOCK_JUMPS);
-            (has_jumped && !is_repair && !has_lasted).then_some(Steady { time_ms, at_ms, ..last })
+        let agreed_ms = self.estimate.filter(|_| self.is_agreed).map(|e| e.advanced(now).time_ms);
+        let wall = Steady { time_ms: wall_ms, at_ms, agreed_at_ms: at_ms, since_ms: wall_ms };
+        let last = self.steady.unwrap_or(wall);
+        let time_ms = last.time_ms.saturating_add(at_ms.saturating_sub(last.at_ms));
+        let expected = Steady { time_ms, at_ms, ..last };
+        // A step back contradicts nothing, as long as it ends after the newest entry.
+        let earliest = last.time_ms.min(applied_ms).saturating_sub(TOLERANCE_MS);
+        let is_doubted = !(earliest..=time_ms.saturating_add(TOLERANCE_MS)).contains(&wall_ms)
+            && expected.is_established(agreed_ms, applied_ms)
+            && at_ms.saturating_sub(last.agreed_at_ms) < JUMP_IGNORED_FOR
+            && !sabotage::active(sabotage::FOLLOW_CLOCK_JUMPS);
+        let steady = match is_doubted {
+            true => expected,
+            false if wall_ms.abs_diff(time_ms) > CLOCK_OFF_MS => wall,
+            false => Steady { since_ms: last.since_ms, ..wall },
         };
-        let agreeing = Steady { time_ms: wall_ms, at_ms, agreed_at_ms: at_ms };
-        let steady = self.steady.and_then(despite_jump).unwrap_or(agreeing);
         self.steady = Some(steady);
         steady.time_ms
     }
@@ -181,7 +237,7 @@ impl Clocks {
             .into_iter()
             .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
         // After a start it begins with the time that a majority has reached.
-        let first = Estimate { time_ms: earliest, lead: 0, at: now };
+        let first = Estimate { time_ms: earliest, lead: 0, jump_ms: 0, at: now };
         let before = self.estimate.map_or(first, |estimate| estimate.advanced(now));
         let time_ms = before.time_ms.clamp(earliest, latest);
         // Clocks that jump forward catch up with the entries.
@@ -196,7 +252,12 @@ impl Clocks {
         if ahead_ms > lead / SLOWDOWN + STANDSTILL_MAX_MS {
             lead = ahead_ms.saturating_mul(SLOWDOWN);
         }
-        self.estimate = Some(Estimate { time_ms, lead, at: now });
+        let after = Estimate { time_ms, lead, jump_ms: 0, at: now };
+        let from_ms = before.log_time(now, applied_ms).before_jump_ms;
+        let jump_ms = after.log_time_ms(now).saturating_sub(from_ms);
+        self.estimate =
+            Some(if jump_ms > CLOCK_OFF_MS { Estimate { jump_ms, ..after } } else { after });
+        self.is_agreed |= latest - earliest <= CLOCK_OFF_MS;
         Some(time_ms)
     }
 }
@@ -231,9 +292,15 @@ mod tests {
 
     impl Machine {
         fn started(voters: &[u64]) -> Self {
-            let now = Reading { monotonic_ms: 0, wall_ms: START };
+            Self::started_after_boot(HOUR, voters)
+        }
+
+        /// It has written its newest entry at `START`, which is now.
+        fn started_after_boot(monotonic_ms: u64, voters: &[u64]) -> Self {
+            let now = Reading { monotonic_ms, wall_ms: START - 1 };
             let mut machine = Self { clocks: Clocks::default(), now };
             machine.steady();
+            machine.pass(1);
             machine.survey(voters, 0);
             machine
         }
@@ -244,7 +311,7 @@ mod tests {
         }
 
         fn steady(&mut self) -> u64 {
-            self.clocks.steady_ms(self.now)
+            self.clocks.steady_ms(self.now, START)
         }
 
         /// One configuration whose voters all answer.
@@ -317,6 +384,34 @@ mod tests {
         let mut machine = Machine::started(&[START, START - HOUR, START - HOUR]);
         machine.now.wall_ms = START - HOUR;
         assert_eq!(machine.steady(), START - HOUR);
+    }
+
+    #[test]
+    fn clock_set_after_boot_counts_at_once() {
+        let mut machine = Machine::started_after_boot(20_000, &[START]);
+        machine.now.wall_ms += 60 * HOUR;
+        assert_eq!(machine.survey_alone(), START + 60 * HOUR);
+        let time = |applied_ms| machine.clocks.estimate.unwrap().log_time(machine.now, applied_ms);
+        assert_eq!(time(START), LogTime { now_ms: START + 60 * HOUR, before_jump_ms: START });
+        assert_eq!(time(START + 60 * HOUR - 900).before_jump_ms, START + 60 * HOUR);
+    }
+
+    #[test]
+    fn clock_set_back_after_newest_entry_counts() {
+        let mut machine = Machine::started(&[START]);
+        machine.pass(3 * HOUR);
+        machine.survey_alone();
+        machine.now.wall_ms -= 2 * HOUR;
+        assert_eq!(machine.survey_alone(), START + HOUR);
+    }
+
+    #[test]
+    fn idle_store_ignores_glitch() {
+        let mut machine = Machine::started(&[START]);
+        machine.pass(HOUR);
+        machine.survey_alone();
+        machine.now.wall_ms += 25 * HOUR;
+        assert_eq!(machine.clocks.steady_ms(machine.now, 0), START + HOUR);
     }
 
     #[test]

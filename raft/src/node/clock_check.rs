@@ -4,11 +4,8 @@ use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
 
-use super::Node;
+use super::{Node, clock::CLOCK_OFF_MS};
 use crate::{environment::Environment, peer::Transport, restore::AHEAD_MS, types::TypeConfig};
-
-/// A clock is wrong if it differs from the agreed time by more than this many milliseconds.
-const CLOCK_OFF_MS: u64 = 10_000;
 
 /// The interval of log messages about this node's clock.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
@@ -17,6 +14,10 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 const LOG_TIME_AHEAD: &str = "log time is more than a minute ahead of the members' clocks, and new \
     dates with it. Check the clocks. If they are right, take a backup with `pygmy backup` and \
     restore it with `pygmy restore --correct-times`";
+
+/// Shown in place of a member's name, while no majority says whose clock is wrong.
+pub(super) const CLOCKS_DISAGREE: &str = "the clocks of the voters disagree, and no majority says \
+    which is right, so new dates may be too early; check the time on each member";
 
 /// Whether a clock with this offset from the agreed time is wrong.
 pub(super) fn is_off(offset_ms: i64) -> bool {

@@ -22,6 +22,7 @@ mod heartbeat;
 mod leader_search;
 mod leadership_transfer;
 mod level;
+mod log_time;
 mod membership;
 mod metrics;
 mod old_copy;
@@ -228,7 +229,7 @@ pub struct Node<E: Environment, T: Transport> {
     versions: Mutex<level::MemberVersions<E>>,
     clock: clock::LogClock<E>,
     warnings: warnings::Warnings<E>,
-    answers: Mutex<survey::Answers<E>>,
+    answers: Mutex<survey::Answers>,
     start_check: admission::StartCheck,
     /// The members that found no other process of this member at its last announcement.
     move_witnesses: Mutex<BTreeSet<NodeId>>,

@@ -76,7 +76,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         until: InstantOf<TypeConfig<E>>,
     ) -> Result<Replays, WriteError> {
         let lock = self.begin_search(until).await?;
-        let now_ms = self.log_time_ms().unwrap_or(0);
+        let now_ms = self.log_time().map_or(0, |time| time.before_jump_ms);
         let search = {
             let given: Vec<KeyClaim> = claims.iter().flatten().copied().collect();
             let mut head = self.read_views.head().map_err(|_| WriteError::ShuttingDown)?;

@@ -362,7 +362,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             purge_step: self.purge.step(),
             archive: self.archive(),
             has_archive_fault: self.has_archive_fault.load(Ordering::Relaxed),
-            steady_clock_ms: Some(self.clock.steady_ms()),
+            steady_clock_ms: Some(self.clock.steady_ms(self.read_views.log_time_ms())),
             membership_index: self.membership_index(),
             has_copied_state: self.comparison.has_copied_state(),
             confirmed_index: self.comparison.confirmed_index(),

@@ -12,13 +12,10 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use openraft::{
-    async_runtime::watch::WatchReceiver,
-    type_config::{TypeConfigExt, alias::InstantOf},
-};
+use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::disk::Level;
 
-use super::{MemberVersion, Node};
+use super::{MemberVersion, Node, clock_check::CLOCKS_DISAGREE};
 use crate::{
     disk_state::DiskState,
     environment::{Environment, millis},
@@ -38,7 +35,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const FIRST_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 /// A reading of a member's clock is not used after this time. No survey takes that long, unless
-/// this process was paused or its monotonic clock has jumped.
+/// this process was paused, its machine has slept, or its monotonic clock has jumped.
 const READING_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// The measurements of the last `Hello` call to a member.
@@ -57,19 +54,20 @@ pub struct MemberHealth {
 }
 
 /// The reply of one member.
-pub(super) struct Answer<E: Environment> {
+pub(super) struct Answer {
     pub(super) hello: HelloReply,
     round_trip: Duration,
-    /// The estimated time at which the member read its clock: the middle of the call.
-    at: InstantOf<TypeConfig<E>>,
+    /// The estimated time at which the member read its clock: the middle of the call, by a
+    /// monotonic clock that counts sleep.
+    at_ms: u64,
 }
 
 /// The replies of the members that answered one survey, and that of this node.
-pub(super) type Answers<E> = BTreeMap<NodeId, Answer<E>>;
+pub(super) type Answers = BTreeMap<NodeId, Answer>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The replies to the last survey.
-    pub(super) fn answers(&self) -> MutexGuard<'_, Answers<E>> {
+    pub(super) fn answers(&self) -> MutexGuard<'_, Answers> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -103,11 +101,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let members = self.members();
         let calls = members.iter().map(|(id, member, _)| self.ask(*id, member));
         let answers = join_all(calls).await.into_iter().flatten();
-        let mut answers: Answers<E> = answers.map(|a| (a.hello.node_id, a)).collect();
+        let mut answers: Answers = answers.map(|a| (a.hello.node_id, a)).collect();
         // A survey that waits for a silent member can end after a later one.
-        for (id, Answer { hello, round_trip, at }) in self.answers().iter() {
-            if let Some(older) = answers.get_mut(id).filter(|answer| answer.at < *at) {
-                *older = Answer { hello: hello.clone(), round_trip: *round_trip, at: *at };
+        for (id, Answer { hello, round_trip, at_ms }) in self.answers().iter() {
+            if let Some(older) = answers.get_mut(id).filter(|answer| answer.at_ms < *at_ms) {
+                *older = Answer { hello: hello.clone(), round_trip: *round_trip, at_ms: *at_ms };
             }
         }
         let versions = self.compare_clocks(&answers);
@@ -136,8 +134,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Sends `Hello` to a member, or with id 0 to any node at its address. Records the durable
     /// indexes of the reply.
-    pub(super) async fn ask(&self, id: NodeId, member: &Member) -> Option<Answer<E>> {
-        let began = TypeConfig::<E>::now();
+    pub(super) async fn ask(&self, id: NodeId, member: &Member) -> Option<Answer> {
+        let (began, began_ms) = (TypeConfig::<E>::now(), self.clock.monotonic_ms());
         let Self { transport, credentials, match_indexes, .. } = self;
         let request = PeerRequest::<E>::Hello;
         let hello = if id == self.id() {
@@ -163,19 +161,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
             self.remind_stranger(&hello, &member.peer);
         }
         let round_trip = TypeConfig::<E>::now() - began;
-        Some(Answer { hello, round_trip, at: began + round_trip / 2 })
+        Some(Answer { hello, round_trip, at_ms: began_ms + millis(round_trip / 2) })
     }
 
     /// Corrects log time by the clocks of the voters. Returns the version of each member, with the
     /// offset of its clock.
-    fn compare_clocks(&self, answers: &Answers<E>) -> BTreeMap<NodeId, MemberVersion> {
-        let now = TypeConfig::<E>::now();
-        let running_on = |clock_ms: u64, answer: &Answer<E>| {
+    fn compare_clocks(&self, answers: &Answers) -> BTreeMap<NodeId, MemberVersion> {
+        let now_ms = self.clock.monotonic_ms();
+        let running_on = |clock_ms: u64, answer: &Answer| {
             // The first release does not send its clock.
-            let age = now - answer.at;
+            let age = Duration::from_millis(now_ms.saturating_sub(answer.at_ms));
             (clock_ms > 0 && age <= READING_AGE_MAX).then(|| clock_ms.saturating_add(millis(age)))
         };
-        let clock_of = |answer: &Answer<E>| {
+        let clock_of = |answer: &Answer| {
             running_on(answer.hello.steady_clock_ms.unwrap_or(answer.hello.clock_ms), answer)
         };
         let readings = |voters: &BTreeSet<NodeId>| -> Vec<Option<u64>> {
@@ -189,11 +187,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         };
         let readings: Vec<_> = self.voters().iter().map(readings).collect();
-        let agreed = self.clock.correct(&readings, self.read_views.log_time_ms());
+        let estimate = self.clock.correct(&readings, self.read_views.log_time_ms());
+        let agreed = estimate.and_then(|(time_ms, is_agreed)| is_agreed.then_some(time_ms));
         if let Some(agreed_ms) = agreed {
             self.check_log_time(agreed_ms);
+        } else if estimate.is_some() {
+            self.warnings.note(CLOCKS_DISAGREE.to_owned());
         }
-        let version_of = |(id, answer): (&NodeId, &Answer<E>)| {
+        let version_of = |(id, answer): (&NodeId, &Answer)| {
             let offset =
                 |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
             let clock_offset_ms = running_on(answer.hello.clock_ms, answer).and_then(offset);

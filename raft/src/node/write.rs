@@ -289,17 +289,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         results
     }
 
-    /// The log time for an entry that this node proposes. `None` after the start, until the
-    /// members' clocks were compared.
-    pub(super) fn log_time_ms(&self) -> Option<u64> {
-        self.clock.now(self.read_views.log_time_ms())
-    }
-
-    async fn wait_for_log_time(&self, deadline: Duration) -> Result<u64, WriteError> {
-        let set = TypeConfig::<E>::timeout(deadline, self.clock.wait_until_set()).await;
-        set.ok().and_then(|()| self.log_time_ms()).ok_or(WriteError::NoLeader)
-    }
-
     /// Encodes the log entry of a write, with its log time.
     ///
     /// Errors: the cluster's feature level is too low for the command, the members' clocks were not
@@ -313,10 +302,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if !matches!(command, Command::ReserveNodeId { .. }) {
             self.check_disk_space()?;
         }
-        let stamp_ms = match self.log_time_ms() {
+        let stamp_ms = match self.log_time() {
             _ if sabotage::active(sabotage::LEADER_CLOCK) => E::clock_ms(),
-            Some(now) => now,
-            None => self.wait_for_log_time(deadline).await?,
+            Some(time) if time.now_ms == time.before_jump_ms => time.now_ms,
+            _ => self.prepare_log_time(deadline).await?,
         };
         let encoded = Proposal::encode_parts(stamp_ms, key.as_ref(), command);
         let needed = Level::new(encoded[0]);

@@ -76,7 +76,7 @@ impl ApplyState {
         let is_of_client = Pool::of(number) == Pool::Client && !claim.is_generated;
         is_of_client
             && keys[Pool::Client].end_of_chunk(number).is_some_and(|newest| {
-                self.state.policy().is_key_expired(newest.at_ms, now_ms)
+                self.state.is_key_expired(newest.at_ms, now_ms)
                     && claim.since.is_none_or(|since| newest.index <= since)
             })
     }

@@ -111,7 +111,7 @@ pub(super) fn store_record(target: &mut ApplyState, claim: KeyClaim, outcome: Ou
 }
 
 fn is_expired(state: &State, at_ms: LogTimeMs) -> bool {
-    state.policy().is_key_expired(at_ms, state.log_time_ms())
+    state.is_key_expired(at_ms, state.log_time_ms())
 }
 
 /// Prunes expired records and those over the limit. Generated keys get what clients leave of the

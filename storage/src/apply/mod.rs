@@ -31,6 +31,7 @@ mod refused_lines;
 mod reservations;
 mod returns;
 mod ship;
+mod skip_time;
 mod stock;
 mod taken_back;
 
@@ -261,6 +262,7 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
             state.cluster.start_purge(state.index());
             Ok(Outcome::PurgeStarted(()))
         }
+        Command::SkipTime(to_ms) => Ok(skip_time::skip(state, *to_ms)),
         Command::Tick => Ok(Outcome::Ticked),
         Command::RaiseLevel(level) => Ok(raise_level(state, *level)),
         Command::ReserveNodeId { at_least } => {

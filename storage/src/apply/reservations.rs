@@ -101,10 +101,17 @@ pub(super) fn extend(
     if expires_ms <= held.expires_ms {
         return Ok(Outcome::Reservation(held));
     }
+    Ok(Outcome::Reservation(set_expiry(state, &held, expires_ms)))
+}
+
+/// Lets a held reservation expire later.
+pub(super) fn set_expiry(
+    state: &mut State,
+    held: &Reservation,
+    expires_ms: LogTimeMs,
+) -> Arc<Reservation> {
     let changed = Some(state.index());
-    let extended = Reservation { expires_ms, changed, ..Reservation::clone(&held) };
-    let extended = state.put_reservation(extended, Event::Extended);
-    Ok(Outcome::Reservation(extended))
+    state.put_reservation(Reservation { expires_ms, changed, ..held.clone() }, Event::Extended)
 }
 
 /// Releases the reserved units.

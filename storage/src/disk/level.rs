@@ -88,12 +88,15 @@ pub const MEMBER_CHANGES: Level = Level(4);
 pub const REMINDERS: Level = Level(12);
 /// Backups can be encrypted to post-quantum keys.
 pub const POST_QUANTUM_KEYS: Level = Level(12);
+/// The leader announces a jump of log time, so that it ages no reservation and no key.
+#[doc(hidden)]
+pub const SKIPPED_TIME: Level = Level(15);
 
 impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
     /// The newest level that this build supports.
-    pub const LATEST: Self = Self(14);
+    pub const LATEST: Self = Self(15);
 
     /// The level with this number.
     pub const fn new(number: u8) -> Self {

@@ -194,6 +194,9 @@ pub enum Command {
         /// The change. Its number is ignored.
         patch: Box<PatchItem>,
     },
+    /// Moves log time forward to this time after a jump of the clocks. Reservations and idempotency
+    /// keys do not age by that.
+    SkipTime(#[serde(with = "Added::<15>")] LogTimeMs),
 }
 
 impl Command {
@@ -209,6 +212,7 @@ impl Command {
             | Self::ChangeToken(_)
             | Self::ChangeRegistry(_)
             | Self::SkipNumbers { .. }
+            | Self::SkipTime(_)
             | Self::Purge(())
             | Self::SetStockPolicy(_)
             | Self::Tick => true,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Currency, LogTimeMs};
+use super::Currency;
 use crate::disk::Since;
 
 /// The settings that outcomes depend on. They are replicated, so that they are equal on every node.
@@ -31,13 +31,6 @@ pub struct Policy {
     /// keeps the current one, because clients that replace the policy may not know it.
     #[serde(with = "Since::<4>")]
     pub currency: Option<Currency>,
-}
-
-impl Policy {
-    /// Whether an idempotency record of a time has expired at another one.
-    pub(crate) fn is_key_expired(&self, at_ms: LogTimeMs, now_ms: LogTimeMs) -> bool {
-        at_ms.saturating_add(self.key_retention_ms) <= now_ms
-    }
 }
 
 impl Default for Policy {

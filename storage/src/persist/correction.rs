@@ -79,6 +79,7 @@ impl Correction {
             hash: meta.hash.plus(self.change),
             // These are hashes of states that the corrected store never had.
             ring: Vec::new(),
+            skipped: meta.skipped.map(|(from, to)| (self.times.event(from), self.times.event(to))),
             ..meta
         }
     }

@@ -24,6 +24,8 @@ pub(crate) struct Cluster {
     registry: Arc<Registry>,
     level: Level,
     purge_index: Option<LogIndex>,
+    /// The log times before and after the newest skip.
+    skipped: Option<(LogTimeMs, LogTimeMs)>,
 }
 
 impl State {
@@ -71,6 +73,26 @@ impl State {
     pub fn purge_index(&self) -> Option<LogIndex> {
         self.cluster.purge_index
     }
+
+    /// Whether an idempotency record of a time has expired at another one.
+    pub(crate) fn is_key_expired(&self, at_ms: LogTimeMs, now_ms: LogTimeMs) -> bool {
+        at_ms.saturating_add(self.policy().key_retention_ms) <= self.key_time_ms(now_ms)
+    }
+
+    /// The time by which keys expire. It stands still for one retention after a skip, so a key
+    /// lasts at least its time, and no record needs a change.
+    fn key_time_ms(&self, now_ms: LogTimeMs) -> LogTimeMs {
+        let retention_ms = self.policy().key_retention_ms;
+        let recent =
+            self.cluster.skipped.filter(|(_, to)| now_ms < to.saturating_add(retention_ms));
+        recent.map_or(now_ms, |(from, _)| from)
+    }
+
+    /// Moves log time forward without ageing the keys.
+    pub(crate) fn skip_time(&mut self, to_ms: LogTimeMs) {
+        self.cluster.skipped = Some((self.key_time_ms(self.log_time_ms), to_ms));
+        self.log_time_ms = to_ms;
+    }
 }
 
 impl Cluster {
@@ -85,7 +107,12 @@ impl Cluster {
             registry: meta.registry.clone(),
             level: meta.level,
             purge_index: meta.purge_index,
+            skipped: meta.skipped,
         }
+    }
+
+    pub(super) fn skipped(&self) -> Option<(LogTimeMs, LogTimeMs)> {
+        self.skipped
     }
 
     pub(super) fn next_node_id(&self) -> u64 {

@@ -59,6 +59,8 @@ pub(crate) struct Meta {
     pub(crate) registry: Arc<Registry>,
     #[serde(with = "Late::<10>")]
     pub(crate) order_numbers: OrderNumbers,
+    #[serde(with = "Since::<15>")]
+    pub(crate) skipped: Option<(LogTimeMs, LogTimeMs)>,
 }
 
 impl Meta {
@@ -119,6 +121,7 @@ impl Meta {
             refunds_next: state.orders.refunds().next(),
             registry: state.registry().clone(),
             order_numbers: state.orders.numbers().clone(),
+            skipped: state.cluster.skipped(),
         }
     }
 }
@@ -155,6 +158,8 @@ struct AddedFields {
     registry: Arc<Registry>,
     #[serde(with = "Since::<10>")]
     order_numbers: OrderNumbers,
+    #[serde(with = "Since::<15>")]
+    skipped: Option<(LogTimeMs, LogTimeMs)>,
 }
 
 impl Meta {
@@ -177,6 +182,7 @@ impl Meta {
                 refunds: self.refunds_next,
                 registry: self.registry,
                 order_numbers: self.order_numbers,
+                skipped: self.skipped,
             },
         );
         record_hash(RecordKind::Fields, &fields)

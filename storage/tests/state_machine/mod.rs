@@ -29,6 +29,7 @@ mod reservations;
 mod restore;
 mod returns;
 mod shop_model;
+mod skipped_time;
 mod titles;
 
 use std::sync::Arc;

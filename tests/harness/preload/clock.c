@@ -1,9 +1,10 @@
 /*
  * Shifts the wall clock of a process. The monotonic clock stays as it is.
  *
- * TEST_CLOCK names a file with the offset in milliseconds: a signed 64-bit integer in native byte
- * order. The file is mapped, so a new offset takes effect at once in a running process, and reading
- * it costs one load. Without the variable the clock is that of the system.
+ * TEST_CLOCK names a file with two signed 64-bit integers in native byte order, in milliseconds:
+ * the offset of the wall clock, and the time that the machine has slept, which the wall clock and
+ * the boot clock both show. The file is mapped, so new values take effect at once in a running
+ * process. Without the variable the clocks are those of the system.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -15,6 +16,9 @@
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+
+/* Added to the boot clock, so that no test depends on how long ago its machine was started. */
+#define UPTIME_MS 86400000
 
 typedef int clock_function(clockid_t, struct timespec *);
 
@@ -29,7 +33,7 @@ __attribute__((constructor)) static void map_offset(void)
     void *mapped = MAP_FAILED;
     int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file >= 0)
-        mapped = mmap(NULL, sizeof *offset_ms, PROT_READ, MAP_SHARED, file, 0);
+        mapped = mmap(NULL, 2 * sizeof *offset_ms, PROT_READ, MAP_SHARED, file, 0);
     if (mapped == MAP_FAILED) {
         perror(path);
         _exit(127);
@@ -48,9 +52,10 @@ int clock_gettime(clockid_t clock, struct timespec *time)
     }
     int result = read_clock(clock, time);
     if (result != 0 || offset_ms == NULL
-        || (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE))
+        || (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE && clock != CLOCK_BOOTTIME))
         return result;
-    int64_t offset = __atomic_load_n(offset_ms, __ATOMIC_RELAXED);
+    int64_t offset = __atomic_load_n(&offset_ms[1], __ATOMIC_RELAXED);
+    offset += clock == CLOCK_BOOTTIME ? UPTIME_MS : __atomic_load_n(offset_ms, __ATOMIC_RELAXED);
     int64_t nanoseconds = time->tv_nsec + offset % 1000 * 1000000;
     time->tv_sec += offset / 1000 + (nanoseconds >= 1000000000) - (nanoseconds < 0);
     time->tv_nsec = (nanoseconds + 1000000000) % 1000000000;

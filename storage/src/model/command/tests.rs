@@ -460,6 +460,13 @@ fn skip_of_numbers_has_golden_bytes() {
 }
 
 #[test]
+fn skip_of_time_has_golden_bytes() {
+    let proposal = Proposal { stamp_ms: 0, key: None, command: Command::SkipTime(7) };
+    assert_eq!(hex(&proposal.encode()), "0f00002507");
+    assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
+}
+
+#[test]
 fn commands_of_carts_have_golden_bytes() {
     let line = PlaceOrderLine { item: 7, quantity: 2, ..PlaceOrderLine::default() };
     let replace = ReplaceLines { version: Some(5), ..ReplaceLines::new(3, vec![line]) };

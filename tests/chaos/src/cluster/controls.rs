@@ -24,7 +24,7 @@ impl Controls {
     /// Creates the files with the values in the node's directory. `redirects` is the value of
     /// `TEST_PORTS`.
     pub(super) fn new(library: &Path, home: &Path, redirects: Option<String>) -> Result<Self> {
-        let clock = Values::new(home.join("clock"), 1)?;
+        let clock = Values::new(home.join("clock"), 2)?;
         let sync = Values::new(home.join("sync"), 2)?;
         let mut environment: Vec<(OsString, OsString)> = vec![
             ("LD_PRELOAD".into(), library.into()),

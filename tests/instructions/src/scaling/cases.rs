@@ -191,6 +191,8 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         SkipNumbers => [
             accepted("skipped", C::SkipNumbers { last_order: 1 << 40, last_reservation: 1 << 40 }),
         ],
+        // The first announcement of a jump changes each held reservation.
+        SkipTime => [accepted("repeated", C::SkipTime(NOW_MS))],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
