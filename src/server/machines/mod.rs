@@ -44,7 +44,7 @@ pub(crate) async fn refresh(sources: &Sources) -> Result<()> {
         return if credentials.has_certificate() {
             Ok(())
         } else {
-            facade::renew(credentials, &sources.seeds()).await
+            facade::await_certificate(credentials, &sources.seeds()).await
         };
     }
     match Caller::new(&credentials.fingerprint()?)?.newest_secrets(&facts.others()).await {

@@ -149,3 +149,15 @@ async fn machine_joins_with_slow_dns() {
     slow.set_lookup_time(LOOKUP);
     successful(&[], pygmy_with(&texts(&join), &slow).await);
 }
+
+#[tokio::test]
+async fn facade_without_certificate_waits_for_members() {
+    let (site, node) = Site::init(&[]).await;
+    site.admit_facade().await;
+    node.kill();
+    fs::remove_file(site.credential("facade1", "machine.pem")).unwrap();
+    let _facade =
+        site.start("facade1", &site.serve_arguments("facade1"), "waiting for a member").await;
+    let _node = site.serve("node1").await;
+    site.ok("facade1", &["wait", "--timeout=60", "--url", &site.url("facade1")]).await;
+}
