@@ -12,6 +12,7 @@ import { Holds } from "./holds.js";
 import type { SharedStock } from "./stock.js";
 
 const INSUFFICIENT_STOCK = "message.cannot-transition-to-payment-due-to-insufficient-stock";
+const WEBHOOKS = /\/payments\/(stripe\/?$|mollie\/)/;
 
 /**
  * Whether neither a customer nor a clerk acts, as when a provider reports a payment. The money may
@@ -61,8 +62,8 @@ export function holdChecker(): PaymentMethodEligibilityChecker {
       holds = injector.get(Holds);
     },
     async check(ctx, order) {
-      // Stripe's webhook runs the checkers of all methods. A job that charges has no request.
-      if (isUnattended(ctx) && ctx.req) return true;
+      // Stripe's webhook runs the checkers of all methods. Other server code may be about to charge.
+      if (isUnattended(ctx) && WEBHOOKS.test(ctx.req?.path ?? "")) return true;
       // A storefront also lists the payment methods for a cart, which needs no hold yet.
       return order.state !== "ArrangingPayment" || ((await holds.secure(ctx, order)) ?? true);
     },
