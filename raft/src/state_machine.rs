@@ -30,6 +30,7 @@ use pygmy_storage::{
     state::Effects,
 };
 
+pub(crate) use self::rebuild::Rebuild;
 pub use self::{checkpoint::CheckpointPolicy, snapshot_builder::SnapshotBuilder};
 use self::{checkpoint::RunningCheckpoint, rebuild::Rebuilding};
 use crate::{
@@ -267,8 +268,9 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         // The first call of openraft at a start. The log is known from here on.
-        if std::mem::take(&mut self.is_starting) {
-            self.rebuild_at_start().await?;
+        if self.is_starting {
+            self.rebuild().await?;
+            self.is_starting = false;
             self.replay_to_snapshot().await?;
         }
         let head = self.read_views.head()?;

@@ -2,13 +2,16 @@
 //! next step.
 
 use std::{
+    collections::BTreeMap,
     fs,
+    os::unix::fs::FileExt,
     path::{Path, PathBuf},
 };
 
 use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
+    process::pygmy_ok,
     until,
 };
 use rand::{Rng, SeedableRng, rngs::StdRng};
@@ -223,4 +226,72 @@ async fn diverged_node_gives_reads_and_writes_same_advice() {
         assert_eq!(reply.json()["detail"], "Send the request to another node: its state differs.");
     }
     assert_eq!(write.json()["outcome"], "not_applied");
+}
+
+/// Flips one bit of a file that is in use.
+fn flip_bit(path: &Path, offset: u64) {
+    let (file, mut byte) = (fs::File::options().read(true).write(true).open(path).unwrap(), [0]);
+    file.read_exact_at(&mut byte, offset).unwrap();
+    file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
+}
+
+/// The offsets of a text in the bytes of a file.
+fn offsets(bytes: &[u8], text: &str) -> impl Iterator<Item = usize> {
+    (0..bytes.len()).filter(move |at| bytes[*at..].starts_with(text.as_bytes()))
+}
+
+/// Afterwards all members are killed, and the store needs the repaired one.
+#[tokio::test]
+async fn damaged_log_is_reported_and_replaced() {
+    let mut cluster = Cluster::start(Spec::three()).await;
+    let (url, title) = (cluster.facade("/v1/items/99"), "the title in a damaged entry");
+    let item = json!({"title": title, "topic": "t", "price_cents": 100, "stock": 10});
+    let put = cluster.http.send(reqwest::Method::PUT, &url, Some(&item), None).await.unwrap();
+    assert_eq!(put.status, 201, "{put:?}");
+    expect_recovered(&mut cluster, "node2").await;
+    let segment = entries(&cluster.data("node2").join("db/log"), "0").remove(0);
+    let entry =
+        until("the entry is written", async || offsets(&fs::read(&segment).unwrap(), title).next())
+            .await;
+    flip_bit(&segment, entry as u64);
+
+    let report = cluster.http.get(&cluster.node("node2", "/v1/verify")).await.json();
+    assert_eq!(report["ok"], false, "{report}");
+    until("the status has a warning", async || {
+        let status = cluster.http.get(&cluster.facade("/v1/cluster")).await;
+        status.body.contains("the log of node2 is damaged").then_some(())
+    })
+    .await;
+    cluster.await_log("node2", 0, "replaced the damaged log").await;
+    cluster.verify().await;
+
+    cluster.names().iter().for_each(|name| cluster.kill(name));
+    ["node1", "node2"].iter().for_each(|name| cluster.start_node(name));
+    cluster.await_node("node2").await;
+    assert_eq!(cluster.http.get(&cluster.node("node2", "/buy/99/")).await.json()["Result"], "1");
+}
+
+/// sled's own recovery reads only the end of a large database that it has opened before.
+#[tokio::test]
+async fn unreadable_sector_of_state_is_rebuilt() {
+    let mut cluster = Cluster::start(Spec::one()).await;
+    let rows = (10_000..20_000).map(|id| format!("{id},mark {id} {},t,100,1\n", "x".repeat(480)));
+    let catalog = cluster.directory().join("large.csv");
+    fs::write(&catalog, format!("id,title,topic,price_cents,stock\n{}", String::from_iter(rows)))
+        .unwrap();
+    pygmy_ok(&["import", catalog.to_str().unwrap(), "--url", &cluster.facade("")]).await;
+    assert!(cluster.stop("node1").await.success());
+    cluster.start_node("node1");
+    cluster.await_node("node1").await;
+    assert!(cluster.stop("node1").await.success());
+
+    let file = entries(&cluster.data("node1").join("db"), "state-").remove(0).join("db");
+    let bytes = fs::read(&file).unwrap();
+    let last_copies: BTreeMap<_, _> =
+        offsets(&bytes, "mark ").map(|at| (&bytes[at..at + 10], at)).collect();
+    let sector = format!("{}:{}", last_copies.values().min().unwrap(), file.display());
+    cluster.set_variable("TEST_BAD_SECTOR", &sector);
+    cluster.start_node("node1");
+    expect_recovered(&mut cluster, "node1").await;
+    assert_eq!(cluster.http.get(&cluster.facade("/v1/items/19999")).await.status, 200);
 }

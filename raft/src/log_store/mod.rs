@@ -7,6 +7,7 @@
 //! queue up while the disk is busy, never by waiting for a timer.
 
 mod cache;
+mod damage;
 mod format;
 mod recent_syncs;
 mod sizes;
@@ -76,6 +77,8 @@ struct Shared<E: Environment> {
     write_steps: AtomicU64,
     recent_syncs: recent_syncs::RecentSyncs<E>,
     cache: Mutex<Cache>,
+    /// Held during a compaction.
+    compacting: Mutex<()>,
     _environment: PhantomData<fn() -> E>,
 }
 
@@ -101,7 +104,7 @@ pub struct LogStats {
 
 /// The vote, commit index and membership that the Raft core has passed to the log.
 ///
-/// Premise 5 of [`node::read`](crate::node): the log records each of them before any other node can
+/// Premise 5 of `node::read_index`: the log records each of them before any other node can
 /// learn it. The core saves a vote before it sends it, and saves the commit index before it applies
 /// the entries. It can send the commit index to followers earlier; `peer::commit_index` records
 /// that one before it is sent.
@@ -131,6 +134,7 @@ impl<E: Environment> LogStore<E> {
             recent_syncs: recent_syncs::RecentSyncs::new(),
             write_steps: AtomicU64::new(0),
             cache: Mutex::new(cache),
+            compacting: Mutex::default(),
             _environment: PhantomData,
         });
         // Both channels are unbounded, because the Raft core must not block on the disk. The writes
@@ -236,6 +240,7 @@ impl<E: Environment> LogStore<E> {
 
     /// Removes the bytes of purged and truncated entries from the files. Blocks on the disk.
     pub(crate) fn compact(&self, throttle: &mut dyn FnMut()) -> Result<()> {
+        let _only = self.shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.engine.compact(throttle)
     }
 

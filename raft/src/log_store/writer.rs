@@ -327,7 +327,11 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
             record.remove();
         }
         if let Some((&first, _)) = self.records.range(..=upto.index).next() {
-            format::blank_purged(self.engine, &mut self.batch, first, upto.index)?;
+            match format::blank_purged(self.engine, &mut self.batch, first, upto.index) {
+                // `node::log_scrub` finds it, and purges the whole record.
+                Err(error) if error.is_damage() => {}
+                blanked => blanked?,
+            }
         }
         format::put_purged(&mut self.batch, upto)
     }

@@ -22,6 +22,7 @@ mod heartbeat;
 mod leader_search;
 mod leadership_transfer;
 mod level;
+mod log_scrub;
 mod log_time;
 mod membership;
 mod metrics;

@@ -95,7 +95,7 @@ impl Step {
 
 /// Why a step did not end.
 #[derive(Debug, thiserror::Error)]
-enum StepError {
+pub(super) enum StepError {
     #[error("the node is shutting down")]
     Stopped,
     #[error("the disk has too little free space")]
@@ -166,7 +166,7 @@ async fn postpone<E: Environment, T: Transport>(
     Some(())
 }
 
-fn upgrade<E: Environment, T: Transport>(
+pub(super) fn upgrade<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
 ) -> Result<Arc<Node<E, T>>, StepError> {
     running(weak).ok_or(StepError::Stopped)
@@ -174,7 +174,7 @@ fn upgrade<E: Environment, T: Transport>(
 
 /// Leaves only snapshots that contain the purge. Waits for a build even if an installed snapshot is
 /// new enough, because a running build may be from before the purge.
-async fn replace_snapshot<E: Environment, T: Transport>(
+pub(super) async fn replace_snapshot<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
     index: u64,
 ) -> Result<(), StepError> {
@@ -227,7 +227,7 @@ async fn rewrite_state<E: Environment, T: Transport>(
 
 /// Purges the log up to an index that the snapshot and the checkpoint contain, and replaces its
 /// files. A member that lags further gets the snapshot, and an archive begins with a new base.
-async fn compact_log<E: Environment, T: Transport>(
+pub(super) async fn compact_log<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
     index: u64,
 ) -> Result<(), StepError> {

@@ -2,13 +2,13 @@
 //! reads them before they are needed.
 //!
 //! A damaged or missing snapshot is rebuilt from the state, and damaged history from the snapshot
-//! and the log.
+//! and the log. The log has [a check of its own](super::log_scrub).
 
 use std::{
     io::{self, Read},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError, Weak,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -30,7 +30,7 @@ use crate::{
     backoff::Backoff,
     environment::Environment,
     peer::{Transport, client::snapshot::SnapshotTransfers},
-    state_machine::{SNAPSHOT_THROTTLE, StateMachine},
+    state_machine::{Rebuild, SNAPSHOT_THROTTLE, StateMachine},
     types::TypeConfig,
 };
 
@@ -43,7 +43,8 @@ const INTERVAL_MIN: Duration = Duration::from_secs(60);
 const CHUNKS_PER_PAUSE: usize = 16;
 const BYTES_PER_PAUSE: usize = 1 << 20;
 /// The first and the longest pause between two rebuilds of a snapshot, or of the history.
-const REBUILD_PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+pub(super) const REBUILD_PAUSES: (Duration, Duration) =
+    (Duration::from_secs(1), Duration::from_secs(60));
 /// How long a damaged leader waits for its successor. It confirms no write during a rebuild.
 const SUCCESSOR_AWAITED: Duration = Duration::from_secs(5);
 
@@ -52,11 +53,20 @@ pub(super) struct Scrub<E: Environment> {
     pub(super) transfers: Arc<SnapshotTransfers<E>>,
     /// The fault of the snapshot, until a check finds an intact one.
     snapshot_fault: Mutex<Option<String>>,
+    /// The damage of the log, until it is repaired.
+    log_damage: Mutex<Option<String>>,
+    /// Whether the last rebuild of the state has found no intact snapshot and log.
+    lacks_source: AtomicBool,
 }
 
 impl<E: Environment> Scrub<E> {
     pub(super) fn new(transfers: Arc<SnapshotTransfers<E>>) -> Self {
-        Self { transfers, snapshot_fault: Mutex::default() }
+        let (snapshot_fault, log_damage, lacks_source) = Default::default();
+        Self { transfers, snapshot_fault, log_damage, lacks_source }
+    }
+
+    pub(super) fn log_damage(&self) -> MutexGuard<'_, Option<String>> {
+        self.log_damage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn snapshot_fault(&self) -> MutexGuard<'_, Option<String>> {
@@ -78,7 +88,7 @@ pub(super) fn running<E: Environment, T: Transport>(
     (!is_stopped && !node.draining.load(Ordering::Acquire)).then_some(node)
 }
 
-async fn next_tick<E: Environment, T: Transport>(
+pub(super) async fn next_tick<E: Environment, T: Transport>(
     node: &Weak<Node<E, T>>,
 ) -> Option<Arc<Node<E, T>>> {
     TypeConfig::<E>::sleep(TICK).await;
@@ -86,7 +96,9 @@ async fn next_tick<E: Environment, T: Transport>(
 }
 
 /// When the next pass is due, after one that began at this time.
-fn next_pass<E: Environment>(began: InstantOf<TypeConfig<E>>) -> InstantOf<TypeConfig<E>> {
+pub(super) fn next_pass<E: Environment>(
+    began: InstantOf<TypeConfig<E>>,
+) -> InstantOf<TypeConfig<E>> {
     let now = TypeConfig::<E>::now();
     now + ((now - began) * INTERVAL_RATIO).max(INTERVAL_MIN)
 }
@@ -182,7 +194,7 @@ fn snapshot_fault(
 ) -> pygmy_storage::Result<Option<String>> {
     let newest = || loop {
         let Some((name, header, _)) = store::newest_snapshot(volume)? else { return Ok(None) };
-        match volume.open_file(&name) {
+        match volume.open_uncached(&name) {
             // Replaced by a newer one.
             Err(error) if error.is_missing() => {}
             opened => return opened.map(|(file, _)| (header.applied >= expected).then_some(file)),
@@ -192,7 +204,7 @@ fn snapshot_fault(
         let input = file.map(|file| ScrubReader { file, bytes: 0, task, throttle });
         input.map(|mut input| snapshot::verify(&mut input)).transpose()
     });
-    match verified.map_err(Error::bad_sector_as_damage) {
+    match verified {
         Ok(Some(_)) => Ok(None),
         Ok(None) => Ok(expected.map(|_| "it is missing, or its header is damaged".to_owned())),
         Err(Error::Corrupt { detail, .. }) => Ok(Some(detail)),
@@ -288,7 +300,13 @@ async fn repair_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
         drop(node);
         let rebuilt = raft.with_state_machine(|machine: &mut StateMachine<E>| machine.rebuild());
         match rebuilt.await.ok()? {
-            Ok(_) => backoff.pause(),
+            Ok(end) => {
+                running(weak)?
+                    .scrub
+                    .lacks_source
+                    .store(end == Rebuild::NoSource, Ordering::Relaxed);
+                backoff.pause();
+            }
             Err(error) => {
                 tracing::error!(%error, "rebuilding the state failed; this node must stop");
                 running(weak)?.shut_down_core().await;
@@ -333,12 +351,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     fn report_history(&self, damage: &str) {
         let name = self.name();
-        let remedy = match self.has_no_source() {
+        let remedy = match self.has_no_source() || self.scrub.lacks_source.load(Ordering::Relaxed) {
             true => format!(
-                "its snapshot is unusable, too, and it may not start again. If other members have \
-                 the data, stop {name}, move its directory away and start it with `--join`. \
-                 Otherwise export the items and the recent orders while it runs, copy its \
-                 directory, and restore a backup"
+                "its snapshot or its log is unusable, too, and it may not start again. If other \
+                 members have the data, stop {name}, move its directory away and start it with \
+                 `--join`. Otherwise export the items and the recent orders while it runs, copy \
+                 its directory, and restore a backup"
             ),
             false => format!(
                 "{name} rebuilds it from its snapshot and its log, which needs free disk space. \

@@ -178,6 +178,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run_hang_check(weak.clone())));
         drop(TypeConfig::<E>::spawn(super::scrub::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(super::log_scrub::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(election_timeout::run(weak.clone(), timing)));

@@ -9,8 +9,10 @@ pub enum StartError {
     #[error(
         "the log of this node is damaged ({location}/db/log): {source}.\n\
          It may lack votes or entries that this node has acknowledged, so the node must not take \
-         part any more. Move the directory away and start it again with `--join`: it then joins as \
-         a new member and gets all data from the others"
+         part any more. If the cluster has other members, move the directory away and start this \
+         node with `--join`: it then joins as a new member and gets all data from them. Otherwise \
+         save its last checkpoint with `pygmy backup --data {location} FILE`, move the directory \
+         away, and run `pygmy restore` with that file, or with the archive if that is newer"
     )]
     LogDamaged {
         /// The data directory.

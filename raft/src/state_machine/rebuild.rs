@@ -2,7 +2,7 @@
 //!
 //! Readers keep the damaged state until the new one has reached the same index, so they never see
 //! an older one. No further entry is applied meanwhile, but the member still votes and
-//! acknowledges.
+//! acknowledges. The damaged database is deleted last.
 
 use std::{
     io, mem,
@@ -24,7 +24,7 @@ use crate::{
 pub(crate) enum Rebuild {
     /// The state has no known damage.
     Done,
-    /// The log continues no intact snapshot. The damaged state stays.
+    /// No intact log continues an intact snapshot. The damaged state stays.
     NoSource,
     /// The disk is full. The damaged state stays.
     NoSpace,
@@ -47,16 +47,17 @@ impl<E: Environment> StateMachine<E> {
 
     /// Replaces the state database by an older one, if the log has all entries between the two.
     async fn older_state(&mut self) -> io::Result<Result<Head, Rebuild>> {
-        let Some(log) = &self.log else { return Ok(Err(Rebuild::NoSource)) };
+        let Some(log) = self.log.clone() else { return Ok(Err(Rebuild::NoSource)) };
         let after = |index: Option<u64>| index.map_or(0, |index| index + 1);
         let (first, end) = (after(log.purged_index()), after(log.last_index()));
         let (store, next) = (self.store.clone(), self.read_views.next());
         // An interrupted install has left a newer snapshot, and only a start can continue there.
-        let last = if self.rebuilding == Rebuilding::Yes { next } else { u64::MAX };
+        let last = if self.is_starting { u64::MAX } else { next };
         let rebuild = move || {
             let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
             let view = store.rebuild(|from| {
-                (next..=last).contains(&from) || (first..next).contains(&from) && end >= next
+                (next..=last).contains(&from)
+                    || (first..next).contains(&from) && end >= next && log.can_read(from..next)
             })?;
             view.map(Head::new).transpose()
         };
@@ -75,16 +76,6 @@ impl<E: Environment> StateMachine<E> {
             Err(error) if error.is_full() => Ok(Err(Rebuild::NoSpace)),
             Err(error) => Err(error.into()),
         }
-    }
-
-    /// At the start there are no readers yet, and openraft replays the log.
-    pub(super) async fn rebuild_at_start(&mut self) -> io::Result<()> {
-        if self.is_damaged()?
-            && let Ok(head) = self.older_state().await?
-        {
-            self.read_views.replace(head)?;
-        }
-        Ok(())
     }
 
     /// Rebuilds the state, if a read has found damage in it.

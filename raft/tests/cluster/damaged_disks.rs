@@ -76,6 +76,7 @@ async fn damaged_log_is_refused_with_instructions() {
     assert!(matches!(error, StartError::LogDamaged { .. }), "{error}");
     let text = error.to_string();
     assert!(text.contains("--join") && text.contains("log"), "{text}");
+    assert!(text.contains("backup --data"), "{text}");
     // The others continue, and the node joins again as the message says.
     bought.extend(cluster.buy_many("meanwhile", 10).await);
     cluster.set_disk(2, Disk::Memory(MemoryVolume::new()));
@@ -102,7 +103,7 @@ fn state_engine(volume: &MemoryVolume) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_state_is_rebuilt() {
     let cluster = Cluster::started(3, 1000).await;
-    let bought = cluster.buy_many("before", 120).await;
+    let mut bought = cluster.buy_many("before", 120).await;
     cluster.assert_bought(&bought).await;
     for (id, family) in [(1, Key::Meta), (2, Key::ItemPage(0)), (3, Key::Orders(0))] {
         eventually("the node has a checkpoint", || async {
@@ -111,9 +112,13 @@ async fn damaged_state_is_rebuilt() {
         .await;
         cluster.crash(id).await;
         let volume = cluster.memory(id);
-        damage(&volume, &state_engine(&volume), family);
+        let damaged = state_engine(&volume);
+        damage(&volume, &damaged, family);
         cluster.start(id).await;
         cluster.all_serve().await;
+        bought.extend(cluster.buy_many(&format!("after {id}"), 1).await);
+        eventually("the damaged state is deleted", || async { state_engine(&volume) != damaged })
+            .await;
         cluster.assert_bought(&bought).await;
     }
 }
@@ -126,7 +131,8 @@ async fn lost_state_is_refused_after_purge() {
         .await;
     cluster.crash(2).await;
     let volume = cluster.memory(2);
-    damage(&volume, &state_engine(&volume), Key::Meta);
+    let damaged = state_engine(&volume);
+    damage(&volume, &damaged, Key::Meta);
     for name in volume.files().unwrap() {
         if name.starts_with("snapshot-") {
             volume.corrupt_file(&name, b"not a snapshot".to_vec());
@@ -135,6 +141,7 @@ async fn lost_state_is_refused_after_purge() {
     let error = refused(cluster.try_start(2).await);
     assert!(matches!(error, StartError::StateLost { .. }), "{error}");
     assert!(error.to_string().contains("--join"), "{error}");
+    assert_eq!(state_engine(&volume), damaged, "it has no replacement");
     cluster.assert_bought(&bought).await;
 }
 
@@ -409,4 +416,57 @@ async fn offline_backup_rebuilds_damaged_history() {
         damage_first_orders(&damaged);
         assert_eq!(export(damaged), export(intact));
     }
+}
+
+/// Damages an entry that has left the cache of the log.
+fn damage_old_entry(volume: &MemoryVolume) {
+    let log = volume.engine("log").unwrap();
+    let (key, _) = log.scan(&Key::LogEntries(0).family()).nth(5).unwrap().unwrap();
+    log.corrupt(&key, vec![1; 40]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_history_stays_with_damaged_log() {
+    let cluster = with_packed_orders(1, 100_000).await;
+    cluster.stop(1).await;
+    cluster.adjust(1, |settings| {
+        (settings.snapshot_entries, settings.log_cache_bytes) = (100_000, 1024)
+    });
+    cluster.start_all().await;
+    let (volume, state) = (cluster.memory(1), state_engine(&cluster.memory(1)));
+    damage_old_entry(&volume);
+    damage_first_orders(&volume);
+    cluster.node(1).view().order(1).unwrap_err();
+    await_warning(&cluster, 1, "export the items").await;
+    cluster.buy_many("despite the damage", 30).await;
+    assert_eq!(state_engine(&volume), state);
+    assert_eq!(cluster.node(1).view().order(2000).unwrap().unwrap().id, 2000);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn purge_deletes_damaged_entry() {
+    let cluster = Cluster::started(1, 1000).await;
+    let mut bought = cluster.buy_many("before", 10).await;
+    damage_old_entry(&cluster.memory(1));
+    bought.extend(cluster.buy_many("afterwards", 120).await);
+    eventually("the log is purged", || async { cluster.node(1).status().purged_index > Some(20) })
+        .await;
+    cluster.stop(1).await;
+    cluster.start_all().await;
+    cluster.assert_bought(&bought).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_node_repairs_each_record_of_log() {
+    let cluster = Cluster::started(1, 1000).await;
+    let bought = cluster.buy_many("before", 10).await;
+    let is_intact =
+        || cluster.ask(1, |node| async move { node.check_log().await.mismatches.is_empty() });
+    for family in [Key::LogEntries(0), Key::LogVote, Key::LogPurged, Key::LogCommitted] {
+        damage(&cluster.memory(1), "log", family);
+        eventually("the log is repaired", is_intact).await;
+    }
+    cluster.stop(1).await;
+    cluster.start_all().await;
+    cluster.assert_bought(&bought).await;
 }

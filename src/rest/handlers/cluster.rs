@@ -172,7 +172,8 @@ pub(super) async fn verify(
     };
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
-    let checks = read_blocking(move || verify::verify(&view)).await?;
+    let mut checks = read_blocking(move || verify::verify(&view)).await?;
+    checks.push(api.node.check_log().await);
     Ok(reply.json(&verification(&api, &reply, checks)))
 }
 

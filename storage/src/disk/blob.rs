@@ -103,11 +103,17 @@ fn join<T: AsRef<[u8]>>(
     Ok(Record { level, bytes })
 }
 
+/// The number of parts of a record. Each part has it, so a purge can delete damaged entries. Damage
+/// in the state database is an error, because that database is replaced as a whole.
 fn stored_parts(engine: &dyn Engine, key: Key) -> Result<usize> {
-    match engine.get(&key.encode(0))? {
-        Some(first) => Ok(open_part(key, &first)?.parts),
-        None => Ok(0),
+    for part in 0..PARTS_MAX {
+        let sealed = engine.get(&key.encode(part_number(part)));
+        match sealed.and_then(|found| found.map_or(Ok(part), |s| Ok(open_part(key, &s)?.parts))) {
+            Err(error) if error.is_damage() && matches!(key, Key::LogEntries(_)) => {}
+            parts => return parts,
+        }
     }
+    Ok(PARTS_MAX)
 }
 
 struct Part<'a> {

@@ -87,6 +87,11 @@ impl Error {
         Self::Io { context: context.into(), source }
     }
 
+    /// The error of a read; see [`bad_sector_as_damage`](Self::bad_sector_as_damage).
+    pub(crate) fn read(context: impl Into<String>, source: io::Error) -> Self {
+        Self::io(context, source).bad_sector_as_damage()
+    }
+
     /// An [`Error::Corrupt`].
     pub fn corrupt(what: impl Into<String>, detail: impl Into<String>) -> Self {
         Self::Corrupt { what: what.into(), detail: detail.into() }

@@ -10,6 +10,7 @@ mod error;
 mod filter;
 mod key;
 pub mod level;
+mod page_cache;
 pub(crate) mod texts;
 mod throttle;
 mod volume;

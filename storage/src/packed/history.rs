@@ -230,7 +230,7 @@ impl History {
         let shared = self.batches.read().unwrap_or_else(PoisonError::into_inner);
         let result = read(&*self.engine);
         drop(shared);
-        result.map_err(|error| self.damage.record(error.bad_sector_as_damage()))
+        result.map_err(|error| self.damage.record(error))
     }
 
     /// Like [`read`](Self::read), for a chunk that may have been pruned: `None` then.

@@ -1,9 +1,9 @@
 //! The stored state of a node: one state database at a time, and the newest snapshot.
 //!
 //! A start loads the newest checkpoint, or imports the newest snapshot and loads that; the log then
-//! replays later entries. A state database that cannot be loaded is deleted and rebuilt from the
-//! snapshot. One in which a later read found damage is [rebuilt](StateStore::rebuild) only if no
-//! entry is lost by that.
+//! replays later entries. A state database that cannot be loaded is rebuilt from the snapshot. One
+//! in which a later read found damage is [rebuilt](StateStore::rebuild) only if no entry is lost by
+//! that. Either stays on the disk until a checkpoint of its replacement has caught up.
 
 mod purge;
 
@@ -41,12 +41,12 @@ pub enum Origin {
     Checkpoint,
     /// The newest snapshot, because no checkpoint could be read.
     Snapshot {
-        /// The damage of each deleted state database.
+        /// The damage of each state database.
         damage: Vec<String>,
     },
     /// An empty state, because everything stored was damaged.
     Lost {
-        /// The damage of each deleted state database and of each snapshot.
+        /// The damage of each state database and of each snapshot.
         damage: Vec<String>,
     },
 }
@@ -59,6 +59,11 @@ pub struct StateStore {
     /// Shared with every view of this engine.
     history: Arc<History>,
     packed: Packed,
+    /// While older state databases may exist: a checkpoint with the entries before this index
+    /// replaces them.
+    replaces_at: Option<u64>,
+    /// The index after the newest entry in the state database.
+    next: u64,
 }
 
 impl StateStore {
@@ -72,21 +77,24 @@ impl StateStore {
         let mut damage = Vec::new();
         let mut found: Option<(u64, Loaded)> = None;
         let mut newest = 0;
-        for name in volume.engines()?.into_iter().rev() {
+        for name in volume.engines()? {
             let Some(generation) = number_in(&name, ENGINE_PREFIX) else { continue };
             newest = newest.max(generation);
-            if found.is_none() {
-                match open_and_load(&*volume, &name) {
-                    Ok(Some(loaded)) => {
-                        found = Some((generation, loaded));
-                        continue;
+            // A newer database with fewer entries is an unfinished replacement.
+            let applied = found.as_ref().and_then(|(_, (_, state, _))| state.applied());
+            match open_and_load(&*volume, &name) {
+                Ok(Some(loaded)) if loaded.1.applied() >= applied => {
+                    if let Some((replaced, _)) = found.replace((generation, loaded)) {
+                        volume.remove_engine(&engine_name(replaced))?;
                     }
-                    Ok(None) => {}
-                    Err(error) if error.is_damage() => damage.push(error.to_string()),
-                    Err(error) => return Err(error),
+                }
+                Err(error) if !error.is_damage() => return Err(error),
+                Err(error) if found.is_none() => damage.push(error.to_string()),
+                unfinished => {
+                    drop(unfinished);
+                    volume.remove_engine(&name)?;
                 }
             }
-            volume.remove_engine(&name)?;
         }
         let loaded = found.as_ref().map(|(generation, _)| engine_name(*generation));
         let is_marked = remove_marks_except(&*volume, loaded.as_deref())?;
@@ -132,8 +140,10 @@ impl StateStore {
     ) -> (Self, View) {
         state.set_history(&history);
         history.damage.attach(&volume, &engine_name(generation));
+        let next = next_index(&state);
         let view = View { state, history: history.clone() };
-        (Self { volume, generation, history, packed }, view)
+        let replaces_at = (generation > 1).then_some(0);
+        (Self { volume, generation, history, packed, replaces_at, next }, view)
     }
 
     /// Writes a checkpoint of a state. `dirty` has the changes since the last one. See
@@ -146,6 +156,8 @@ impl StateStore {
     ) -> Result<Packed> {
         let written = checkpoint::write(&self.history, state, dirty, self.packed, throttle);
         self.packed = written.map_err(|error| self.history.damage.record(error))?;
+        self.next = next_index(state);
+        self.remove_replaced()?;
         Ok(self.packed)
     }
 
@@ -178,42 +190,57 @@ impl StateStore {
     /// Errors: this can be called again. One that [is full](Error::is_full) changed nothing.
     pub fn import_snapshot(&mut self, name: &str, throttle: &mut dyn FnMut()) -> Result<View> {
         let loaded = import(&*self.volume, self.generation + 1, name, throttle)?;
-        self.replace(loaded)
+        self.replace(loaded, 0)
     }
 
     /// Replaces a state with [damage](History::damage) by the newest snapshot, or else by an empty
     /// state. The caller then replays the log. `can_replay` says whether the log has the entries
-    /// from an index up to the end of the damaged state.
+    /// from an index up to the end of the damaged state. A start loads the damaged state until a
+    /// checkpoint of the new one has caught up with it.
     ///
     /// `None` if the log continues neither of the two. The damaged state stays then, because it may
     /// be the only copy of its intact records.
     ///
     /// Errors: one that [is full](Error::is_full) changed nothing.
     pub fn rebuild(&mut self, can_replay: impl Fn(u64) -> bool) -> Result<Option<View>> {
+        let end = self.next.max(self.replaces_at.unwrap_or(0));
         if let Some((name, header, _)) = newest_snapshot(&*self.volume)?
             && can_replay(header.applied.map_or(0, |index| index + 1))
         {
-            match self.import_snapshot(&name, &mut || ()) {
+            match import(&*self.volume, self.generation + 1, &name, &mut || ()) {
                 Err(error) if error.is_damage() => {}
-                imported => return imported.map(Some),
+                imported => return self.replace(imported?, end).map(Some),
             }
         }
         if !can_replay(0) {
             return Ok(None);
         }
         let history = History::new(self.volume.open_engine(&engine_name(self.generation + 1))?);
-        self.replace((Arc::new(history), State::default(), Packed::default())).map(Some)
+        self.replace((Arc::new(history), State::default(), Packed::default()), end).map(Some)
     }
 
-    /// Continues with the engine of the next generation, and removes the current one.
-    fn replace(&mut self, (history, state, packed): Loaded) -> Result<View> {
-        let old = engine_name(self.generation);
+    /// Continues with the engine of the next generation. It replaces the older ones as soon as it
+    /// has the entries before an index.
+    fn replace(&mut self, (history, state, packed): Loaded, at: u64) -> Result<View> {
         let view;
         (*self, view) = Self::of(self.volume.clone(), self.generation + 1, history, state, packed);
-        // Views of the old engine stay readable: its files remain open.
-        self.volume.remove_engine(&old)?;
-        remove_marks_except(&*self.volume, None)?;
+        self.replaces_at = Some(at);
+        self.remove_replaced()?;
         Ok(view)
+    }
+
+    /// Deletes the older state databases, if this one has caught up with them.
+    fn remove_replaced(&mut self) -> Result<()> {
+        if self.replaces_at.take_if(|at| *at <= self.next).is_none() {
+            return Ok(());
+        }
+        for name in self.volume.engines()? {
+            if number_in(&name, ENGINE_PREFIX).is_some_and(|older| older < self.generation) {
+                // Its views stay readable: its files remain open.
+                self.volume.remove_engine(&name)?;
+            }
+        }
+        remove_marks_except(&*self.volume, Some(&engine_name(self.generation))).map(drop)
     }
 
     /// Approximate size of the state database on disk, in bytes.
@@ -376,6 +403,10 @@ fn import_into(
     // Loading it proves that the import is complete, and computes the derived fields.
     load(engine, throttle)?
         .ok_or_else(|| Error::corrupt(file, "the imported state has no meta record"))
+}
+
+fn next_index(state: &State) -> u64 {
+    state.applied().map_or(0, |index| index + 1)
 }
 
 fn engine_name(generation: u64) -> String {

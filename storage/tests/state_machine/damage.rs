@@ -84,8 +84,10 @@ fn marked_state_is_rebuilt_only_without_loss() {
         }
         let rebuilt = restart(&volume).store.rebuild(|from| from >= log_from).unwrap();
         let after = restart(&volume);
-        assert_eq!(after.history.damage().is_some(), rebuilt.is_none());
-        (rebuilt.map(|view| view.state.order_count()), after)
+        let orders = rebuilt.map(|view| view.state.order_count());
+        assert_eq!(after.history.damage().is_some(), orders != Some(5200));
+        assert_eq!(after.state().order_count(), 5200);
+        (orders, after)
     };
     let (orders, after) = rebuild(false, 100);
     assert_eq!(orders, Some(5200));
@@ -93,6 +95,25 @@ fn marked_state_is_rebuilt_only_without_loss() {
     assert_eq!(rebuild(true, 0).0, Some(0), "the log has all entries");
     let (orders, after) = rebuild(true, 100);
     assert_eq!((orders, after.state().order_count()), (None, 5200), "the only copy stays");
+}
+
+#[test]
+fn damaged_state_stays_until_replay_catches_up() {
+    let (mut damaged, volume) = with_packed_orders();
+    damage_orders(&volume);
+    damaged.view().order(1).unwrap_err();
+    let end = damaged.state().applied();
+    let empty = damaged.store.rebuild(|_| true).unwrap().unwrap();
+    let mut m = Machine::memory();
+    (m.store, m.history) = (damaged.store, empty.history);
+    m.run(put(1, 500, 10));
+    m.checkpoint();
+    assert_eq!(restart(&volume.fork()).state().order_count(), 5200, "a crash loses nothing");
+    while m.state().applied() < end {
+        m.run(Command::Tick);
+    }
+    m.checkpoint();
+    assert_eq!(volume.engines().unwrap(), ["state-0000000002"]);
 }
 
 /// An engine that runs a function between the first two parts of the first chunk of orders.

@@ -18,10 +18,11 @@ use anyhow::{Context, Result, ensure};
 
 use crate::launch;
 
-const SOURCES: [(&str, &str); 4] = [
+const SOURCES: [(&str, &str); 5] = [
     ("clock.c", include_str!("../preload/clock.c")),
     ("dns.c", include_str!("../preload/dns.c")),
     ("ports.c", include_str!("../preload/ports.c")),
+    ("sector.c", include_str!("../preload/sector.c")),
     ("sync.c", include_str!("../preload/sync.c")),
 ];
 /// The name of the compiled library.

@@ -101,6 +101,14 @@ pub trait Engine: Debug + Send + Sync {
         Ok(())
     }
 
+    /// Compares the files of a log with their checksums, as the next start will. Reads and writes
+    /// continue in the meantime. Calls `continues` between the steps, and ends if that returns
+    /// `false`. The default does nothing. Internal.
+    #[doc(hidden)]
+    fn check(&self, _continues: &mut dyn FnMut() -> bool) -> Result<()> {
+        Ok(())
+    }
+
     /// Approximate size on disk, in bytes.
     fn disk_bytes(&self) -> u64;
 }

@@ -162,14 +162,14 @@ impl Engine for SledEngine {
                 None => sled_batch.remove(key),
             }
         }
-        self.db.apply_batch(sled_batch).map_err(|e| self.failed.note(read_error(&self.path, e)))?;
+        self.db.apply_batch(sled_batch).map_err(|e| self.failed.note(sled_error(&self.path, e)))?;
         (0..collections).for_each(|_| sled::pin().flush());
         Ok(())
     }
 
     fn sync(&self) -> Result<()> {
         self.failed.check()?;
-        self.db.flush().map_err(|e| self.failed.note(read_error(&self.path, e)))?;
+        self.db.flush().map_err(|e| self.failed.note(sled_error(&self.path, e)))?;
         self.file.sync_data().map_err(|e| {
             // The database exists as long as this handle. The process stops anyway.
             std::mem::forget(self.db.clone());
@@ -195,7 +195,7 @@ fn open_error(name: &str, error: sled::Error) -> Error {
         sled::Error::Io(e)
             if e.kind() != ErrorKind::Other && e.kind() != ErrorKind::InvalidData =>
         {
-            Error::io(format!("opening {name}"), e)
+            Error::read(format!("opening {name}"), e)
         }
         sled::Error::Io(e) => Error::corrupt(name, e.to_string()),
         sled::Error::Corruption { at, .. } => Error::corrupt(name, format!("at {at:?}")),
@@ -208,7 +208,12 @@ fn open_error(name: &str, error: sled::Error) -> Error {
     }
 }
 
+/// A sector that cannot be read is damage, while one that cannot be written stops the node.
 fn read_error(path: &Path, error: sled::Error) -> Error {
+    sled_error(path, error).bad_sector_as_damage()
+}
+
+fn sled_error(path: &Path, error: sled::Error) -> Error {
     let name = path.display().to_string();
     match error {
         sled::Error::Io(e) => Error::io(format!("database {name}"), e),

@@ -10,7 +10,10 @@ use std::{
 
 use crate::{
     Error, Result,
-    disk::{Engine, NewFile, Scratch, SledEngine, Space, Volume, WalEngine, disk_space, sync_dir},
+    disk::{
+        Engine, NewFile, Scratch, SledEngine, Space, Volume, WalEngine, disk_space, page_cache,
+        sync_dir,
+    },
 };
 
 const LOCK: &str = "LOCK";
@@ -147,6 +150,14 @@ impl DirVolume {
         self.root.join(FILES).join(name)
     }
 
+    fn file_with_length(&self, name: &str) -> Result<(File, u64)> {
+        let path = self.file_path(name);
+        let context = || format!("opening {}", path.display());
+        let file = File::open(&path).map_err(|e| Error::io(context(), e))?;
+        let bytes = file.metadata().map_err(|e| Error::io(context(), e))?.len();
+        Ok((file, bytes))
+    }
+
     fn engine_path(&self, name: &str) -> PathBuf {
         self.root.join(ENGINES).join(name)
     }
@@ -222,10 +233,13 @@ impl Volume for DirVolume {
     }
 
     fn open_file(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)> {
-        let path = self.file_path(name);
-        let context = || format!("opening {}", path.display());
-        let file = File::open(&path).map_err(|e| Error::io(context(), e))?;
-        let bytes = file.metadata().map_err(|e| Error::io(context(), e))?.len();
+        let (file, bytes) = self.file_with_length(name)?;
+        Ok((Box::new(file), bytes))
+    }
+
+    fn open_uncached(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)> {
+        let (file, bytes) = self.file_with_length(name)?;
+        page_cache::evict(&file, bytes);
         Ok((Box::new(file), bytes))
     }
 

@@ -47,6 +47,11 @@ pub trait Volume: Debug + Send + Sync {
     fn create_file(&self, name: &str) -> Result<Box<dyn NewFile>>;
     /// Opens a committed file from the start. Also returns its length in bytes.
     fn open_file(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)>;
+    /// Like [`open_file`](Self::open_file), but reads the disk, and no cached pages. Internal.
+    #[doc(hidden)]
+    fn open_uncached(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)> {
+        self.open_file(name)
+    }
     /// The names of the committed files, sorted.
     fn files(&self) -> Result<Vec<String>>;
     /// Deletes a file. Does nothing if it does not exist.

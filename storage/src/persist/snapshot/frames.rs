@@ -103,7 +103,7 @@ impl<'a> FrameReader<'a> {
     fn exact(&mut self, bytes: &mut [u8]) -> Result<()> {
         self.input.read_exact(bytes).map_err(|e| match e.kind() {
             std::io::ErrorKind::UnexpectedEof => damaged("it is truncated"),
-            _ => Error::io("reading a snapshot", e),
+            _ => Error::read("reading a snapshot", e),
         })
     }
 
@@ -120,7 +120,7 @@ impl<'a> FrameReader<'a> {
         let read = (&mut *self.input)
             .take(size as u64)
             .read_to_end(&mut sealed)
-            .map_err(|e| Error::io("reading a snapshot", e))?;
+            .map_err(|e| Error::read("reading a snapshot", e))?;
         if read != size {
             return Err(damaged("it is truncated"));
         }
@@ -159,7 +159,7 @@ impl<'a> FrameReader<'a> {
             return Err(damaged("its content does not match its checksum"));
         }
         let mut more = [0; 1];
-        match self.input.read(&mut more).map_err(|e| Error::io("reading a snapshot", e))? {
+        match self.input.read(&mut more).map_err(|e| Error::read("reading a snapshot", e))? {
             0 => Ok(()),
             _ => Err(damaged("it has bytes after its end frame")),
         }

@@ -42,7 +42,7 @@ impl StateStore {
     ///
     /// Errors: the node must stop.
     pub fn switch_to(&mut self, copy: StateCopy) -> Result<(Arc<History>, Packed)> {
-        let view = self.replace(copy.0)?;
+        let view = self.replace(copy.0, 0)?;
         Ok((view.history, self.packed))
     }
 }

@@ -31,7 +31,9 @@ impl WalEngine {
                 // has reserved for its batch.
                 self.allocate(self.segment_bytes / 2)?;
                 match self.copy_values(&mut self.lock(), oldest, &mut keys) {
-                    Err(error) if !error.is_full() => return Err(self.failed.note(error)),
+                    Err(error) if !error.is_full() && !error.is_damage() => {
+                        return Err(self.failed.note(error));
+                    }
                     copied => copied?,
                 }
                 // Otherwise the next sync of the log writer would wait for all copies.

@@ -177,7 +177,11 @@ impl WalEngine {
                     .map(|(key, place)| (key.clone(), *place))
                     .collect();
                 for (key, place) in live {
-                    batch.put(key, segment.read(place.offset, place.bytes)?);
+                    match segment.read(place.offset, place.bytes) {
+                        // The segment is deleted when this value was replaced or deleted.
+                        Err(error) if error.is_damage() => return Ok(()),
+                        value => batch.put(key, value?),
+                    }
                 }
                 match self.append(inner, &batch) {
                     // The segment is deleted when there is disk space for the copies.
@@ -432,6 +436,22 @@ impl Engine for WalEngine {
         let replaced = self.replace_segments(throttle);
         self.lock().is_compacting = false;
         replaced
+    }
+
+    fn check(&self, continues: &mut dyn FnMut() -> bool) -> Result<()> {
+        let numbers: Vec<u64> = self.lock().segments.keys().copied().collect();
+        for number in numbers {
+            let inner = self.lock();
+            let Some(segment) = inner.segments.get(&number) else { continue };
+            let end = match inner.segments.get(&(number + 1)) {
+                Some(next) => (next.share().first, segment.bytes()),
+                None => (inner.next, inner.end),
+            };
+            let segment = segment.share();
+            drop(inner);
+            segment.check(number, end, continues)?;
+        }
+        Ok(())
     }
 
     fn disk_bytes(&self) -> u64 {

@@ -25,7 +25,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::{
     Error, Result,
-    disk::{Batch, disk_space, engine::OPERATION_BYTES, sync_dir},
+    disk::{Batch, disk_space, engine::OPERATION_BYTES, page_cache, sync_dir},
 };
 
 const MAGIC: &[u8; 8] = b"PYGMYJNL";
@@ -44,6 +44,9 @@ const NUMBER_MAX: u64 = 1 << 53;
 /// and each later append and sync visits all blocks of its folio.
 const ZEROS: usize = 64 << 10;
 
+/// Bytes that a check reads at a time, unless a frame is longer.
+const CHECK_BYTES: u64 = 256 << 10;
+
 const SUFFIX: &str = ".seg";
 const SPARE: &str = "spare-";
 
@@ -60,6 +63,8 @@ pub(super) struct Segment {
 pub(super) struct Shared {
     file: File,
     path: PathBuf,
+    /// The number of its first frame.
+    pub(super) first: u64,
 }
 
 impl Shared {
@@ -72,8 +77,41 @@ impl Shared {
         let mut value = vec![0; bytes as usize];
         self.file
             .read_exact_at(&mut value, offset)
-            .map_err(|e| Error::io(self.context("reading"), e))?;
+            .map_err(|e| Error::read(self.context("reading"), e))?;
         Ok(value)
+    }
+
+    /// Reads the header, and the frames before the number `next`, which end at the offset `end` or
+    /// earlier. See [`Engine::check`](crate::disk::Engine::check).
+    pub(super) fn check(
+        &self,
+        number: u64,
+        (next, end): (u64, u64),
+        continues: &mut dyn FnMut() -> bool,
+    ) -> Result<()> {
+        page_cache::evict(&self.file, end);
+        let damaged = |detail: String| Error::corrupt(self.path.display().to_string(), detail);
+        let read = |offset: u64, bytes: u64| {
+            self.read(offset, u32::try_from(bytes.min(end - offset)).unwrap_or(u32::MAX))
+        };
+        if read(0, HEADER_BYTES)? != header(number, self.first) {
+            return Err(damaged("its header cannot be read".to_owned()));
+        }
+        let (mut frame, mut offset) = (self.first, HEADER_BYTES);
+        while frame < next && continues() {
+            let length = short_at(&read(offset, FRAME_HEADER_BYTES)?, 0).unwrap_or(0);
+            let bytes = read(offset, CHECK_BYTES.max(FRAME_HEADER_BYTES + u64::from(length)))?;
+            let mut checked = 0;
+            while let Some(intact) = Frame::read(&bytes, checked, number, frame) {
+                checked += intact.bytes();
+                frame += 1;
+            }
+            if checked == 0 {
+                return Err(damaged(format!("frame {frame} cannot be read")));
+            }
+            offset += checked;
+        }
+        Ok(())
     }
 
     /// Makes everything written so far durable.
@@ -182,7 +220,7 @@ impl Segment {
         let path = path_of(dir, number);
         fs::rename(&from, &path).map_err(|e| failed(&path, e))?;
         sync_dir(dir)?;
-        Ok(Self { shared: Arc::new(Shared { file, path }), bytes, live_bytes: 0 })
+        Ok(Self { shared: Arc::new(Shared { file, path, first }), bytes, live_bytes: 0 })
     }
 
     /// Opens a segment. Also returns the number of its first frame.
@@ -196,7 +234,7 @@ impl Segment {
         match file.read_exact_at(&mut found, 0) {
             Ok(()) => {}
             Err(e) if e.kind() == io::ErrorKind::UnexpectedEof => return Err(damaged()),
-            Err(e) => return Err(failed(e)),
+            Err(e) => return Err(failed(e).bad_sector_as_damage()),
         }
         let version = number_at(&found, 8).unwrap_or(0);
         if &found[..8] == MAGIC && version > VERSION {
@@ -207,7 +245,7 @@ impl Segment {
         if found != header(number, first) || number.max(first) > NUMBER_MAX {
             return Err(damaged());
         }
-        Ok((Self { shared: Arc::new(Shared { file, path }), bytes, live_bytes: 0 }, first))
+        Ok((Self { shared: Arc::new(Shared { file, path, first }), bytes, live_bytes: 0 }, first))
     }
 
     /// The path, for messages.
@@ -252,7 +290,7 @@ impl Segment {
         self.shared
             .file
             .read_exact_at(&mut all, 0)
-            .map_err(|e| Error::io(self.shared.context("reading"), e))?;
+            .map_err(|e| Error::read(self.shared.context("reading"), e))?;
         Ok(all)
     }
 

@@ -374,3 +374,30 @@ fn scan_survives_purge_of_segments() {
         scan.map(|pair| u64::from_le_bytes(pair.unwrap().1.try_into().unwrap())).collect();
     assert!(rest.into_iter().eq(50..200));
 }
+
+#[test]
+fn check_finds_each_damage_that_fails_open() {
+    let dir = tempfile::tempdir().unwrap();
+    let (wal, mut log) = (WalEngine::open_with(dir.path(), SMALL).unwrap(), Log::new(1));
+    while segments(dir.path()).len() < 3 {
+        wal.write(log.batch()).unwrap();
+        wal.sync().unwrap();
+        wal.check(&mut || true).unwrap();
+    }
+    let file = File::options().read(true).write(true).open(&segments(dir.path())[0]).unwrap();
+    let flip = |offset| {
+        let mut byte = [0];
+        file.read_exact_at(&mut byte, offset).unwrap();
+        file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
+    };
+    for offset in (0..80).chain((80..SMALL).step_by(97)) {
+        flip(offset);
+        let is_found = wal.check(&mut || true).is_err_and(|error| error.is_damage());
+        assert_eq!(is_found, replay(dir.path(), SMALL).is_err(), "at {offset}");
+        flip(offset);
+    }
+    flip(segment::HEADER_BYTES);
+    wal.check(&mut || true).unwrap_err();
+    wal.compact(&mut || ()).unwrap();
+    wal.check(&mut || true).unwrap();
+}
