@@ -2,6 +2,7 @@
 // payments pass.
 
 import {
+  awaitPromiseOrObservable,
   LanguageCode,
   type OrderProcess,
   PaymentMethodEligibilityChecker,
@@ -12,34 +13,52 @@ import { Holds } from "./holds.js";
 import type { SharedStock } from "./stock.js";
 
 const INSUFFICIENT_STOCK = "message.cannot-transition-to-payment-due-to-insufficient-stock";
-const WEBHOOKS = /\/payments\/(stripe\/?$|mollie\/)/;
 
 /**
- * Whether neither a customer nor a clerk acts, as when a provider reports a payment. The money may
- * have moved, so Vendure must record it whatever Pygmy would say. The outbox books or refunds it.
+ * Whether a provider reports a payment: by its webhook, or because the storefront has asked Mollie.
+ * The money has moved, so Vendure must record it whatever Pygmy would say. The outbox books or
+ * refunds it. Other server code may be about to charge, and needs its hold.
  */
-function isUnattended({ apiType, activeUserId }: RequestContext): boolean {
-  return apiType !== "shop" && activeUserId === undefined;
+function isReport({ apiType, activeUserId, req }: RequestContext): boolean {
+  if (apiType === "shop" || activeUserId !== undefined || !req) return false;
+  const { query } = (req.body ?? {}) as { query?: unknown };
+  const isSync = typeof query === "string" && query.includes("syncMolliePaymentStatus");
+  return isSync || /\/payments\/(stripe\/?$|mollie\/)/.test(req.path);
 }
 
-/** Surrounds the shop's order processes, so that the hold replaces their check of the stock. */
-export function withHolds<Process>(
-  processes: Process[],
-  stock: SharedStock,
-): (Process | OrderProcess<never>)[] {
-  let holds: Holds;
-  const first: OrderProcess<never> = {
-    onTransitionStart(_from, to, { ctx }) {
-      if (to === "ArrangingPayment") stock.unchecked.add(ctx);
-    },
+/** Lets Vendure's check of the stock before a payment pass, because the hold replaces it. */
+function withoutStockCheck(process: OrderProcess<never>, stock: SharedStock): OrderProcess<never> {
+  const start = process.onTransitionStart?.bind(process);
+  const onTransitionStart: typeof start = async (from, to, data) => {
+    if (to === "ArrangingPayment") stock.unchecked.add(data.ctx);
+    try {
+      return await awaitPromiseOrObservable(start?.(from, to, data));
+    } finally {
+      stock.unchecked.delete(data.ctx);
+    }
   };
+  // A process can be an instance of a class, whose methods need the instance itself.
+  return new Proxy(process, {
+    get(target, name): unknown {
+      const value: unknown =
+        name === "onTransitionStart" ? onTransitionStart : Reflect.get(target, name);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+}
+
+/** The shop's order processes, followed by one that makes and releases the holds. */
+export function withHolds(
+  processes: OrderProcess<never>[],
+  stock: SharedStock,
+): OrderProcess<never>[] {
+  let holds: Holds;
   const last: OrderProcess<never> = {
     init(injector) {
       holds = injector.get(Holds);
     },
     async onTransitionStart(_from, to, { ctx, order }) {
-      stock.unchecked.delete(ctx);
-      if (to !== "ArrangingPayment" || isUnattended(ctx)) return undefined;
+      if (to !== "ArrangingPayment" || isReport(ctx)) return undefined;
       return holds.secure(ctx, order, (productVariantNames) =>
         ctx.translate(INSUFFICIENT_STOCK, { productVariantNames }),
       );
@@ -49,7 +68,7 @@ export function withHolds<Process>(
       if (mayHold && (to === "AddingItems" || to === "Cancelled")) await holds.release(order);
     },
   };
-  return [first, ...processes, last];
+  return [...processes.map((process) => withoutStockCheck(process, stock)), last];
 }
 
 export function holdChecker(): PaymentMethodEligibilityChecker {
@@ -62,8 +81,8 @@ export function holdChecker(): PaymentMethodEligibilityChecker {
       holds = injector.get(Holds);
     },
     async check(ctx, order) {
-      // Stripe's webhook runs the checkers of all methods. Other server code may be about to charge.
-      if (isUnattended(ctx) && WEBHOOKS.test(ctx.req?.path ?? "")) return true;
+      // Stripe's webhook runs the checkers of all methods.
+      if (isReport(ctx)) return true;
       // A storefront also lists the payment methods for a cart, which needs no hold yet.
       return order.state !== "ArrangingPayment" || ((await holds.secure(ctx, order)) ?? true);
     },
