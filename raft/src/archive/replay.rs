@@ -55,7 +55,7 @@ impl Until {
     fn includes_entry(self, entry: &Entry) -> pygmy_storage::Result<bool> {
         Ok(match self {
             Self::Index(index) => entry.log_id.index <= index,
-            Self::Time(time_ms) => proposal(entry)?.is_none_or(|one| one.stamp_ms <= time_ms),
+            Self::Time(time_ms) => proposal(entry)?.is_none_or(|one| one.end_ms() <= time_ms),
         })
     }
 }
@@ -195,5 +195,16 @@ mod tests {
             let refused = empty().apply(&wrong, until).unwrap_err();
             assert!(refused.to_string().contains("state hash"), "{refused}");
         }
+    }
+
+    #[test]
+    fn time_within_skip_excludes_it() {
+        let data = EntryData(Proposal::encode_parts(10, None, &Command::SkipTime(30)).into());
+        let log_id = LogId::new(crate::types::alias::LeaderId { term: 1, node_id: 1 }, 1);
+        let entry = Entry { log_id, payload: EntryPayload::Normal(data) };
+        assert_eq!(
+            [20, 30].map(|ms| Until::Time(ms).includes_entry(&entry).unwrap()),
+            [false, true]
+        );
     }
 }

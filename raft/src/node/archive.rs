@@ -58,7 +58,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let segment = Segment { cluster, state_hash, entries };
             if state_hash.is_none() {
                 let last = segment.proposals_after(0).next_back().transpose()?;
-                end.log_time_ms = last.map_or(end.log_time_ms, |last| last.stamp_ms);
+                end.log_time_ms = last.map_or(end.log_time_ms, |last| last.end_ms());
                 end.index = next - 1;
             }
             Ok(Some((segment, end)))

@@ -173,16 +173,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Proposes ticks while a reservation is due to expire. Each one ends some, and the writes of
     /// clients are applied between them.
+    ///
+    /// A tick has the time of an expiry, and announces no jump. So a clock that is wrong while no
+    /// client writes leaves log time no further ahead than the reservations last.
     async fn tick(&self) {
         let until = TypeConfig::<E>::now() + TICKING_MAX;
-        let is_due = |expires_ms| self.log_time_ms().is_some_and(|now| now >= expires_ms);
-        while self.read_views.peek(State::next_expiry_ms).flatten().is_some_and(is_due)
+        while let Some(time) = self.log_time()
+            && let Some(Some(due_ms)) =
+                self.read_views.peek(|s| s.last_expiry_ms(time.before_jump_ms))
             && TypeConfig::<E>::now() < until
+            && self.check_disk_space().is_ok()
         {
-            let proposed = Proposed { key: None, command: Command::Tick };
+            let tick = self.write_at(due_ms, &Command::Tick);
             // After a failure the reservation is still held, so the next check retries this.
-            if let Err(error) = self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
-                return tracing::debug!(%error, "advancing log time failed; retrying");
+            if !matches!(TypeConfig::<E>::timeout(OWN_WRITE_TIMEOUT, tick).await, Ok(Some(()))) {
+                return tracing::debug!("advancing log time failed; retrying");
             }
         }
     }

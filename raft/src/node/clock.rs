@@ -154,17 +154,19 @@ struct Steady {
     agreed_at_ms: u64,
     /// The time that it showed at the start, or after the last jump that it has followed.
     since_ms: u64,
+    /// Whether it has followed a jump. That may have been a glitch, whose end must count at once.
+    has_jumped: bool,
 }
 
 impl Steady {
     /// Whether a jump away from this time is more likely a glitch than a correction: the majority
-    /// has the same time, and it is in use or has lasted. Clocks are set soon after a boot, so
-    /// nothing is established then.
+    /// has the same time, and it has lasted, or is in use since the start. Clocks are set soon
+    /// after a boot, so nothing is established then.
     fn is_established(self, agreed_ms: Option<u64>, applied_ms: u64) -> bool {
-        let Self { time_ms, at_ms: uptime_ms, since_ms, .. } = self;
+        let Self { time_ms, at_ms: uptime_ms, since_ms, has_jumped, .. } = self;
         let is_in_use = since_ms < applied_ms && applied_ms <= time_ms.saturating_add(CLOCK_OFF_MS);
         agreed_ms.is_some_and(|agreed_ms| agreed_ms.abs_diff(time_ms) <= CLOCK_OFF_MS)
-            && (is_in_use || time_ms.saturating_sub(since_ms) >= JUMP_IGNORED_FOR)
+            && (is_in_use && !has_jumped || time_ms.saturating_sub(since_ms) >= JUMP_IGNORED_FOR)
             && uptime_ms >= JUMP_IGNORED_FOR
     }
 }
@@ -206,7 +208,13 @@ impl Clocks {
     fn steady_ms(&mut self, now: Reading, applied_ms: u64) -> u64 {
         let Reading { monotonic_ms: at_ms, wall_ms } = now;
         let agreed_ms = self.estimate.filter(|_| self.is_agreed).map(|e| e.advanced(now).time_ms);
-        let wall = Steady { time_ms: wall_ms, at_ms, agreed_at_ms: at_ms, since_ms: wall_ms };
+        let wall = Steady {
+            time_ms: wall_ms,
+            at_ms,
+            agreed_at_ms: at_ms,
+            since_ms: wall_ms,
+            has_jumped: false,
+        };
         let last = self.steady.unwrap_or(wall);
         let time_ms = last.time_ms.saturating_add(at_ms.saturating_sub(last.at_ms));
         let expected = Steady { time_ms, at_ms, ..last };
@@ -218,8 +226,10 @@ impl Clocks {
             && !sabotage::active(sabotage::FOLLOW_CLOCK_JUMPS);
         let steady = match is_doubted {
             true => expected,
-            false if wall_ms.abs_diff(time_ms) > CLOCK_OFF_MS => wall,
-            false => Steady { since_ms: last.since_ms, ..wall },
+            false if wall_ms.abs_diff(time_ms) > CLOCK_OFF_MS => {
+                Steady { has_jumped: true, ..wall }
+            }
+            false => Steady { time_ms: wall_ms, agreed_at_ms: at_ms, ..expected },
         };
         self.steady = Some(steady);
         steady.time_ms
@@ -403,6 +413,10 @@ mod tests {
         machine.survey_alone();
         machine.now.wall_ms -= 2 * HOUR;
         assert_eq!(machine.survey_alone(), START + HOUR);
+        // It was a glitch, and ends after a write.
+        machine.pass(4000);
+        machine.now.wall_ms += 2 * HOUR;
+        assert_eq!(machine.clocks.steady_ms(machine.now, START + HOUR + 1), machine.now.wall_ms);
     }
 
     #[test]

@@ -50,7 +50,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let offset_ms = versions.known.get(&id).and_then(|known| known.clock_offset_ms);
             let Some(offset_ms) = offset_ms.filter(|ms| is_off(*ms)) else { continue };
             self.warnings.show(format!(
-                "the clock of {} is off; check its time synchronization",
+                "the clock of {} is off; check its time synchronization. If it is right, \
+                 restart nothing: a jump counts after five minutes",
                 member.name
             ));
             let now = TypeConfig::<E>::now();

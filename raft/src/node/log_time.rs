@@ -27,6 +27,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.log_time().map(|time| time.now_ms)
     }
 
+    /// Commits an entry of the leader with a chosen time. `None` if its outcome is unknown.
+    pub(super) fn write_at(&self, stamp_ms: u64, command: &Command) -> BoxFuture<'_, Option<()>> {
+        let entry =
+            Proposal::encode_parts(stamp_ms.max(self.read_views.log_time_ms()), None, command);
+        Box::pin(async { self.raft.client_write(EntryData(entry.into())).await.ok().map(drop) })
+    }
+
     /// The time for an entry, once the members' clocks were compared, and the log has their last
     /// jump. Boxed, so that it does not enlarge the future of each write.
     pub(super) fn prepare_log_time(
@@ -37,8 +44,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             self.clock.wait_until_set().await;
             let LogTime { now_ms, before_jump_ms } = self.log_time()?;
             if before_jump_ms < now_ms && self.level() >= SKIPPED_TIME {
-                let skip = Proposal::encode_parts(before_jump_ms, None, &Command::SkipTime(now_ms));
-                self.raft.client_write(EntryData(skip.into())).await.ok()?;
+                self.write_at(before_jump_ms, &Command::SkipTime(now_ms)).await?;
                 if self.refusals.due("a jump of log time").is_some() {
                     let by_s = (now_ms - before_jump_ms) / 1000;
                     tracing::warn!(by_s, "log time has followed a jump of the clocks");

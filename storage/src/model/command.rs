@@ -43,6 +43,15 @@ impl Proposal {
         Self::encode_parts(self.stamp_ms, self.key.as_ref(), &self.command)
     }
 
+    /// The least log time after its entry. Internal.
+    #[doc(hidden)]
+    pub fn end_ms(&self) -> LogTimeMs {
+        match self.command {
+            Command::SkipTime(to_ms) => to_ms.max(self.stamp_ms),
+            _ => self.stamp_ms,
+        }
+    }
+
     /// The bytes of a proposal with these fields.
     pub fn encode_parts(stamp_ms: LogTimeMs, key: Option<&KeyClaim>, command: &Command) -> Vec<u8> {
         let mut bytes = Vec::new();

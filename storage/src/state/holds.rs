@@ -60,6 +60,12 @@ impl State {
         self.holds.expiries.get_min().map(|(expires_ms, _)| *expires_ms)
     }
 
+    /// The latest expiry of a held reservation up to a log time. Internal.
+    #[doc(hidden)]
+    pub fn last_expiry_ms(&self, now_ms: LogTimeMs) -> Option<LogTimeMs> {
+        self.holds.expiries.get_prev(&(now_ms, ReservationId::MAX)).map(|(due_ms, _)| *due_ms)
+    }
+
     /// Stores a reservation that the current entry has made or changed.
     pub(crate) fn put_reservation(&mut self, row: Reservation, event: Event) -> Arc<Reservation> {
         self.push_change(ChangeKind::Reservation, row.id, event);

@@ -104,17 +104,21 @@ async fn boot(cluster: &Cluster, offsets_ms: &[i64]) {
     Runtime::sleep(3 * SECOND).await;
 }
 
-/// Makes a hold and an order. The hold must last this many seconds, and the order's key longer,
-/// although log time moves forward by a weekend meanwhile.
-async fn expect_hold_and_key_last(cluster: &Cluster, seconds: u32, meanwhile: impl Future) {
+async fn hold(cluster: &SimCluster, seconds: u32) {
     let lines = vec![PlaceOrderLine { item: 1, quantity: 1, ..PlaceOrderLine::default() }];
     let hold = Command::Reserve(Reserve {
         lines,
         ttl_ms: u64::from(seconds) * 1000,
         ..Reserve::default()
     });
-    let end = cluster.trace.now() + seconds * SECOND;
     clients::write_once(cluster, 0, None, &hold).await.unwrap();
+}
+
+/// Makes a hold and an order. The hold must last this many seconds, and the order's key longer,
+/// although log time moves forward by a weekend meanwhile.
+async fn expect_hold_and_key_last(cluster: &Cluster, seconds: u32, meanwhile: impl Future) {
+    let end = cluster.trace.now() + seconds * SECOND;
+    hold(cluster, seconds).await;
     let first = buy(cluster, 0, "once").await.unwrap();
     meanwhile.await;
     Runtime::sleep(end - cluster.trace.now() - 2 * SECOND).await;
@@ -147,6 +151,7 @@ fn clock_corrected_after_power_cut_counts_at_once() {
 fn clocks_corrected_after_start_count_at_once() {
     for (nodes, wrong_ms) in [(1, 2 * WEEKEND_MS), (3, 2 * WEEKEND_MS), (1, 0), (3, 0)] {
         check(Profile::quiet(nodes), move |cluster| async move {
+            hold(&cluster, 900).await;
             boot(&cluster, &vec![wrong_ms; nodes]).await;
             cluster.slots().for_each(|slot| cluster.set_clock(slot, WEEKEND_MS));
             Runtime::sleep(2 * SECOND).await;
@@ -165,5 +170,20 @@ fn followed_jump_ages_no_hold_or_key() {
         cluster.slots().for_each(|slot| cluster.set_clock(slot, WEEKEND_MS));
         let transfer = async { change(&cluster, Action::Transfer, 1).await.unwrap() };
         expect_hold_and_key_last(&cluster, 310, transfer).await;
+    });
+}
+
+/// No client has written since the start, so the glitch is followed.
+#[test]
+fn glitch_after_start_leaves_nothing_in_log() {
+    check(Profile::quiet(3), |cluster| async move {
+        hold(&cluster, 900).await;
+        boot(&cluster, &[0; 3]).await;
+        for offset_ms in [DAY_AND_HOUR_MS, 0] {
+            cluster.slots().for_each(|slot| cluster.set_clock(slot, offset_ms));
+            Runtime::sleep(4 * SECOND).await;
+        }
+        expect_right_time(&cluster, "after the glitch").await;
+        assert_eq!(cluster.node(0).unwrap().view().state.held_count(), 1);
     });
 }
