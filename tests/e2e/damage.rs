@@ -11,7 +11,8 @@ use std::{
 use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
-    process::pygmy_ok,
+    preload::Preload,
+    process::{pygmy, pygmy_ok, pygmy_with},
     until,
 };
 use rand::{Rng, SeedableRng, rngs::StdRng};
@@ -294,4 +295,20 @@ async fn unreadable_sector_of_state_is_rebuilt() {
     cluster.start_node("node1");
     expect_recovered(&mut cluster, "node1").await;
     assert_eq!(cluster.http.get(&cluster.facade("/v1/items/19999")).await.status, 200);
+}
+
+/// The log cannot replace the state, whose sector is readable again at the second try.
+#[tokio::test]
+async fn unreadable_sector_erases_no_state() {
+    let mut cluster = Cluster::start(Spec::one()).await;
+    assert!(cluster.stop("node1").await.success());
+    let (data, backup) = (cluster.data("node1"), cluster.directory().join("saved.backup"));
+    flip_bit(&entries(&data.join("db/log"), "0")[0], 50);
+    let file = entries(&data.join("db"), "state-")[0].join("db");
+    let mut preload = Preload::default();
+    preload.set_variable("TEST_BAD_SECTOR", &format!("600:{}", file.display()));
+    let save = ["backup", "--data", data.to_str().unwrap(), backup.to_str().unwrap()];
+    assert!(!pygmy_with(&save, &preload).await.status.success());
+    pygmy(&save).await;
+    assert!(pygmy_ok(&["backup", "--check", save[3]]).await.contains("7 items"));
 }

@@ -86,6 +86,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let Some(prepare) = state.prepare_restart.get() else {
                     return Err(format!("{name} was not started by `pygmy serve`"));
                 };
+                if self.scrub.log_damage().is_some() {
+                    return Err(format!(
+                        "{name} would not start again until it has repaired its log"
+                    ));
+                }
                 let begin = prepare().await;
                 let begin = begin.map_err(|why| format!("{name} would not start again: {why}"))?;
                 state.restarting.store(true, Ordering::Relaxed);

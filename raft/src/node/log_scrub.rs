@@ -29,6 +29,10 @@ use crate::{
 /// For a check that an operator waits for.
 const UNTHROTTLED: Throttle = Throttle { ratio: 0, total_max: Duration::MAX };
 
+/// How long a shutdown waits for a repair, and the interval of its checks.
+const REPAIR_AWAITED: Duration = Duration::from_secs(10);
+const REPAIR_POLL: Duration = Duration::from_millis(50);
+
 /// Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     join(scrub(&node), report(&node)).await;
@@ -115,6 +119,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let mismatches = failure.iter().map(ToString::to_string).collect();
             Check { name: "log: checksums", counted: "intact".to_owned(), mismatches }
         })
+    }
+
+    /// Lets a repair end before a shutdown, because the node could not start again without it.
+    pub(super) async fn await_log_repair(&self) {
+        let until = TypeConfig::<E>::now() + REPAIR_AWAITED;
+        while self.scrub.log_damage().is_some() && TypeConfig::<E>::now() < until {
+            TypeConfig::<E>::sleep(REPAIR_POLL).await;
+        }
     }
 
     fn report_log(&self) {

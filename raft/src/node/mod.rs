@@ -352,6 +352,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Stops the node, with a last checkpoint and a sync of the log. New reads and writes are
     /// refused. A leader should [transfer leadership](Self::transfer_leadership) first.
     pub async fn stop(&self) {
+        self.await_log_repair().await;
         self.draining.store(true, Ordering::Release);
         self.log.fail_when_full();
         let checkpoint = self

@@ -11,8 +11,10 @@ pub enum StartError {
          It may lack votes or entries that this node has acknowledged, so the node must not take \
          part any more. If the cluster has other members, move the directory away and start this \
          node with `--join`: it then joins as a new member and gets all data from them. Otherwise \
-         save its last checkpoint with `pygmy backup --data {location} FILE`, move the directory \
-         away, and run `pygmy restore` with that file, or with the archive if that is newer"
+         move the directory to DIR, keep a copy of it, and save its last checkpoint with \
+         `pygmy backup --data DIR FILE`. That may lack the newest orders, so run \
+         `pygmy restore FILE --skip-orders 1000`, with this node's `--config`, or its `--single` \
+         and `--data`"
     )]
     LogDamaged {
         /// The data directory.

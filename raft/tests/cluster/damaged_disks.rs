@@ -470,3 +470,14 @@ async fn running_node_repairs_each_record_of_log() {
     cluster.start_all().await;
     cluster.assert_bought(&bought).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shutdown_waits_for_repair_of_log() {
+    let cluster = Cluster::started(1, 1000).await;
+    let bought = cluster.buy_many("before", 10).await;
+    damage_old_entry(&cluster.memory(1));
+    cluster.ask(1, |node| async move { node.check_log().await }).await;
+    cluster.stop(1).await;
+    cluster.start_all().await;
+    cluster.assert_bought(&bought).await;
+}

@@ -26,6 +26,8 @@
 //!   several times its size in leaves and write buffers, so each write ends by freeing them.
 //! - **Opening a damaged database can panic.** So it runs under `catch_unwind`, and a panic is
 //!   reported as damage.
+//! - **Opening a database with an unreadable sector can erase it**, because sled takes the error
+//!   for the end of its data. So the whole file is read first.
 //!
 //! New directories are synced after their creation, together with their parents.
 
@@ -33,6 +35,7 @@ use std::{
     fs::File,
     io::ErrorKind,
     ops::RangeInclusive,
+    os::unix::fs::FileExt,
     panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
 };
@@ -82,6 +85,7 @@ impl SledEngine {
     /// including when sled panics; [`Error::Io`] otherwise.
     pub fn open(path: &Path, cache_bytes: u64) -> Result<Self> {
         let name = path.display().to_string();
+        read_through(&path.join("db")).map_err(|e| Error::read(format!("database {name}"), e))?;
         let config = sled::Config::new()
             .path(path)
             .cache_capacity(cache_bytes)
@@ -181,6 +185,19 @@ impl Engine for SledEngine {
         // Only for status reports, so an error counts as an empty file.
         self.file.metadata().map_or(0, |m| m.len())
     }
+}
+
+/// Reads a file to its end, if it exists.
+fn read_through(path: &Path) -> std::io::Result<()> {
+    let file = match File::open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        file => file?,
+    };
+    let (mut buffer, mut offset) = (vec![0; 256 << 10], 0);
+    while let bytes @ 1.. = file.read_at(&mut buffer, offset)? {
+        offset += bytes as u64;
+    }
+    Ok(())
 }
 
 fn open_error(name: &str, error: sled::Error) -> Error {

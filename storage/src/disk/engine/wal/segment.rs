@@ -111,6 +111,12 @@ impl Shared {
             }
             offset += checked;
         }
+        // A start also reads the rest of the file.
+        let length = self.file.metadata().map_err(|e| Error::io(self.context("reading"), e))?.len();
+        while offset < length && continues() {
+            let bytes = u32::try_from(CHECK_BYTES.min(length - offset)).unwrap_or(u32::MAX);
+            offset += self.read(offset, bytes)?.len() as u64;
+        }
         Ok(())
     }
 
