@@ -1,7 +1,7 @@
 // Adds the parts of the plugin to Vendure.
 
 import { APP_INTERCEPTOR } from "@nestjs/core";
-import { PluginCommonModule, VendurePlugin } from "@vendure/core";
+import { type OrderProcess, PluginCommonModule, VendurePlugin } from "@vendure/core";
 
 import { PygmyBooking } from "./booking.js";
 import { Bookkeeper } from "./bookkeeper.js";
@@ -42,7 +42,7 @@ import { Store } from "./store.js";
     }
     const stock = new SharedStock();
     catalogOptions.stockLocationStrategy = stock;
-    orderOptions.process = withHolds(orderOptions.process, stock);
+    orderOptions.process = withHolds(orderOptions.process as OrderProcess<never>[], stock);
     shippingOptions.process = [...shippingOptions.process, packingProcess()];
     const checkers = paymentOptions.paymentMethodEligibilityCheckers ?? [];
     paymentOptions.paymentMethodEligibilityCheckers = [...checkers, holdChecker()];
