@@ -249,7 +249,12 @@ impl Clocks {
         // After a start it begins with the time that a majority has reached.
         let first = Estimate { time_ms: earliest, lead: 0, jump_ms: 0, at: now };
         let before = self.estimate.map_or(first, |estimate| estimate.advanced(now));
-        let time_ms = before.time_ms.clamp(earliest, latest);
+        // Bounds that a wrong clock holds far apart would not limit what the monotonic clock gains.
+        let are_close = latest - earliest <= CLOCK_OFF_MS;
+        let distance = |clock_ms: &u64| clock_ms.abs_diff(before.time_ms);
+        let nearest = clocks_ms.iter().flatten().flatten().copied().min_by_key(distance);
+        let nearest = nearest.filter(|clock_ms| !are_close && distance(clock_ms) <= CLOCK_OFF_MS);
+        let time_ms = nearest.unwrap_or(before.time_ms).clamp(earliest, latest);
         // Clocks that jump forward catch up with the entries.
         let gained_ms = time_ms.saturating_sub(before.time_ms).saturating_sub(TOLERANCE_MS);
         let mut lead = before.lead.saturating_sub(gained_ms.saturating_mul(SLOWDOWN));
@@ -267,7 +272,7 @@ impl Clocks {
         let jump_ms = after.log_time_ms(now).saturating_sub(from_ms);
         self.estimate =
             Some(if jump_ms > CLOCK_OFF_MS { Estimate { jump_ms, ..after } } else { after });
-        self.is_agreed |= latest - earliest <= CLOCK_OFF_MS;
+        self.is_agreed |= are_close;
         Some(time_ms)
     }
 }
@@ -457,6 +462,15 @@ mod tests {
         let mut machine = Machine::started(&[START, START]);
         for wrong in [START + HOUR, START - HOUR] {
             assert_eq!(machine.survey(&[START, wrong], 0), START);
+        }
+    }
+
+    #[test]
+    fn fast_clock_gains_nothing_between_two_clocks() {
+        let mut machine = Machine::started(&[START, START]);
+        for right in (1..=20).map(|survey| START + survey * 1000) {
+            machine.pass(1250);
+            assert_eq!(machine.survey(&[right, right + HOUR], 0), right);
         }
     }
 
