@@ -207,6 +207,10 @@ impl Estimate {
 impl Clocks {
     fn steady_ms(&mut self, now: Reading, applied_ms: u64) -> u64 {
         let Reading { monotonic_ms: at_ms, wall_ms } = now;
+        // Drops what the monotonic clock has run ahead, while the wall clock can still show that.
+        if let Some(Estimate { at, .. }) = &mut self.estimate {
+            at.monotonic_ms = at_ms - now.since(*at);
+        }
         let agreed_ms = self.estimate.filter(|_| self.is_agreed).map(|e| e.advanced(now).time_ms);
         let wall = Steady {
             time_ms: wall_ms,
@@ -472,6 +476,16 @@ mod tests {
             machine.pass(1250);
             assert_eq!(machine.survey(&[right, right + HOUR], 0), right);
         }
+    }
+
+    #[test]
+    fn jump_of_wall_clock_restores_no_gain() {
+        let mut machine = Machine::started(&[START; 3]);
+        machine.pass(4000);
+        machine.now.monotonic_ms += 3000;
+        machine.steady();
+        machine.now.wall_ms -= HOUR;
+        assert_eq!(machine.log_time(), START + 4000 + GAIN_MAX_MS);
     }
 
     #[test]
