@@ -259,9 +259,12 @@ impl Clocks {
         let nearest = clocks_ms.iter().flatten().flatten().copied().min_by_key(distance);
         let nearest = nearest.filter(|clock_ms| !are_close && distance(clock_ms) <= CLOCK_OFF_MS);
         let time_ms = nearest.unwrap_or(before.time_ms).clamp(earliest, latest);
-        // Clocks that jump forward catch up with the entries.
+        // Clocks that jump forward catch up with the entries. A standstill covers a short rest.
         let gained_ms = time_ms.saturating_sub(before.time_ms).saturating_sub(TOLERANCE_MS);
         let mut lead = before.lead.saturating_sub(gained_ms.saturating_mul(SLOWDOWN));
+        if gained_ms > 0 && lead / SLOWDOWN <= STANDSTILL_MAX_MS {
+            lead = 0;
+        }
         if sabotage::active(sabotage::TRUST_MONOTONIC_CLOCK)
             || sabotage::active(sabotage::MINORITY_CLOCKS)
         {
@@ -486,6 +489,14 @@ mod tests {
         machine.steady();
         machine.now.wall_ms -= HOUR;
         assert_eq!(machine.log_time(), START + 4000 + GAIN_MAX_MS);
+    }
+
+    #[test]
+    fn corrected_estimate_keeps_no_short_lead() {
+        let mut machine = Machine::started(&[START - HOUR; 3]);
+        machine.survey(&[START - HOUR; 3], START + 1500);
+        machine.survey(&[START; 3], START + 1500);
+        assert_eq!(machine.log_time(), START);
     }
 
     #[test]
