@@ -126,6 +126,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let linearizer = TypeConfig::<E>::timeout(ROUND_TIMEOUT, round).await.ok()?.ok()?;
             return Some(linearizer.read_log_id().index());
         }
+        // A leader whose Raft core has stopped still has its vote.
+        self.raft.metrics().borrow_watched().running_state.as_ref().ok()?;
         let vote = self.vote()?;
         if self.log.promised().committed.is_none_or(|id| id.leader_id != vote.leader_id) {
             // Premise 3 holds as soon as the first entry of this new leader is applied.
