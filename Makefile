@@ -77,13 +77,13 @@ build:
 	cargo build --release
 
 package:
-	scripts/package.sh
+	scripts/build/package.sh
 
 image:
-	scripts/image.sh $(IMAGE)
+	scripts/build/image.sh $(IMAGE)
 
 image-check:
-	scripts/image-check.sh
+	scripts/check/image-check.sh
 
 # Many tests wait for timers and processes, so twice as many run as there are CPUs.
 test: export RUST_TEST_THREADS ?= $(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
@@ -110,7 +110,7 @@ fix:
 	cargo fmt --all
 
 msrv-check:
-	scripts/msrv-check.sh
+	scripts/check/msrv-check.sh
 
 api-check:
 	cargo check --package pygmy-released-client
@@ -123,74 +123,74 @@ sim:
 
 fuzz: SECONDS = 60
 fuzz:
-	scripts/fuzz.sh $(if $(INPUT),again $(TARGET) $(INPUT),for $(SECONDS) $(TARGET))
+	scripts/check/fuzz.sh $(if $(INPUT),again $(TARGET) $(INPUT),for $(SECONDS) $(TARGET))
 
 power-cut:
 	PYGMY_POWER_CUTS=$(CUTS) cargo test --test power_cut -- --nocapture
 
 instructions:
-	scripts/instructions.sh check
+	scripts/measure/instructions.sh check
 
 instructions-record:
-	scripts/instructions.sh record
+	scripts/measure/instructions.sh record
 
 cost:
-	scripts/cost.sh check
+	scripts/measure/cost.sh check
 
 cost-record:
-	scripts/cost.sh record
+	scripts/measure/cost.sh record
 
 openapi-check:
-	scripts/openapi-check.sh
+	scripts/check/openapi-check.sh
 
 examples-check:
 	scripts/examples-check.sh
 
 clients-check:
-	scripts/clients-check.sh $(ARGS)
+	scripts/check/clients-check.sh $(ARGS)
 
 client-packages:
-	scripts/client-libraries.sh packages
+	scripts/build/client-libraries.sh packages
 
 client-types:
-	scripts/client-libraries.sh types
+	scripts/build/client-libraries.sh types
 
 client-libraries-check:
-	scripts/client-libraries.sh check $(ARGS)
+	scripts/build/client-libraries.sh check $(ARGS)
 
 shop-examples-check:
-	scripts/shop-examples-check.sh $(ARGS)
+	scripts/check/shop-examples-check.sh $(ARGS)
 
 vendure-package:
-	scripts/vendure.sh package
+	scripts/build/vendure.sh package
 
 vendure-lint-check:
-	scripts/vendure.sh lint
+	scripts/build/vendure.sh lint
 
 vendure-check:
-	scripts/vendure-check.sh $(ARGS)
+	scripts/check/vendure-check.sh $(ARGS)
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)
 
 guide-check:
-	scripts/guide-check.sh
+	scripts/check/guide-check.sh
 
 manual-check:
-	scripts/manual-check.sh $(ARGS)
+	scripts/check/manual-check.sh $(ARGS)
 
 upgrade-check:
-	scripts/upgrade-check.sh $(FROM) $(ARGS)
+	scripts/check/upgrade-check.sh $(FROM) $(ARGS)
 
 bench:
-	scripts/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) --seconds $(SECONDS) \
-		--out $(OUT) --document docs/benchmarks.md $(ARGS)
+	scripts/measure/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) \
+		--seconds $(SECONDS) --out $(OUT) --document docs/benchmarks.md $(ARGS)
 
 endurance:
-	scripts/endurance.sh
+	scripts/measure/endurance.sh
 
 followers:
-	scripts/followers.sh
+	scripts/measure/followers.sh
 
 cluster-up:
 	@scripts/cluster.sh up $(PROFILE)

@@ -12,21 +12,21 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# shellcheck source=scripts/common.sh
-source scripts/common.sh
+# shellcheck source=scripts/lib/common.sh
+source scripts/lib/common.sh
 
 for command in curl python3; do
     command -v "$command" >/dev/null ||
         die "$command is missing; on Debian: apt-get install $command"
 done
-# shellcheck source=scripts/throwaway-cluster.sh
-source scripts/throwaway-cluster.sh
+# shellcheck source=scripts/lib/throwaway-cluster.sh
+source scripts/lib/throwaway-cluster.sh
 
 failed=0
 # Each document has a new store.
 for document in README.md docs/internals/tour.md docs/api; do
     cluster
-    python3 scripts/examples.py "$document" "$URL" "$@" || failed=1
+    python3 scripts/check/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1
     end_cluster
 done

@@ -22,5 +22,5 @@ chmod +x "$rustdoc"
 # With the examples, the libraries have the features of `make test`.
 RUSTDOC=$rustdoc cargo doc --workspace --no-deps --lib --examples
 
-python3 -B scripts/released_api/listing.py "${CARGO_TARGET_DIR:-target}/doc" \
+python3 -B scripts/build/released_api/listing.py "${CARGO_TARGET_DIR:-target}/doc" \
     "tests/released-client/src/$MODULE"

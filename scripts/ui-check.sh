@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Lints the web pages, and uses them in Chromium against three nodes and a facade:
-# scripts/ui/scenario.mjs.
+# scripts/check/ui/scenario.mjs.
 #
 #   scripts/ui-check.sh             takes about a minute after the build
 #   scripts/ui-check.sh --record    also writes the pictures docs/ui-*.png
@@ -17,8 +17,8 @@ readonly PACKAGES=(
     playwright-core@1.64.1 axe-core@4.14.1 eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1
 )
 
-# shellcheck source=scripts/common.sh
-source scripts/common.sh
+# shellcheck source=scripts/lib/common.sh
+source scripts/lib/common.sh
 
 [[ $* == "" || $* == --record ]] || die "usage: scripts/ui-check.sh [--record]"
 for command in npm python3 ${1:+pngquant}; do
@@ -27,8 +27,8 @@ for command in npm python3 ${1:+pngquant}; do
 done
 browser=$(command -v chromium-headless-shell || command -v chromium) ||
     die "Chromium is missing; on Debian: apt-get install chromium-headless-shell"
-# shellcheck source=scripts/throwaway-cluster.sh
-source scripts/throwaway-cluster.sh
+# shellcheck source=scripts/lib/throwaway-cluster.sh
+source scripts/lib/throwaway-cluster.sh
 
 readonly WORK="$TARGET/ui-check"
 mkdir -p "$WORK"
@@ -36,7 +36,8 @@ printf '{"private": true}\n' >"$WORK/package.json"
 npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${PACKAGES[@]}" ||
     die "npm cannot install ${PACKAGES[*]}"
 NODE_PATH="$WORK/node_modules" "$WORK/node_modules/.bin/eslint" \
-    --config scripts/ui/eslint.config.cjs src/http/ui scripts/ui || die "ESLint has findings"
+    --config scripts/check/ui/eslint.config.cjs src/http/ui scripts/check/ui ||
+    die "ESLint has findings"
 
 cluster
 # This shell owns the processes, so the scenario prints the nodes to kill and to start.
@@ -52,7 +53,7 @@ while read -r word rest; do
     @passed) passed=1 ;;
     *) say "$word $rest" ;;
     esac
-done < <(node scripts/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
+done < <(node scripts/check/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
 all_alive
 [[ -n $passed ]] || die "failed; $WORK/failure.png and failure-phone.png show the pages"
 say "passed in $SECONDS s"

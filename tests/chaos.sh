@@ -5,7 +5,7 @@
 #   tests/chaos.sh --nodes 5 --faults clock,partition,kill
 #   tests/chaos.sh failover --repeat 10
 #   tests/chaos.sh bench --op buy
-# scripts/upgrade-check.sh runs `upgrade`, which needs the program of another commit.
+# scripts/check/upgrade-check.sh runs `upgrade`, which needs the program of another commit.
 # CHAOS_FEATURES=sabotage builds the nodes with that cargo feature, CHAOS_PROFILE=dev without
 # optimization.
 set -eu

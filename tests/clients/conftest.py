@@ -1,4 +1,4 @@
-"""The suite of all clients; scripts/client-libraries.sh runs it with the installed packages.
+"""The suite of all clients; scripts/build/client-libraries.sh runs it with the installed packages.
 
 Each client has a thin program. Its last argument is a JSON object with `urls`, `timeout_s`,
 `token`, `ca_file` and `consistency`. It answers each line of JSON on its input with one line:

@@ -1,4 +1,5 @@
-// Requests to scripts/vendure-check.sh, which owns all processes, and waiting for their effects.
+// Requests to scripts/check/vendure-check.sh, which owns all processes, and waiting for their
+// effects.
 
 import { writeSync } from "node:fs";
 import { createInterface } from "node:readline";

@@ -1,4 +1,4 @@
-// The certificates that scripts/vendure-check.sh has issued, and servers that use them.
+// The certificates that scripts/check/vendure-check.sh has issued, and servers that use them.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

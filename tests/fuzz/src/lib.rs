@@ -2,7 +2,7 @@
 //!
 //! A parser must not panic, hang or allocate memory without bound. A value that it accepts must be
 //! equal after it was encoded and decoded again. Checksums are corrected first, so that damage
-//! reaches the parser. The fuzzer is `tests/fuzzer.rs`; `scripts/fuzz.sh` builds and runs it.
+//! reaches the parser. The fuzzer is `tests/fuzzer.rs`; `scripts/check/fuzz.sh` builds and runs it.
 
 mod backup;
 mod config;

@@ -1,4 +1,4 @@
-//! libFuzzer for one of the parsers; see `scripts/fuzz.sh`.
+//! libFuzzer for one of the parsers; see `scripts/check/fuzz.sh`.
 //!
 //! `PYGMY_FUZZ_TARGET` names the parser. Without it, the program lists all parsers, each with the
 //! number of inputs of a short run. If `PYGMY_FUZZ_SEEDS` is set, the program first writes the

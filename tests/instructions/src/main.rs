@@ -1,5 +1,6 @@
-//! Runs one case of the instruction counts: `instructions CASE ROUNDS`. `scripts/instructions.sh`
-//! runs it under valgrind. `instructions scaling` runs the cases of [`scaling`].
+//! Runs one case of the instruction counts: `instructions CASE ROUNDS`.
+//! `scripts/measure/instructions.sh` runs it under valgrind. `instructions scaling` runs the cases
+//! of [`scaling`].
 //!
 //! Instruction counts do not depend on the load of the machine, as times do. The set-up of a case
 //! is the same for any number of rounds, so the difference between two runs is the cost of the

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Runs the commands of the tutorial, the concepts and the recipes: scripts/check/manual.py.
+#
+#   scripts/check/manual-check.sh [PAGE]...
+#
+# Needs python3 3.11, curl, jq, ip, and root or user namespaces. PYGMY_BIN names another binary and
+# skips the build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+[[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
+exec python3 scripts/check/manual.py "${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}" "$@"

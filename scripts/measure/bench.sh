@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Measures Pygmy, and other stores beside it on this machine; all options go to `pygmy-baselines`.
+#
+#   scripts/measure/bench.sh --rounds 1 --seconds 2              Pygmy alone
+#   scripts/measure/bench.sh --baselines etcd,postgres --rounds 5    also etcd and PostgreSQL
+#   scripts/measure/bench.sh --baselines postgres --phases checkout-64    one row
+#   BEFORE=993a832 scripts/measure/bench.sh    also the build of a commit, or the program at a path
+#
+# All servers listen on loopback, store their data in a temporary directory, and stop with this
+# script. As root, it installs missing Debian packages of the other stores; it does not use their
+# system services. A store that is not installed is skipped.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+say() { printf 'bench: %s\n' "$*" >&2; }
+
+# install_baseline NAME PACKAGE: installs the package unless the store is installed.
+install_baseline() {
+    case $1 in
+        etcd) command -v etcd >/dev/null && return ;;
+        postgres) compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null && return ;;
+    esac
+    if ((EUID != 0)) || ! command -v apt-get >/dev/null; then
+        say "$1 is not installed; on Debian, run as root: apt-get install $2"
+        return
+    fi
+    say "installing $2"
+    apt-get update --quiet >&2 &&
+        DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 apt-get install --yes --quiet \
+            --no-install-recommends "$2" >&2 ||
+        say "cannot install $2; see the error above"
+}
+
+# `--peers` is the older name of `--baselines`.
+baselines=
+for ((place = 1; place <= $#; place++)); do
+    case ${!place} in
+        --baselines=* | --peers=*) baselines=${!place#*=} ;;
+        --baselines | --peers)
+            next=$((place + 1))
+            baselines=${!next:-}
+            ;;
+    esac
+done
+
+features=()
+if [[ -n $baselines ]]; then
+    features=(--features pygmy-baselines/baselines)
+    [[ ",$baselines," == *,etcd,* ]] && install_baseline etcd etcd-server
+    [[ ",$baselines," == *,postgres,* ]] && install_baseline postgres postgresql
+fi
+
+if [[ -f ${BEFORE:-} ]]; then
+    set -- --before "$BEFORE" "$@"
+elif [[ -n ${BEFORE:-} ]]; then
+    before=$(scripts/build/build-commit.sh "$BEFORE" --release)
+    set -- --before "$before" --before-name "$(git rev-parse --short "$BEFORE^{commit}")" "$@"
+fi
+
+target="${CARGO_TARGET_DIR:-target}/release"
+cargo build --release --package pygmy --package pygmy-baselines --bins \
+    ${features[@]+"${features[@]}"}
+exec "$target/pygmy-baselines" --bin "$target/pygmy" "$@"
