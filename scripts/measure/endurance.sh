@@ -5,7 +5,7 @@
 #   scripts/measure/endurance.sh                  ten million orders, a lag of a million entries
 #   ORDERS=200000 ENTRIES=50000 FILL_SECONDS=10 scripts/measure/endurance.sh     a quick run
 #   GROWTH_ONLY=1 scripts/measure/endurance.sh    only the checks of the memory
-#   NODES=1 scripts/measure/endurance.sh          the same on a single node, in a temporary directory
+#   NODES=1 scripts/measure/endurance.sh          the same on one node, in a temporary directory
 #
 # With three nodes it uses the cluster of this checkout, and runs `make cluster-reset` at the start
 # and at the end. It prints each result immediately. BIN_DIR names a directory with the programs,
