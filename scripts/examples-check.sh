@@ -26,7 +26,7 @@ failed=0
 # Each document has a new store.
 for document in README.md docs/internals/tour.md docs/api; do
     cluster
-    python3 scripts/check/examples.py "$document" "$URL" "$@" || failed=1
+    python3 -B scripts/check/documents/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1
     end_cluster
 done

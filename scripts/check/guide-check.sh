@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Executes the commands of docs/operating/: scripts/check/guide/scenario.py. Takes about a minute.
+# Executes the commands of docs/operating/: scripts/check/documents/guide.py. Takes about a minute.
 #
 # Each machine is a network namespace. A bridge connects them, and reaches no other addresses.
 # Needs python3, ip, age, and root or user namespaces. PYGMY_BIN names another binary and skips
@@ -17,4 +17,4 @@ PATH="$PATH:/usr/sbin:/sbin" exec unshare "${namespaces[@]}" bash -ec '
     ip link set lo up
     mount -t tmpfs tmpfs /mnt
     ip link add lan up type bridge
-    python3 -B scripts/check/guide/scenario.py "$0" || exit' "$program"
+    python3 -B scripts/check/documents/guide.py "$0" || exit' "$program"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of the tutorial, the concepts and the recipes: scripts/check/manual.py.
+# Runs the commands of the tutorial, the concepts and the recipes: scripts/check/documents/manual.py.
 #
 #   scripts/check/manual-check.sh [PAGE]...
 #
@@ -10,4 +10,5 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
-exec python3 scripts/check/manual.py "${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}" "$@"
+program=${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}
+exec python3 -B scripts/check/documents/manual.py "$program" "$@"

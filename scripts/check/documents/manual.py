@@ -1,6 +1,6 @@
 """Runs the commands of the tutorial, the concepts and the recipes, and compares their output.
 
-    scripts/check/manual.py PROGRAM [PAGE]...
+    scripts/check/documents/manual.py PROGRAM [PAGE]...
 
 Each page runs in one shell, with a directory, a network and pids of its own, so that it can use
 the default ports and leaves no process behind. These are the rules for a page:
@@ -20,7 +20,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 # It installs the client from the network, and leaves the shell in a directory with the programs.
 SETUP = ROOT / "docs/recipes/README.md"
 PATTERNS = ("docs/start.md", "docs/concepts/*.md", "docs/recipes/*.md")
