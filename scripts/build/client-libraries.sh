@@ -18,7 +18,7 @@ readonly PYTHON_TYPES=client/python/src/pygmy_client/types.py
 readonly TYPESCRIPT_TYPES=client/typescript/src/openapi.ts
 readonly PYTHON_SOURCES=(
     client/python/src examples/*/*.py scripts/{old-records,store-level}.py
-    scripts/build/client_document.py scripts/check/documents/manual.py
+    scripts/build/client_document.py scripts/check/documents/{manual,pages}.py
 )
 
 # shellcheck source=scripts/lib/common.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of the tutorial, the concepts and the recipes: scripts/check/documents/manual.py.
+# Runs the commands of the tutorial, the concepts and the recipes: documents/manual.py.
 #
 #   scripts/check/manual-check.sh [PAGE]...
 #

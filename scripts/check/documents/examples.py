@@ -12,11 +12,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+from pages import Mismatch, blocks
+
 # The pages that have an example for each endpoint. They share one store.
 REFERENCE = Path("docs/api")
 PUBLISHED = "http://127.0.0.1:8080"
 WIDTH = 104
 TIMEOUT_S = 60
+NUMBER = re.compile(r"[0-9a-f]{32}|\d+")
 # Fields whose values change with each run.
 VOLATILE = {
     "ages_ms", "api", "applied_index", "at", "cancelled_at", "cluster_id", "created_at",
@@ -27,23 +30,12 @@ VOLATILE = {
 }
 # Endpoints that serve documents themselves.
 WITHOUT_EXAMPLE = {"/openapi.json", "/docs", "/docs/{file}", "/ui/", "/ui/{file}"}
-BLOCK = re.compile(r"^```(\w+)\n(.*?)^```\n", re.MULTILINE | re.DOTALL)
 
 
-class Mismatch(Exception):
-    """A reply differs from the document."""
-
-
-def examples(text):
-    """Yields each block of requests, with the block of its reply if one follows."""
-    blocks = list(BLOCK.finditer(text))
-    for place, block in enumerate(blocks):
-        if block[1] != "sh" or "curl " not in block[2] or re.search(r"\b(make|pygmy) ", block[2]):
-            continue
-        after = blocks[place + 1] if place + 1 < len(blocks) else None
-        if after and (after[1] == "sh" or text[block.end() : after.start()].strip()):
-            after = None
-        yield block, after
+def examples(page):
+    for block in blocks(page, "sh"):
+        if "curl " in block.code and not re.search(r"\b(make|pygmy) ", block.code):
+            yield block
 
 
 def run(code, url):
@@ -64,9 +56,9 @@ def as_json(text):
         return None
 
 
-def without_numbers(text):
-    """Replaces versions, counts and hashes in a sentence."""
-    return re.sub(r"[0-9a-f]{32}|\d+", "0", text)
+def same_words(expected, got):
+    """Compares texts without their versions, counts and hashes."""
+    return NUMBER.sub("0", expected) == NUMBER.sub("0", got)
 
 
 def compare(expected, got, path=""):
@@ -82,10 +74,7 @@ def compare(expected, got, path=""):
     elif isinstance(expected, list) and isinstance(got, list) and len(expected) == len(got):
         for place, (one, other) in enumerate(zip(expected, got)):
             compare(one, other, f"{path}/{place}")
-    elif key == "detail":
-        if without_numbers(expected) != without_numbers(got):
-            raise Mismatch(f"{path}: {got!r}, but the document has {expected!r}")
-    elif expected != got:
+    elif not (same_words(expected, got) if key == "detail" else expected == got):
         raise Mismatch(f"{path}: {got!r}, but the document has {expected!r}")
 
 
@@ -110,18 +99,17 @@ def recorded(output):
     return f"```text\n{output.strip()}\n```\n" if output.strip() else ""
 
 
-def check(output, after):
-    if after is None:
+def check(output, block):
+    if block.output is None:
         for line in output.splitlines():
             problem = as_json(line)
             is_problem = isinstance(problem, dict) and "outcome" in problem
             if is_problem and problem.get("status", 0) >= 400:
                 raise Mismatch(f"the reply is a problem: {line}")
-    elif after[1] == "json":
-        compare(json.loads(after[2]), as_json(output))
-    else:
-        if without_numbers(after[2].strip()) != without_numbers(output.strip()):
-            raise Mismatch(f"replies\n{output.strip()}\nbut the document has\n{after[2].strip()}")
+    elif block.output_language == "json":
+        compare(json.loads(block.output), as_json(output))
+    elif difference := block.difference(output, lambda a, b: same_words(a.strip(), b.strip())):
+        raise Mismatch(difference)
 
 
 def requests(code):
@@ -138,10 +126,10 @@ def requests(code):
         yield method, url[len(PUBLISHED) :].split("?")[0]
 
 
-def uncovered(text, url):
+def uncovered(shown, url):
     """Yields the operations of the interface that have no example."""
     document = json.loads(run(f"curl {PUBLISHED}/openapi.json", url))
-    made = [request for block, _ in examples(text) for request in requests(block[2])]
+    made = [request for block in shown for request in requests(block.code)]
     for path, item in document["paths"].items():
         pattern = re.compile(re.sub(r"\{\w+\}", "[^/]+", path) + "$")
         for method in item.keys() & {"get", "put", "post", "delete", "patch"}:
@@ -165,18 +153,17 @@ def pages(directory):
 def run_page(page, text, url, record):
     """Returns the failures of a page, and its text with the recorded replies."""
     failures, out, done = [], [], 0
-    for block, after in examples(text):
-        line = text[: block.start()].count("\n") + 2
+    for block in examples(page):
         try:
-            output = run(block[2], url)
+            output = run(block.code, url)
             if record:
                 reply = recorded(output)
-                out += [text[done : block.end()], "\n" if reply else "", reply]
-                done = (after or block).end()
+                out += [text[done : block.output_span[0]], "\n" if reply else "", reply]
+                done = block.output_span[1]
             else:
-                check(output, after)
+                check(output, block)
         except (Mismatch, subprocess.TimeoutExpired) as error:
-            failures.append(f"{page}:{line}: {error}")
+            failures.append(f"{block.place}: {error}")
     return failures, "".join(out) + text[done:]
 
 
@@ -188,15 +175,14 @@ def main():
     for page in pages(REFERENCE) if is_reference else [Path(name)]:
         failed, texts[page] = run_page(page, page.read_text("utf-8"), url, record)
         failures += failed
-    whole = "\n".join(texts.values())
-    count = len(list(examples(whole)))
+    shown = [block for page in texts for block in examples(page)]
     if is_reference:
-        failures += [f"{name}: {operation} has no example" for operation in uncovered(whole, url)]
+        failures += [f"{name}: {operation} has no example" for operation in uncovered(shown, url)]
     if record and not failures:
         for page, text in texts.items():
             page.write_text(text, "utf-8")
-    print(*failures, f"{name}: {count} examples, {len(failures)} failures", sep="\n")
-    if failures or not count:
+    print(*failures, f"{name}: {len(shown)} examples, {len(failures)} failures", sep="\n")
+    if failures or not shown:
         sys.exit(1)
 
 

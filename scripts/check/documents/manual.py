@@ -6,7 +6,7 @@ Each page runs in one shell, with a directory, a network and pids of its own, so
 the default ports and leaves no process behind. These are the rules for a page:
 
 - Each command of a ```sh block must succeed, unless its comment begins with "exits with N".
-- A ```text block directly after it has the output of the block. A line "..." stands for any lines.
+- A ```text or ```json block directly after it has its output. A line "..." stands for any lines.
   Times, versions and log indexes are not compared.
 - A ```python block must be a part of a program in examples/recipes.
 """
@@ -17,39 +17,19 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from dataclasses import dataclass
 from pathlib import Path
+
+from pages import Block, Mismatch, blocks
 
 ROOT = Path(__file__).resolve().parents[3]
 # It installs the client from the network, and leaves the shell in a directory with the programs.
 SETUP = ROOT / "docs/recipes/README.md"
 PATTERNS = ("docs/start.md", "docs/concepts/*.md", "docs/recipes/*.md")
-BLOCK = re.compile(r"^```(\w+)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.MULTILINE | re.DOTALL)
 REFUSED = re.compile(r"^(.*?) +# exits with (\d+).*", re.MULTILINE)
 TIME = re.compile(r"\d{4}-\d\d-\d\d([T ][\d:.]+Z)?")
 VOLATILE_COLUMNS = ("version", "index")
 END_OF_BLOCK = "<end of block>\n"
 TIMEOUT_S = 300
-
-
-class Mismatch(Exception):
-    """A page differs from what its commands do."""
-
-
-@dataclass(frozen=True)
-class Block:
-    place: str
-    code: str
-    output: str | None
-
-
-def blocks(page: Path, language: str) -> list[Block]:
-    text = page.read_text("utf-8")
-    return [
-        Block(f"{page}:{len(text[: found.start()].splitlines()) + 1}", found[2], found[3])
-        for found in BLOCK.finditer(text)
-        if found[1] == language
-    ]
 
 
 def stable_lines(output: str) -> list[str]:
@@ -93,9 +73,9 @@ def run(steps: list[Block], directory: Path, launcher: list[str]) -> str:
     )
     *outputs, rest = ran.stdout.split(END_OF_BLOCK)
     failures = [
-        f"{step.place}: the block prints\n{output}but the page shows\n{step.output}"
+        f"{step.place}: {difference}"
         for step, output in zip(steps, outputs, strict=False)
-        if step.output is not None and not matches(step.output, output)
+        if (difference := step.difference(output, matches))
     ]
     if len(outputs) < len(steps):
         failures.append(f"{steps[len(outputs)].place}: a command has a wrong exit code\n{rest}")
@@ -114,7 +94,7 @@ def set_up(program: Path, scratch: Path) -> Path:
         del os.environ[name]
     os.environ["TMPDIR"] = str(scratch)
     os.environ["PIP_CONSTRAINT"] = str(ROOT / "scripts/requirements/clients.txt")
-    report = Block(str(SETUP), 'pwd; echo "$PATH"\n', None)
+    report = Block(str(SETUP), 'pwd; echo "$PATH"\n')
     directory, os.environ["PATH"] = run([*blocks(SETUP, "sh"), report], scratch, []).splitlines()
     # On a machine that has joined a cluster, commands would take their address from there.
     os.environ["PYGMY_DIR"] = str(scratch / "no-machine")
@@ -128,13 +108,13 @@ def check(page: Path, prepared: Path) -> int:
     for excerpt in blocks(page, "python"):
         if not any(excerpt.code in program for program in programs):
             raise Mismatch(f"{excerpt.place}: no program in examples/recipes has this code")
-    if not (steps := blocks(page, "sh")):
+    if not (steps := list(blocks(page, "sh"))):
         raise Mismatch(f"{page} has no commands")
     directory = prepared.with_name(page.stem)
     shutil.copytree(prepared, directory, ignore=shutil.ignore_patterns("venv"))
     launcher = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     launcher += ["--map-root-user"] if os.geteuid() else []
-    run([Block(str(page), "ip link set lo up\n", None), *steps], directory, launcher)
+    run([Block(str(page), "ip link set lo up\n"), *steps], directory, launcher)
     return len(steps)
 
 

@@ -7,16 +7,18 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
+from pages import BLOCK, blocks
+
 INDEX = Path("docs/operating/README.md")
 # The pages of the guide. The index must link to each.
 PAGES = sorted(set(re.findall(r"\]\(([\w-]+\.md)", INDEX.read_text())))
 assert {INDEX.name, *PAGES} == {page.name for page in INDEX.parent.glob("*.md")}, PAGES
 # Their commands need other programs or set-ups: tests/e2e and `make image-check` cover them.
 CHECKED_ELSEWHERE = {"containers.md", "monitoring.md", "tls.md", "tokens.md", "tuning.md"}
-GUIDE = "\n".join(
-    INDEX.with_name(page).read_text() for page in PAGES if page not in CHECKED_ELSEWHERE
-)
-BLOCK = re.compile(r"^ *```(\w+)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
+CHECKED = [INDEX.with_name(page) for page in PAGES if page not in CHECKED_ELSEWHERE]
+CODE = [block.code for page in CHECKED for block in blocks(page)]
+SHELL_CODE = [block.code for page in CHECKED for block in blocks(page, "sh")]
+PROSE = "\n".join(BLOCK.sub("", page.read_text()) for page in CHECKED)
 # Only a failing check waits this long.
 TIMEOUT_S = 90
 
@@ -77,7 +79,7 @@ def process(command):
 
 def block(text):
     """The first block of the guide that has a text."""
-    return next(code for _, code in BLOCK.findall(GUIDE) if text in code)
+    return next(code for code in CODE if text in code)
 
 
 def commands_of(code):
@@ -87,16 +89,15 @@ def commands_of(code):
 
 def documented(text):
     """The shortest command in the blocks of the guide that has a text."""
-    commands = [command for _, code in BLOCK.findall(GUIDE) for command in commands_of(code)]
+    commands = [command for code in CODE for command in commands_of(code)]
     return min((command for command in commands if text in command), key=len)
 
 
 def not_executed():
     """The commands of the guide that were not run. One in a sentence may lack its arguments."""
-    blocks = [code for kind, code in BLOCK.findall(GUIDE) if kind == "sh"]
     shown = {re.sub(r"(pygmy-join-2/)\S+", r"\1...", command) for command in executed}
-    missing = {command for code in blocks for command in commands_of(code)} - shown
-    for text in re.findall(r"`((?:pygmy |make cluster-|make node-)[^`]+)`", BLOCK.sub("", GUIDE)):
+    missing = {command for code in SHELL_CODE for command in commands_of(code)} - shown
+    for text in re.findall(r"`((?:pygmy |make cluster-|make node-)[^`]+)`", PROSE):
         pattern = re.escape(" ".join(text.split()))
         pattern = re.sub("FILE|ID", r"\\S+", pattern)
         if not any(re.match(pattern + "( |$)", command) for command in executed):
