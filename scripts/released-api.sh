@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Lists the Rust interface of this checkout in tests/released-client, for a release.
+# For a release, lists what this checkout adds to the Rust interface in tests/released-client.
 #
-#     scripts/released-api.sh v0_5_0
+#     scripts/released-api.sh v0_6_0
 #
 # Then declare the module in tests/released-client/src/main.rs, and run `make api-check`.
 set -euo pipefail

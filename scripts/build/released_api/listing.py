@@ -1,4 +1,4 @@
-"""Writes the public items of each released crate for the macros of tests/released-client.
+"""Writes what a release adds to each released crate, for the macros of tests/released-client.
 
     listing.py JSON_DIRECTORY MODULE_DIRECTORY
 
@@ -10,9 +10,11 @@ import re
 import sys
 import textwrap
 from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 
 from crates import RELEASED, Export, Json, Workspace, variant
+from statements import Statement, entries, of_entry, read
 from syntax import PRELUDE, Syntax, Unnameable
 
 COLUMNS_MAX = 100
@@ -160,29 +162,15 @@ class Listing:
             except Unnameable as error:
                 print(f"not listed: {owner}::{item['name']}: {error}")
 
-    def text(self, version: str) -> str:
-        """The Rust file."""
-        # Types with the same traits share an entry. Each conversion has its own.
-        types = defaultdict(list)
+    def statements(self) -> Iterator[Statement]:
+        for section, listed in self.entries.items():
+            for entry in listed:
+                yield from of_entry(section, entry)
         for owner, traits in self.traits.items():
-            common = {trait for trait in traits if "<" not in trait}
-            for group in filter(None, [common, traits - common]):
-                types[" + ".join(sorted(group, key=short_name))].append(owner)
-        entries = self.entries | {
-            "traits": [f"[{traits}] for {', '.join(owners)};" for traits, owners in types.items()],
-            "functions": [
-                line
-                for owner, functions in self.functions.items()
-                if functions
-                for line in [f"({owner}) {{", *(f"    {entry}" for entry in functions), "}"]
-            ],
-        }
-        lines = []
-        for section in filter(entries.get, SECTIONS):
-            lines += ["", f"{section}! {{", *(f"    {entry}" for entry in entries[section]), "}"]
-        imports, body = shorten("\n".join(lines))
-        head = f"//! The interface of `{self.name}` in version {version}."
-        return "".join(map(wrap, [head, "", *imports, *body.split("\n")]))
+            for trait in sorted(traits, key=short_name):
+                yield Statement("traits", owner, trait)
+        for owner, functions in self.functions.items():
+            yield from (Statement("functions", owner, entry) for entry in functions)
 
 
 def instance(syntax: Syntax, path: str, generics: Json) -> tuple[str, Syntax]:
@@ -273,16 +261,32 @@ def wrap(line: str) -> str:
     return textwrap.fill(line, COLUMNS_MAX, subsequent_indent=indent, break_on_hyphens=False) + "\n"
 
 
-def main(json_directory: str, module_directory: str) -> None:
-    workspace, directory = Workspace(Path(json_directory)), Path(module_directory)
-    version = workspace.crates["pygmy"].json["crate_version"]
+def write_additions(directory: Path, release: str, crates: dict[str, Iterator[Statement]]) -> None:
+    """Writes a module with the statements that the modules beside it lack."""
+    stored = directory.parent.glob("*/*.rs")
+    known = {statement.key() for file in stored for statement in read(file.read_text())}
     directory.mkdir()
-    modules = {name.removeprefix("pygmy_").replace("pygmy", "program"): name for name in RELEASED}
-    for module, name in modules.items():
-        (directory / f"{module}.rs").write_text(Listing(workspace, name).text(version))
-    head = f"//! Every public item of version {version}. Written by `scripts/released-api.sh`.\n\n"
-    declarations = "".join(f"mod {module};\n" for module in sorted(modules))
-    (directory / "mod.rs").write_text(head + declarations)
+    for name, statements in crates.items():
+        added = [statement for statement in statements if statement.key() not in known]
+        lines = []
+        for section in SECTIONS:
+            if listed := [f"    {entry}" for entry in entries(section, added)]:
+                lines += ["", f"{section}! {{", *listed, "}"]
+        if lines:
+            imports, body = shorten("\n".join(lines))
+            head = [f"//! What {release} adds to `{name}`.", *(["", *imports] if imports else [])]
+            file = directory / f"{name.removeprefix('pygmy_').replace('pygmy', 'program')}.rs"
+            file.write_text("".join(map(wrap, [*head, *body.split("\n")])))
+    summary = f"//! What {release} adds to the interface. Written by `scripts/released-api.sh`.\n\n"
+    declarations = "".join(f"mod {file.stem};\n" for file in sorted(directory.iterdir()))
+    (directory / "mod.rs").write_text(summary + declarations)
+
+
+def main(json_directory: str, module_directory: str) -> None:
+    workspace = Workspace(Path(json_directory))
+    version = workspace.crates["pygmy"].json["crate_version"]
+    crates = {name: Listing(workspace, name).statements() for name in RELEASED}
+    write_additions(Path(module_directory), f"version {version}", crates)
 
 
 if __name__ == "__main__":

@@ -16,10 +16,11 @@
 //! - `paths` imports every other public item.
 //!
 //! `v0_4_0` lists every public item of version 0.4.0 (commit cdaf86b) that is not `#[doc(hidden)]`:
-//! paths, signatures, fields, variants and traits. `scripts/released-api.sh` writes such a module,
-//! and `assertions` explains its entries. The types of `pygmy-raft` and `pygmy-storage` may gain
-//! fields and variants, and items with a type of openraft are listed only by name.
-//! `commit_993a832` and `v0_5_0` are the same list for that commit and for version 0.5.0.
+//! paths, signatures, fields, variants and traits. `commit_993a832` and `v0_5_0` (commit 824ff40)
+//! list only what they add, so no module replaces an earlier one. `scripts/released-api.sh` writes
+//! such a module, and `assertions` explains its entries. The types of `pygmy-raft` and
+//! `pygmy-storage` may gain fields and variants, and items with a type of openraft are listed only
+//! by name.
 
 // A later version may deprecate a name and must keep it.
 #![allow(deprecated)]

@@ -1,4 +1,4 @@
-//! Every public item of commit 993a832. Written by `scripts/released-api.sh`.
+//! What commit 993a832 adds to the interface. Written by `scripts/released-api.sh`.
 
 mod bench;
 mod client;

@@ -1,1055 +1,142 @@
-//! The interface of `pygmy_client` in version 0.5.0.
+//! What version 0.5.0 adds to `pygmy_client`.
 
-use bytes::Bytes;
-use futures_util::Stream;
-use http::{HeaderMap, HeaderName, HeaderValue};
-use pygmy_client::{Bearer, ChangeQuery, Client, ClientError, ExportFile, Exported, Failure,
-    FileFormat, Follow, FollowDetails, ImportFile, ImportOptions, ItemFilter, ItemQuery,
-    LedgerQuery, Lookup, OrderFilter, OrderQuery, Pending, PolicyInForce, Precondition, Purchase,
-    Readiness, ReservationFilter, ReservationQuery, SearchReply, Timeouts, Trust};
-use pygmy_client::api::{ArchiveStatus, CancelBody, Change, ChangeDetails, ChangeDetailsPage,
-    ChangePage, ChangeStock, Check, Cluster, ClusterSettings, ClusterSettingsPatch, ClusterStatus,
-    ConfirmBody, ConfirmLine, ConfirmReservation, ConfirmedLine, Consistency, CreateToken,
-    CreatedToken, EraseCustomer, ErasedCustomer, ExtendReservation, FeatureLevel, FieldError,
-    HashAt, Identity, Import, ImportChange, ImportColumn, ImportReport, Item, ItemDetails,
-    ItemDetailsPage, ItemFileRow, ItemPage, ItemRow, JoinToken, JournalDay, JournalDays,
-    JournalPage, JournalRow, LedgerPage, LedgerRow, LineProblem, LineUnits, Machine, MachineRole,
-    Machines, Maintenance, Member, MemberAction, MemberChange, MemberHealth, MemberPurge, Metadata,
-    MetadataPatch, MoneyPolicy, NewBatchOrder, NewBatchOrderBody, NewItem, NewItemBody,
-    NewJoinToken, NewOrder, NewOrderBatch, NewOrderBatchBody, NewOrderBody, NewOrderLine,
-    NewOrderLineBody, NewReservation, NewReservationBody, Order, OrderBatch, OrderBatchDetails,
-    OrderDetails, OrderDetailsPage, OrderLine, OrderLineDetails, OrderPage, OrderResult,
-    OrderResultDetails, OrderResultStatus, OrderReturn, OrderReturnLine, OrderShipment,
-    OrderShipmentLine, PastNamesake, PastOrder, PastOrderLine, PastOrderProblem, PastOrderSums,
-    PastOrders, PastOrdersReport, PastRefund, PastReturnLine, PatchItem, PatchItemBody, Policy,
-    PreviewRow, Price, Prices, PricesDetails, Problem, ProblemDetails, Purge, PurgeStatus, PutItem,
-    PutItemBody, RefundOrder, Reservation, ReservationDetails, ReservationDetailsPage,
-    ReservationLines, ReservationPage, ReturnBody, ReturnedLine, RowProblem, Scope, ShipOrder,
-    StockPolicy, StoreCurrency, Token, Tokens, Topic, Topics, UnshipOrder, Verification,
-    VerificationReport, WriteOutcome};
-use pygmy_client::request::{Cancel, ChangeMember, ChangeStockOfItem, ChangeStockOfSku, Confirm,
-    CreateItem, CreateJoinToken, DeleteItem, Extend, GetCluster, GetClusterSettings, GetCurrency,
-    GetIdentity, GetItem, GetItems, GetMachines, GetOrder, GetPolicy, GetPrices, GetPurge,
-    GetReservation, GetStockPolicy, IfVersion, ImportOrders, IssueToken, JournalFilter, ListChanges,
-    ListItems, ListJournal, ListJournalDays, ListLedger, ListOrders, ListReservations, ListTokens,
-    ListTopics, PatchClusterSettings, PlaceOrder, PlaceOrders, PutStockPolicy, RaiseLevel, Refund,
-    Release, ReplaceLines, Request, RequestError, Reserve, Return, RevokeJoinToken, RevokeToken,
-    RotateSecret, SetCurrency, SetItem, SetMaintenance, SetPolicy, Ship, StartPurge, Unship,
-    UpdateItem, UpdateItemOfSku, Verify, WithKey};
+use http::HeaderName;
+use pygmy_client::{ChangeQuery, Client, ClientError, ExportFile, ItemFilter, LedgerQuery,
+    OrderFilter, Pending, PolicyInForce, Precondition, ReservationFilter};
+use pygmy_client::api::{CancelBody, ChangeDetailsPage, ChangeStock, ClusterStatus, ConfirmBody,
+    ConfirmLine, CreateToken, CreatedToken, FeatureLevel, Identity, ItemDetails, ItemDetailsPage,
+    ItemFileRow, LedgerPage, LineUnits, Machine, Maintenance, MemberChange, Metadata,
+    NewBatchOrderBody, NewItemBody, NewOrderBody, NewOrderLineBody, OrderDetails, OrderLineDetails,
+    OrderReturn, OrderShipment, OrderShipmentLine, PastNamesake, PastOrder, PastOrderSums,
+    PastOrders, PastOrdersReport, PatchItemBody, Policy, PreviewRow, PricesDetails, PutItemBody,
+    RefundOrder, ShipOrder, Tokens, Topics, UnshipOrder, VerificationReport};
+use pygmy_client::request::{ChangeMember, ChangeStockOfItem, CreateItem, DeleteItem, GetCluster,
+    GetIdentity, GetItem, GetPolicy, GetPrices, IfVersion, IssueToken, ListChanges, ListItems,
+    ListLedger, ListTokens, ListTopics, RaiseLevel, Refund, Request, RequestError, RevokeToken,
+    SetItem, SetMaintenance, SetPolicy, Unship, UpdateItem, UpdateItemOfSku, Verify, WithKey};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
-use std::collections::BTreeMap;
-use std::collections::btree_map::IntoIter;
-use std::fmt::{Debug, Display};
-use std::iter::FromIterator;
-use std::ops::{Deref, RangeInclusive};
-use std::path::Path;
-use std::time::Duration;
-use utoipa::{PartialSchema, ToSchema};
+use std::fmt::Debug;
+use utoipa::ToSchema;
 
 paths! {
-    [pygmy_client, pygmy::client] {Bearer, ChangeQuery, Client, ClientError, ExportFile, Exported,
-        Failure, FileFormat, Follow, FollowDetails, ImportFile, ImportOptions, ItemFilter,
-        ItemQuery, LedgerQuery, Lookup, OrderFilter, OrderQuery, Pending, PolicyInForce,
-        Precondition, Purchase, Readiness, ReservationFilter, ReservationQuery, SearchReply,
-        Timeouts, Trust, api, event_stream, request}
-    [pygmy_client::api, pygmy::client::api, pygmy::api] {AMOUNT_MAX, ArchiveStatus, BATCH_LINES_MAX,
-        BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, CancelBody, CancelOrder, Change, ChangeDetails,
-        ChangeDetailsPage, ChangePage, ChangeStock, Check, Cluster, ClusterSettings,
-        ClusterSettingsPatch, ClusterStatus, ConfirmBody, ConfirmLine, ConfirmReservation,
-        ConfirmedLine, Consistency, CreateToken, CreatedToken, EraseCustomer, EraseOrder,
-        ErasedCustomer, ExtendReservation, FeatureLevel, FieldError, HashAt,
-        IDEMPOTENCY_KEY_BYTES_MAX, IMPORT_CHANGES_MAX, IMPORT_MAP_BYTES_MAX, IMPORT_PREVIEW_ROWS,
-        IMPORT_PROBLEMS_MAX, IMPORT_REPEATED_MAX, IMPORT_ROW_BYTES_MAX, Identity, Import,
-        ImportChange, ImportColumn, ImportReport, Item, ItemDetails, ItemDetailsPage, ItemFileRow,
-        ItemPage, ItemRow, JoinToken, JournalDay, JournalDays, JournalPage, JournalRow,
-        LABEL_BYTES_MAX, LINES_MAX, LINE_UNITS_MAX, LedgerPage, LedgerRow, LineProblem, LineUnits,
-        METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,
-        Machine, MachineRole, Machines, Maintenance, Member, MemberAction, MemberChange,
-        MemberHealth, MemberPurge, Metadata, MetadataPatch, MoneyPolicy, NewBatchOrder,
-        NewBatchOrderBody, NewItem, NewItemBody, NewJoinToken, NewOrder, NewOrderBatch,
-        NewOrderBatchBody, NewOrderBody, NewOrderLine, NewOrderLineBody, NewReservation,
-        NewReservationBody, ORDER_LINES_MAX, Order, OrderBatch, OrderBatchDetails, OrderDetails,
-        OrderDetailsPage, OrderLine, OrderLineDetails, OrderPage, OrderResult, OrderResultDetails,
-        OrderResultStatus, OrderReturn, OrderReturnLine, OrderShipment, OrderShipmentLine,
-        PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, PastNamesake, PastOrder, PastOrderLine,
-        PastOrderProblem, PastOrderSums, PastOrders, PastOrdersReport, PastRefund, PastReturnLine,
-        PatchItem, PatchItemBody, PatchOrder, Policy, PreviewRow, Price, Prices, PricesDetails,
-        Problem, ProblemDetails, Purge, PurgeStatus, PutItem, PutItemBody, QUANTITY_MAX,
-        REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT, RETURNED_UNITS_MAX, RefundOrder,
-        Reservation, ReservationDetails, ReservationDetailsPage, ReservationLines, ReservationPage,
-        ReturnBody, ReturnOrder, ReturnedLine, RowProblem, SKU_BYTES_MAX, Scope, ShipOrder,
-        StockPolicy, StoreCurrency, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, Token, Tokens, Topic, Topics,
-        UnshipOrder, Verification, VerificationReport, WriteOutcome, header, policy_range}
-    [pygmy_client::api::header, pygmy::client::api::header, pygmy::api::header] {CLUSTER_ID, CODE,
-        CONSISTENCY, ECHO, IDEMPOTENCY_KEY, IDEMPOTENT_REPLAYED, INDEX, KEY_MADE, MAX_STALENESS_MS,
-        MIN_INDEX, NODE, OUTCOME, RATE_LIMIT, RATE_LIMIT_POLICY, RECORDED, REQUEST_ID, RETRY_SINCE,
-        SINCE, SINCE_CLUSTER, STALENESS_MS, TIMEOUT_MS, X_CACHE}
-    [pygmy_client::api::policy_range, pygmy::client::api::policy_range, pygmy::api::policy_range]
-        {CHANGE_HISTORY, KEY_LIMIT, KEY_RETENTION_HOURS, OPEN_ORDER_LIMIT, PRICE_HISTORY,
-        RESERVATION_HISTORY, RESERVATION_LIMIT, RESERVATION_TTL_MAX_S, RESTOCK_INTERVAL_S,
-        RESTOCK_QUANTITY}
-    [pygmy_client::event_stream, pygmy::client::event_stream] {CONTENT_TYPE_EVENTS, LAST_EVENT_ID,
-        is_wanted, takes_gzip}
-    [pygmy_client::request, pygmy::client::request] {Cancel, CancelOrder, ChangeMember,
-        ChangeStockOfItem, ChangeStockOfSku, Confirm, CreateItem, CreateJoinToken, DeleteItem,
-        EraseOrder, Extend, GetCluster, GetClusterSettings, GetCurrency, GetIdentity, GetItem,
-        GetItems, GetMachines, GetOrder, GetPolicy, GetPrices, GetPurge, GetReservation,
-        GetStockPolicy, IfVersion, ImportOrders, IssueToken, JournalFilter, ListChanges, ListItems,
-        ListJournal, ListJournalDays, ListLedger, ListOrders, ListReservations, ListTokens,
-        ListTopics, PatchClusterSettings, PatchOrder, PlaceOrder, PlaceOrders, PutStockPolicy,
-        RaiseLevel, Refund, Release, ReplaceLines, Request, RequestError, Reserve, Return,
-        ReturnOrder, RevokeJoinToken, RevokeToken, RotateSecret, SetCurrency, SetItem,
-        SetMaintenance, SetPolicy, Ship, StartPurge, Unship, UpdateItem, UpdateItemOfSku, Verify,
-        WithKey}
+    [pygmy_client, pygmy::client] {Pending}
+    [pygmy_client::api, pygmy::client::api, pygmy::api] {PastNamesake, PastOrderSums, RefundOrder,
+        UnshipOrder}
+    [pygmy_client::api::header, pygmy::client::api::header, pygmy::api::header] {ECHO,
+        SINCE_CLUSTER}
+    [pygmy_client::request, pygmy::client::request] {ChangeMember, ChangeStockOfItem, CreateItem,
+        DeleteItem, GetCluster, GetIdentity, GetItem, GetPolicy, GetPrices, IssueToken, ListChanges,
+        ListItems, ListLedger, ListTokens, ListTopics, RaiseLevel, Refund, RevokeToken, SetItem,
+        SetMaintenance, SetPolicy, Unship, UpdateItem, UpdateItemOfSku, Verify}
 }
 
 constants! {
-    u64 = pygmy_client::api::AMOUNT_MAX;
-    usize = pygmy_client::api::BATCH_LINES_MAX;
-    usize = pygmy_client::api::BATCH_ORDERS_MAX;
-    usize = pygmy_client::api::CANCEL_REASON_BYTES_MAX;
-    u64 = <CreateToken>::TTL_SECONDS_MAX;
-    usize = <CreateToken>::NAME_BYTES_MAX;
-    usize = pygmy_client::api::IDEMPOTENCY_KEY_BYTES_MAX;
-    usize = pygmy_client::api::IMPORT_CHANGES_MAX;
-    usize = pygmy_client::api::IMPORT_MAP_BYTES_MAX;
-    usize = pygmy_client::api::IMPORT_PREVIEW_ROWS;
-    usize = pygmy_client::api::IMPORT_PROBLEMS_MAX;
-    usize = pygmy_client::api::IMPORT_REPEATED_MAX;
-    usize = pygmy_client::api::IMPORT_ROW_BYTES_MAX;
-    usize = pygmy_client::api::LABEL_BYTES_MAX;
-    usize = pygmy_client::api::LINES_MAX;
-    u64 = pygmy_client::api::LINE_UNITS_MAX;
-    usize = pygmy_client::api::METADATA_BYTES_MAX;
-    usize = pygmy_client::api::METADATA_ENTRIES_MAX;
-    usize = pygmy_client::api::METADATA_KEY_BYTES_MAX;
-    usize = pygmy_client::api::METADATA_VALUE_BYTES_MAX;
-    usize = <MemberChange>::MEMBER_BYTES_MAX;
-    u32 = <NewJoinToken>::USES_MAX;
-    u64 = <NewJoinToken>::TTL_SECONDS_MAX;
-    usize = pygmy_client::api::ORDER_LINES_MAX;
-    usize = pygmy_client::api::PAGE_LIMIT_DEFAULT;
-    usize = pygmy_client::api::PAGE_LIMIT_MAX;
     usize = <PastNamesake>::COUNT_MAX;
-    u64 = pygmy_client::api::QUANTITY_MAX;
-    usize = pygmy_client::api::REFERENCE_BYTES_MAX;
-    u64 = pygmy_client::api::RESERVATION_TTL_SECONDS_DEFAULT;
-    u64 = pygmy_client::api::RETURNED_UNITS_MAX;
-    usize = pygmy_client::api::SKU_BYTES_MAX;
-    &[Scope] = <Scope>::ALL;
-    usize = pygmy_client::api::TITLE_BYTES_MAX;
-    usize = pygmy_client::api::TOPIC_BYTES_MAX;
-    HeaderName = pygmy_client::api::header::CLUSTER_ID;
-    HeaderName = pygmy_client::api::header::CODE;
-    HeaderName = pygmy_client::api::header::CONSISTENCY;
     HeaderName = pygmy_client::api::header::ECHO;
-    HeaderName = pygmy_client::api::header::IDEMPOTENCY_KEY;
-    HeaderName = pygmy_client::api::header::IDEMPOTENT_REPLAYED;
-    HeaderName = pygmy_client::api::header::INDEX;
-    HeaderName = pygmy_client::api::header::KEY_MADE;
-    HeaderName = pygmy_client::api::header::MAX_STALENESS_MS;
-    HeaderName = pygmy_client::api::header::MIN_INDEX;
-    HeaderName = pygmy_client::api::header::NODE;
-    HeaderName = pygmy_client::api::header::OUTCOME;
-    HeaderName = pygmy_client::api::header::RATE_LIMIT;
-    HeaderName = pygmy_client::api::header::RATE_LIMIT_POLICY;
-    HeaderName = pygmy_client::api::header::RECORDED;
-    HeaderName = pygmy_client::api::header::REQUEST_ID;
-    HeaderName = pygmy_client::api::header::RETRY_SINCE;
-    HeaderName = pygmy_client::api::header::SINCE;
     HeaderName = pygmy_client::api::header::SINCE_CLUSTER;
-    HeaderName = pygmy_client::api::header::STALENESS_MS;
-    HeaderName = pygmy_client::api::header::TIMEOUT_MS;
-    HeaderName = pygmy_client::api::header::X_CACHE;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::CHANGE_HISTORY;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::KEY_LIMIT;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::KEY_RETENTION_HOURS;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::OPEN_ORDER_LIMIT;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::PRICE_HISTORY;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::RESERVATION_HISTORY;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::RESERVATION_LIMIT;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::RESERVATION_TTL_MAX_S;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::RESTOCK_INTERVAL_S;
-    RangeInclusive<u64> = pygmy_client::api::policy_range::RESTOCK_QUANTITY;
-    &str = pygmy_client::event_stream::CONTENT_TYPE_EVENTS;
-    &str = pygmy_client::event_stream::LAST_EVENT_ID;
 }
 
 structs! {
-    closed ChangeQuery {after: Option<u64>, kinds: Vec<String>, limit: Option<usize>}
-    open ExportFile {format: FileFormat, from: Option<String>, to: Option<String>, time_zone:
-        Option<String>, spreadsheet_decimal: Option<String>}
-    open ImportFile {options: ImportOptions, length: Option<u64>, map: Option<String>, encoding:
-        Option<String>, decimal: Option<String>}
-    closed ImportOptions {format: FileFormat, dry_run: bool, set_stock: bool}
-    open ItemFilter {query: ItemQuery, sku: Option<String>, available_below: Option<u64>, active:
-        Option<bool>}
-    closed ItemQuery {topic: Option<String>, q: Option<String>, in_stock: Option<bool>, sort:
-        Option<String>, limit: Option<usize>, cursor: Option<String>}
-    closed LedgerQuery {limit: Option<usize>, cursor: Option<String>}
-    closed Lookup {item_number: String, title: String, topic: String, cost: String, stock: String,
-        time: String}
-    open OrderFilter {query: OrderQuery, reference: Option<String>, label: Option<String>,
-        newest_first: bool, sku: Option<String>, fulfillment: Option<String>, customer_contains:
-        Option<String>, time_zone: Option<String>}
-    closed OrderQuery {item: Option<u64>, customer: Option<String>, status: Option<String>, from:
-        Option<String>, to: Option<String>, limit: Option<usize>, cursor: Option<String>}
+    open OrderFilter {customer_contains: Option<String>, time_zone: Option<String>}
     open Pending {key: String, since: u64, cluster: Option<String>}
-    closed PolicyInForce {version: u64, policy: Policy}
-    closed Readiness {ready: bool, detail: String}
-    open ReservationFilter {query: ReservationQuery, customer: Option<String>, reference:
-        Option<String>, short: Option<bool>}
-    closed ReservationQuery {status: Option<String>, limit: Option<usize>, cursor: Option<String>}
-    closed SearchReply {items: BTreeMap<String, String>}
-    closed Timeouts {connect: Duration, attempt: Duration, total: Duration, nobody_there: Duration}
-    open ArchiveStatus {restorable_time: Option<String>, restorable_index: Option<u64>, lag_ms: u64}
-    open CancelBody {reason: Option<String>, refund_cents: Option<u64>, tax_cents: Option<u64>,
-        lines: Option<Vec<LineUnits>>}
-    closed pygmy_client::api::CancelOrder {reason: Option<String>}
-    closed Change {index: u64, kind: String, id: u64, what: String}
-    open ChangeDetails {index: u64, kind: String, id: u64, what: String, event: Option<String>}
-    open ChangeDetailsPage {changes: Vec<ChangeDetails>, next_after: u64}
-    closed ChangePage {changes: Vec<Change>, next_after: u64}
-    closed ChangeStock {delta: Option<i64>, set: Option<u64>, reason: String, reference:
-        Option<String>}
-    closed Check {name: String, ok: bool, detail: String}
-    closed Cluster {cluster_id: String, leader: Option<String>, term: u64, maintenance: bool,
-        members: Vec<Member>}
-    open ClusterSettings {require_token: bool, backup_to: Option<String>, backup_interval_s: u64,
-        archive_to: Option<String>, keep_days: u64, encrypt_to: Vec<String>}
-    open ClusterSettingsPatch {require_token: Option<bool>, backup_to: Option<Option<String>>,
-        backup_interval_s: Option<u64>, archive_to: Option<Option<String>>, keep_days: Option<u64>,
-        encrypt_to: Option<Vec<String>>}
-    open ClusterStatus {cluster_id: String, leader: Option<String>, term: u64, maintenance: bool,
-        level: u8, available_level: u8, members: Vec<Member>, warnings: Vec<String>, health:
-        Vec<MemberHealth>, archive: Option<ArchiveStatus>}
-    open ConfirmBody {lines: Vec<ConfirmLine>, discount_cents: Option<u64>, shipping_cents:
-        Option<u64>, tax_cents: Option<u64>, tax_included: Option<bool>, expected_total_cents:
-        Option<u64>, customer: Option<String>, reference: Option<String>, metadata:
-        Option<Metadata>, after_expiry: bool, unique_reference: bool}
-    open ConfirmLine {item: Option<u64>, sku: Option<String>, line: Option<u32>, unit_price_cents:
-        Option<u64>, discount_cents: Option<u64>, tax_cents: Option<u64>, total_cents: Option<u64>}
-    open ConfirmReservation {lines: Vec<ConfirmedLine>, discount_cents: Option<u64>, shipping_cents:
-        Option<u64>, tax_cents: Option<u64>, tax_included: Option<bool>, expected_total_cents:
-        Option<u64>}
-    open ConfirmedLine {item: u64, unit_price_cents: Option<u64>, discount_cents: Option<u64>}
-    open CreateToken {name: String, scopes: Vec<Scope>, narrow_scopes: Vec<Scope>, ttl_seconds:
-        Option<u64>}
-    open CreatedToken {name: String, secret: String}
-    open EraseCustomer {customer: String, reference: bool, metadata: bool, cursor: Option<String>,
-        reasons: bool}
-    open pygmy_client::api::EraseOrder {reference: bool, metadata: bool, reasons: bool}
-    open ErasedCustomer {orders: u64, reservations: u64, next_cursor: Option<String>}
-    open ExtendReservation {ttl_seconds: u64}
-    open FeatureLevel {level: Option<u8>}
-    closed FieldError {pointer: String, detail: String}
-    closed HashAt {index: u64, hash: String}
-    open Identity {name: Option<String>, scopes: Vec<Scope>, narrow_scopes: Vec<Scope>, expires_at:
-        Option<String>}
-    closed Import {dry_run: bool, rows: u64, created: u64, replaced: u64, unchanged: u64, refused:
-        u64, problems: Vec<RowProblem>, problems_left_out: u64}
-    open ImportChange {line: u64, id: Option<u64>, sku: Option<String>, title: String, field:
-        String, old: Value, new: Value}
-    open ImportColumn {name: String, field: Option<String>}
-    open ImportReport {dry_run: bool, rows: u64, created: u64, replaced: u64, unchanged: u64,
-        refused: u64, problems: Vec<RowProblem>, problems_left_out: u64, stock_kept: u64, repeated:
-        u64, repeated_items: Vec<String>, notes: Vec<String>, preview: Vec<PreviewRow>,
-        currency_decimals: Option<u8>, source: Option<String>, columns: Vec<ImportColumn>,
-        fields_without_column: Vec<String>, changes: Vec<ImportChange>, changes_left_out: u64}
-    closed Item {id: u64, title: String, topic: String, price_cents: u64, stock: u64, reserved: u64,
-        available: u64, version: u64, created_at: String, updated_at: String}
-    open ItemDetails {id: u64, sku: Option<String>, title: String, topic: String, price_cents: u64,
-        stock: u64, reserved: u64, available: u64, version: u64, created_at: String, updated_at:
-        String, metadata: Metadata, backorder_limit: u64, backordered: u64, on_hand: Option<u64>,
-        committed: Option<u64>, active: Option<bool>, track_stock: Option<bool>, customer_limit:
-        u64, requires_shipping: Option<bool>}
-    open ItemDetailsPage {items: Vec<ItemDetails>, next_cursor: Option<String>}
-    open ItemFileRow {id: Option<u64>, title: String, topic: String, price_cents: u64, stock:
-        Option<u64>, sku: Option<String>, metadata: Option<Metadata>, backorder_limit: Option<u64>,
-        active: Option<bool>, track_stock: Option<bool>, customer_limit: Option<u64>,
+    open ReservationFilter {reference: Option<String>, short: Option<bool>}
+    open CancelBody {lines: Option<Vec<LineUnits>>}
+    open ConfirmBody {metadata: Option<Metadata>, after_expiry: bool, unique_reference: bool}
+    open ConfirmLine {total_cents: Option<u64>}
+    open ItemDetails {requires_shipping: Option<bool>}
+    open ItemFileRow {requires_shipping: Option<bool>}
+    open Machine {hosts: Vec<String>}
+    open NewBatchOrderBody {already_sold: bool, handed_over: bool, unique_reference: bool}
+    open NewItemBody {requires_shipping: Option<bool>}
+    open NewOrderBody {already_sold: bool, handed_over: bool, unique_reference: bool}
+    open NewOrderLineBody {total_cents: Option<u64>}
+    open OrderDetails {already_sold: bool, shipments_taken_back: Vec<OrderShipment>}
+    open OrderLineDetails {to_ship: Option<u64>, cancelled: Option<u64>, short: Option<u64>,
         requires_shipping: Option<bool>}
-    closed ItemPage {items: Vec<Item>, next_cursor: Option<String>}
-    closed ItemRow {id: u64, title: String, topic: String, price_cents: u64, stock: Option<u64>}
-    open JoinToken {id: String, role: MachineRole, uses_left: u32, expires_at: String}
-    open JournalDay {date: String, currency: Option<String>, currency_decimals: Option<u8>, sales:
-        u64, sales_cents: i128, refunds: u64, refunds_cents: i128, amount_cents: i128, tax_cents:
-        i128}
-    open JournalDays {days: Vec<JournalDay>, next_cursor: Option<String>}
-    open JournalPage {rows: Vec<JournalRow>, next_cursor: Option<String>}
-    open JournalRow {id: String, kind: String, at: String, order: u64, amount_cents: i128,
-        tax_cents: i128, currency: Option<String>, currency_decimals: Option<u8>, index: u64}
-    closed LedgerPage {rows: Vec<LedgerRow>, next_cursor: Option<String>}
-    closed LedgerRow {delta: i64, reason: String, reference: Option<String>, order: Option<u64>,
-        reservation: Option<u64>, index: u64, at: String}
-    open LineProblem {line: usize, item: u64, code: String, requested: Option<u64>, available:
-        Option<u64>, price_cents: Option<u64>}
-    open LineUnits {item: Option<u64>, sku: Option<String>, line: Option<u32>, quantity: u64}
-    open Machine {name: String, role: MachineRole, token: String, joined: bool, has_secret:
-        Option<bool>, hosts: Vec<String>}
-    open Machines {authority: String, rotations: u64, rotating: bool, machines: Vec<Machine>,
-        join_tokens: Vec<JoinToken>}
-    closed Maintenance {on: bool}
-    closed Member {name: String, id: u64, roles: Vec<String>, kind: String, api: String, peer:
-        String, up: bool, last_heard_ms: Option<u64>, applied_index: Option<u64>, lag: Option<u64>,
-        version: Option<String>}
-    open MemberChange {action: MemberAction, member: String, force: bool}
-    open MemberHealth {id: u64, round_trip_us: Option<u64>, clock_offset_ms: Option<i64>, disk:
-        Option<String>, drained: Option<bool>, backup_age_s: Option<u64>}
-    open MemberPurge {name: String, id: u64, up: bool, finished_index: Option<u64>, step:
-        Option<String>}
-    open MoneyPolicy {currency: Option<String>, decimals: Option<u8>}
-    closed NewBatchOrder {lines: Vec<NewOrderLine>, customer: Option<String>, reference:
-        Option<String>, idempotency_key: Option<String>}
-    open NewBatchOrderBody {lines: Vec<NewOrderLineBody>, customer: Option<String>, reference:
-        Option<String>, idempotency_key: Option<String>, discount_cents: Option<u64>,
-        shipping_cents: Option<u64>, tax_cents: Option<u64>, tax_included: Option<bool>,
-        expected_total_cents: Option<u64>, metadata: Option<Metadata>, separate_lines: bool,
-        already_sold: bool, handed_over: bool, unique_reference: bool}
-    closed NewItem {title: String, topic: String, price_cents: u64, stock: u64}
-    open NewItemBody {title: String, topic: String, price_cents: u64, stock: u64, sku:
-        Option<String>, metadata: Option<Metadata>, backorder_limit: Option<u64>, active:
-        Option<bool>, track_stock: Option<bool>, customer_limit: Option<u64>, requires_shipping:
-        Option<bool>}
-    open NewJoinToken {secret_hash: String, role: MachineRole, uses: u32, ttl_seconds: u64}
-    closed NewOrder {lines: Vec<NewOrderLine>, customer: Option<String>, reference: Option<String>}
-    closed NewOrderBatch {atomic: bool, orders: Vec<NewBatchOrder>}
-    open NewOrderBatchBody {atomic: bool, orders: Vec<NewBatchOrderBody>}
-    open NewOrderBody {lines: Vec<NewOrderLineBody>, customer: Option<String>, reference:
-        Option<String>, discount_cents: Option<u64>, shipping_cents: Option<u64>, tax_cents:
-        Option<u64>, tax_included: Option<bool>, expected_total_cents: Option<u64>, metadata:
-        Option<Metadata>, separate_lines: bool, already_sold: bool, handed_over: bool,
-        unique_reference: bool}
-    closed NewOrderLine {item: u64, quantity: u64, expected_price_cents: Option<u64>}
-    open NewOrderLineBody {item: Option<u64>, sku: Option<String>, quantity: u64,
-        expected_price_cents: Option<u64>, unit_price_cents: Option<u64>, discount_cents:
-        Option<u64>, tax_cents: Option<u64>, total_cents: Option<u64>}
-    closed NewReservation {lines: Vec<NewOrderLine>, ttl_seconds: u64, customer: Option<String>,
-        reference: Option<String>}
-    open NewReservationBody {lines: Vec<NewOrderLineBody>, ttl_seconds: u64, customer:
-        Option<String>, reference: Option<String>, metadata: Option<Metadata>, separate_lines: bool}
-    closed Order {id: u64, lines: Vec<OrderLine>, total_cents: u64, status: String, customer:
-        Option<String>, reference: Option<String>, placed_at: String, index: u64, reservation:
-        Option<u64>, cancelled_at: Option<String>, cancel_reason: Option<String>}
-    closed OrderBatch {results: Vec<OrderResult>}
-    open OrderBatchDetails {results: Vec<OrderResultDetails>}
-    open OrderDetails {id: u64, lines: Vec<OrderLineDetails>, total_cents: u64, catalog_total_cents:
-        Option<u64>, discount_cents: Option<u64>, shipping_cents: Option<u64>, tax_cents:
-        Option<u64>, tax_included: Option<bool>, currency: Option<String>, currency_decimals:
-        Option<u8>, status: String, customer: Option<String>, reference: Option<String>, metadata:
-        Metadata, placed_at: String, index: u64, reservation: Option<u64>, cancelled_at:
-        Option<String>, cancel_reason: Option<String>, label: Option<String>, refunded_cents:
-        Option<u64>, returns: Vec<OrderReturn>, cancel_refund_cents: Option<u64>, cancel_tax_cents:
-        Option<u64>, fulfillment: Option<String>, shipments: Vec<OrderShipment>, version: u64,
-        imported: bool, already_sold: bool, shipments_taken_back: Vec<OrderShipment>}
-    open OrderDetailsPage {orders: Vec<OrderDetails>, next_cursor: Option<String>}
-    closed OrderLine {item: u64, title: String, quantity: u64, unit_price_cents: u64}
-    open OrderLineDetails {item: u64, title: String, quantity: u64, unit_price_cents: u64,
-        catalog_price_cents: Option<u64>, discount_cents: Option<u64>, total_cents: Option<u64>,
-        returned: Option<u64>, sku: Option<String>, tax_cents: Option<u64>, backordered:
-        Option<u64>, shipped: Option<u64>, to_ship: Option<u64>, cancelled: Option<u64>, short:
-        Option<u64>, requires_shipping: Option<bool>}
-    closed OrderPage {orders: Vec<Order>, next_cursor: Option<String>}
-    closed OrderResult {status: OrderResultStatus, replayed: bool, order: Option<Order>, problem:
-        Option<Problem>}
-    open OrderResultDetails {status: OrderResultStatus, replayed: bool, order: Option<OrderDetails>,
-        problem: Option<ProblemDetails>}
-    open OrderReturn {lines: Vec<OrderReturnLine>, restock: bool, refund_cents: u64, reason:
-        Option<String>, returned_at: String, id: String, index: u64, tax_cents: Option<u64>,
-        cancelled_lines: Vec<OrderShipmentLine>, refunded_lines: Vec<OrderShipmentLine>, shipping:
-        bool, reference: Option<String>}
-    open OrderReturnLine {item: u64, quantity: u64, line: Option<u32>, restocked: Option<bool>}
-    open OrderShipment {lines: Vec<OrderShipmentLine>, reference: Option<String>, shipped_at:
-        String, index: u64, taken_back_at: Option<String>}
-    open OrderShipmentLine {line: u32, item: u64, quantity: u64}
+    open OrderReturn {cancelled_lines: Vec<OrderShipmentLine>, refunded_lines:
+        Vec<OrderShipmentLine>, shipping: bool, reference: Option<String>}
+    open OrderShipment {taken_back_at: Option<String>}
     open PastNamesake {at: String, amount_cents: u64}
-    open PastOrder {number: String, placed_at: String, misread_at: Option<String>, date_alone:
-        Option<String>, namesakes: Vec<PastNamesake>, credit_note: bool, lines: Vec<PastOrderLine>,
-        customer: Option<String>, reference: Option<String>, label: Option<String>, metadata:
-        Metadata, currency: Option<String>, currency_decimals: Option<u8>, discount_cents:
-        Option<u64>, shipping_cents: Option<u64>, tax_cents: Option<u64>, tax_included:
-        Option<bool>, expected_total_cents: Option<u64>, refunds: Vec<PastRefund>, exported_index:
-        Option<u64>}
-    open PastOrderLine {item: Option<u64>, sku: Option<String>, title: Option<String>, quantity:
-        u64, unit_price_cents: u64, catalog_price_cents: Option<u64>, discount_cents: u64,
-        tax_cents: Option<u64>}
-    open PastOrderProblem {position: u64, pointer: String, detail: String}
+    open PastOrder {date_alone: Option<String>, namesakes: Vec<PastNamesake>}
     open PastOrderSums {currency: Option<String>, currency_decimals: Option<u8>, sales_cents: u64,
         sales_tax_cents: u64, refunded_cents: u64, refunded_tax_cents: u64}
-    open PastOrders {orders: Vec<PastOrder>, numbers_repeat: bool}
-    open PastOrdersReport {dry_run: bool, created: u64, first_order: Option<u64>, existing: u64,
-        refused: u64, problems: Vec<PastOrderProblem>, completed: u64, sums:
-        Option<Vec<PastOrderSums>>}
-    open PastRefund {at: String, cancels: bool, lines: Vec<PastReturnLine>, refund_cents:
-        Option<u64>, tax_cents: Option<u64>, reason: Option<String>}
-    open PastReturnLine {line: u64, quantity: u64}
-    closed PatchItem {title: Option<String>, topic: Option<String>, price_cents: Option<u64>}
-    open PatchItemBody {title: Option<String>, topic: Option<String>, price_cents: Option<u64>, sku:
-        Option<Option<String>>, metadata: Option<Option<MetadataPatch>>, backorder_limit:
-        Option<Option<u64>>, stock: Option<u64>, id: Option<u64>, version: Option<u64>, active:
-        Option<bool>, track_stock: Option<bool>, on_hand: Option<u64>, customer_limit:
-        Option<Option<u64>>, requires_shipping: Option<Option<bool>>}
-    open pygmy_client::api::PatchOrder {label: Option<Option<String>>, metadata:
-        Option<Option<MetadataPatch>>, customer: Option<Option<String>>, reference:
-        Option<Option<String>>}
-    closed Policy {key_retention_hours: u64, key_limit: u64, restock_quantity: u64,
-        restock_interval_s: Option<u64>, change_history: u64, price_history: u64, reservation_limit:
-        u64, reservation_history: u64, reservation_ttl_max_s: u64}
-    open PreviewRow {id: Option<u64>, title: Option<String>, topic: Option<String>, price_cents:
-        Option<u64>, stock: Option<u64>, sku: Option<String>, metadata: Option<Metadata>,
-        backorder_limit: Option<u64>, active: Option<bool>, track_stock: Option<bool>,
-        customer_limit: Option<u64>, requires_shipping: Option<bool>}
-    closed Price {price_cents: u64, from: String, to: Option<String>}
-    closed Prices {prices: Vec<Price>, lowest_30_days_cents: Option<u64>}
-    open PricesDetails {prices: Vec<Price>, lowest_30_days_cents: Option<u64>,
-        lowest_before_reduction_cents: Option<u64>}
-    closed Problem {kind: String, title: String, status: u16, detail: String, instance:
-        Option<String>, code: String, outcome: Option<WriteOutcome>, retryable: bool, item:
-        Option<u64>, line: Option<usize>, requested: Option<u64>, available: Option<u64>,
-        current_version: Option<u64>, state: Option<String>, oldest_after: Option<u64>, errors:
-        Vec<FieldError>}
-    open ProblemDetails {kind: String, title: String, status: u16, detail: String, instance:
-        Option<String>, code: String, outcome: Option<WriteOutcome>, retryable: bool, item:
-        Option<u64>, line: Option<usize>, requested: Option<u64>, available: Option<u64>,
-        price_cents: Option<u64>, lines: Vec<LineProblem>, current_version: Option<u64>, state:
-        Option<String>, order: Option<OrderDetails>, oldest_after: Option<u64>, errors:
-        Vec<FieldError>, columns: Vec<ImportColumn>}
-    open Purge {index: u64}
-    open PurgeStatus {index: Option<u64>, done: bool, members: Vec<MemberPurge>}
-    closed PutItem {title: String, topic: String, price_cents: u64, stock: Option<u64>}
-    open PutItemBody {title: String, topic: String, price_cents: u64, stock: Option<u64>, sku:
-        Option<String>, metadata: Option<Metadata>, backorder_limit: Option<u64>, id: Option<u64>,
-        version: Option<u64>, active: Option<bool>, track_stock: Option<bool>, on_hand: Option<u64>,
-        customer_limit: Option<u64>, requires_shipping: Option<bool>}
+    open PastOrders {numbers_repeat: bool}
+    open PastOrdersReport {completed: u64, sums: Option<Vec<PastOrderSums>>}
+    open PatchItemBody {requires_shipping: Option<Option<bool>>}
+    open PreviewRow {requires_shipping: Option<bool>}
+    open PutItemBody {requires_shipping: Option<bool>}
     open RefundOrder {lines: Vec<LineUnits>, shipping: bool, refund_cents: Option<u64>, tax_cents:
         Option<u64>, reason: Option<String>, reference: Option<String>}
-    closed Reservation {id: u64, lines: Vec<OrderLine>, total_cents: u64, status: String, order:
-        Option<u64>, customer: Option<String>, reference: Option<String>, created_at: String,
-        expires_at: String, ended_at: Option<String>, index: u64}
-    open ReservationDetails {id: u64, lines: Vec<OrderLineDetails>, total_cents: u64,
-        currency_decimals: Option<u8>, status: String, order: Option<u64>, customer: Option<String>,
-        reference: Option<String>, metadata: Metadata, created_at: String, expires_at: String,
-        ended_at: Option<String>, index: u64, version: u64}
-    open ReservationDetailsPage {reservations: Vec<ReservationDetails>, next_cursor: Option<String>}
-    open ReservationLines {lines: Vec<NewOrderLineBody>, separate_lines: bool}
-    closed ReservationPage {reservations: Vec<Reservation>, next_cursor: Option<String>}
-    open ReturnBody {lines: Vec<LineUnits>, restock: Option<bool>, refund_cents: Option<u64>,
-        tax_cents: Option<u64>, reason: Option<String>}
-    open pygmy_client::api::ReturnOrder {lines: Vec<ReturnedLine>, restock: bool, refund_cents:
-        Option<u64>, reason: Option<String>}
-    open ReturnedLine {item: u64, quantity: u64}
-    closed RowProblem {line: u64, pointer: String, detail: String}
-    open ShipOrder {lines: Vec<LineUnits>, reference: Option<String>, already_shipped: bool}
-    open StockPolicy {commit_until_shipped: bool, open_order_limit: Option<u64>}
-    open StoreCurrency {currency: Option<String>}
-    open Token {name: String, scopes: Vec<Scope>, created_at: String, narrow_scopes: Vec<Scope>,
-        expires_at: Option<String>}
-    open Tokens {tokens: Vec<Token>}
-    closed Topic {topic: String, items: usize}
-    closed Topics {topics: Vec<Topic>}
+    open ShipOrder {already_shipped: bool}
     open UnshipOrder {shipment: u64}
-    closed Verification {node: String, index: u64, ok: bool, state_hash: String, hash_ring:
-        Vec<HashAt>, checks: Vec<Check>}
-    open VerificationReport {node: String, cluster_id: String, index: u64, ok: bool, state_hash:
-        String, hash_ring: Vec<HashAt>, checks: Vec<Check>}
-    open JournalFilter {from: Option<String>, to: Option<String>, time_zone: Option<String>, limit:
-        Option<usize>, cursor: Option<String>}
-}
-
-enums! {
-    closed ClientError {Address {url: String, reason: String}, Key, Refused(Box<Problem>),
-        Unavailable {url: String, attempts: u32, waited_ms: u128, last: Failure}, OutcomeUnknown
-        {url: String, key: String, attempts: u32, waited_ms: u128, last: Failure}, Unexpected {url:
-        String, last: Failure}}
-    closed Exported {Items, Orders}
-    closed Failure {Problem(Box<Problem>), Status {status: u16, body: String},
-        Transport(reqwest::Error), Body(String)}
-    closed FileFormat {Csv, Ndjson}
-    closed Precondition {None, Absent, Version(u64)}
-    closed Purchase {Bought(Lookup), OutOfStock, NoSuchItem}
-    closed Consistency {Linearizable, Session, Stale}
-    open MachineRole {Member, Facade}
-    open MemberAction {Remove, Promote, Demote, Transfer, Drain, Resume, Restart}
-    closed OrderResultStatus {Placed, Refused, NotApplied}
-    open Scope {Read, Order, Stock, Admin, Catalog, Checkout, Monitoring, Backup}
-    closed WriteOutcome {Applied, NotApplied, Unknown}
 }
 
 traits! {
-    [Clone + Debug + Eq + PartialEq + Send + Sync] for Bearer, ExportFile, Readiness;
-    [Clone + Debug + Default + Eq + PartialEq + Send + Sync] for ChangeQuery, ImportFile,
-        ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,
-        ReservationQuery, Timeouts, JournalFilter;
-    [Clone + Debug + Send + Sync] for Client, GetItems;
-    [Debug + Display + std::error::Error + Send + Sync] for ClientError, Failure, RequestError;
-    [From<RequestError>] for ClientError;
-    [From<Exported>] for ExportFile;
-    [Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync] for Exported, FileFormat,
-        ImportOptions;
-    [Debug + Send] for Follow, FollowDetails;
-    [Stream<Item = Result<Change, ClientError>>] for Follow;
-    [Stream<Item = Result<ChangeDetails, ClientError>>] for FollowDetails;
-    [From<ImportOptions>] for ImportFile;
-    [From<ItemQuery>] for ItemFilter;
-    [Clone + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for Lookup,
-        SearchReply, ItemRow;
-    [From<OrderQuery>] for OrderFilter;
     [Clone + Debug + Default + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for
-        Pending, ItemFileRow;
-    [Clone + Debug + DeserializeOwned + Eq + PartialEq + Send + Sync] for PolicyInForce;
-    [Clone + Copy + Debug + Eq + PartialEq + Send + Sync] for Precondition;
-    [Clone + Debug + Eq + PartialEq + Send + Serialize + Sync] for Purchase;
-    [From<ReservationQuery>] for ReservationFilter;
-    [Clone + Debug + Default + Send + Sync] for Trust;
+        Pending;
+    [DeserializeOwned] for PolicyInForce;
     [Clone + Debug + Default + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync +
-        ToSchema] for ArchiveStatus, CancelBody, pygmy_client::api::CancelOrder, ChangeDetails,
-        ChangeDetailsPage, ClusterSettings, ClusterSettingsPatch, ClusterStatus, ConfirmBody,
-        ConfirmLine, ConfirmReservation, CreatedToken, EraseCustomer, pygmy_client::api::EraseOrder,
-        ErasedCustomer, ExtendReservation, Identity, Import, ImportReport, ImportChange,
-        ImportColumn, ItemDetails, ItemDetailsPage, JoinToken, JournalDay, JournalDays, JournalPage,
-        JournalRow, LineProblem, LineUnits, Machine, Machines, MemberHealth, MemberPurge,
-        MoneyPolicy, NewBatchOrderBody, NewOrderBody, NewOrderLineBody, OrderDetails,
-        OrderBatchDetails, OrderDetailsPage, OrderLineDetails, OrderResultDetails, OrderReturn,
-        OrderShipment, OrderShipmentLine, PastNamesake, PastOrder, PastOrderLine, PastOrderProblem,
-        PastOrderSums, PastOrders, PastOrdersReport, PastRefund, PatchItem, PatchItemBody,
-        pygmy_client::api::PatchOrder, PreviewRow, PricesDetails, ProblemDetails, Purge,
-        PurgeStatus, RefundOrder, ReservationDetails, ReservationDetailsPage, ReturnBody,
-        pygmy_client::api::ReturnOrder, ShipOrder, StockPolicy, StoreCurrency, Token, Tokens,
-        UnshipOrder, VerificationReport;
-    [Clone + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync + ToSchema] for
-        Change, ChangePage, ChangeStock, Check, Cluster, CreateToken, FieldError, HashAt, Item,
-        ItemPage, LedgerPage, LedgerRow, Member, MemberChange, NewBatchOrder, NewItem, NewItemBody,
-        NewJoinToken, NewOrder, NewOrderBatch, NewOrderBatchBody, NewOrderLine, NewReservation,
-        NewReservationBody, Order, OrderBatch, OrderLine, OrderPage, OrderResult, Policy, Price,
-        Prices, PutItem, PutItemBody, Reservation, ReservationLines, ReservationPage, Topic, Topics,
-        Verification;
-    [From<ChangeDetails>] for Change;
-    [From<ClusterStatus>] for Cluster;
-    [Clone + Copy + Debug + Default + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync +
-        ToSchema] for ConfirmedLine, Consistency, FeatureLevel, MachineRole, OrderReturnLine,
-        PastReturnLine;
-    [From<ImportReport>] for Import;
-    [From<Import>] for ImportReport;
-    [From<ItemDetails>] for Item;
-    [From<ItemRow>] for ItemFileRow;
-    [Clone + Copy + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync + ToSchema]
-        for Maintenance, MemberAction, OrderResultStatus, ReturnedLine, WriteOutcome;
-    [Clone + Debug + Default + DeserializeOwned + Eq + PartialEq + PartialSchema + Send + Serialize
-        + Sync + ToSchema] for Metadata, MetadataPatch;
-    [Deref<Target = BTreeMap<String, String>> + FromIterator<(String, String)> + IntoIterator<Item =
-        (String, String), IntoIter = IntoIter<String, String>>] for Metadata;
-    [From<Metadata>] for BTreeMap<String, String>;
-    [Deref<Target = BTreeMap<String, Option<String>>> + FromIterator<(String, Option<String>)>] for
-        MetadataPatch;
-    [From<MetadataPatch>] for BTreeMap<String, Option<String>>;
-    [From<NewBatchOrder>] for NewBatchOrderBody;
-    [From<NewItem>] for NewItemBody;
-    [From<NewOrder>] for NewOrderBody;
-    [From<NewOrderBatch>] for NewOrderBatchBody;
-    [From<NewOrderLine>] for NewOrderLineBody;
-    [From<NewReservation>] for NewReservationBody;
-    [From<OrderDetails>] for Order;
-    [From<Order>] for OrderDetails;
-    [From<OrderBatchDetails>] for OrderBatch;
-    [From<OrderLineDetails>] for OrderLine;
-    [From<OrderLine>] for OrderLineDetails;
-    [From<OrderResultDetails>] for OrderResult;
-    [From<PatchItem>] for PatchItemBody;
-    [From<PricesDetails>] for Prices;
-    [Clone + Debug + DeserializeOwned + Eq + PartialEq + PartialSchema + Send + Serialize + Sync +
-        ToSchema] for Problem;
-    [From<ProblemDetails>] for Problem;
-    [From<PutItem>] for PutItemBody;
-    [From<ReservationDetails>] for Reservation;
-    [From<Reservation>] for ReservationDetails;
-    [Clone + Debug + DeserializeOwned + Eq + Ord + PartialEq + PartialOrd + Send + Serialize + Sync
-        + ToSchema] for RowProblem;
-    [Clone + Copy + Debug + DeserializeOwned + Eq + PartialEq + PartialSchema + Send + Serialize +
-        Sync + ToSchema] for Scope;
-    [From<VerificationReport>] for Verification;
-    [Clone + Copy + Debug + Send + Sync] for Cancel<'static>,
-        pygmy_client::request::CancelOrder<'static>, ChangeMember<'static>,
-        ChangeStockOfItem<'static>, ChangeStockOfSku<'static>, Confirm<'static>,
-        CreateItem<'static>, CreateJoinToken<'static>, DeleteItem,
-        pygmy_client::request::EraseOrder<'static>, Extend<'static>, GetItem, GetOrder, GetPrices,
-        GetReservation, IfVersion<u64>, ImportOrders<'static>, IssueToken<'static>,
-        ListChanges<'static>, ListItems<'static>, ListJournal<'static>, ListJournalDays<'static>,
-        ListLedger<'static>, ListOrders<'static>, ListReservations<'static>,
-        PatchClusterSettings<'static>, pygmy_client::request::PatchOrder<'static>,
-        PlaceOrder<'static>, PlaceOrders<'static>, PutStockPolicy<'static>, RaiseLevel<'static>,
-        Refund<'static>, Release, ReplaceLines<'static>, Reserve<'static>, Return<'static>,
-        pygmy_client::request::ReturnOrder<'static>, RevokeJoinToken<'static>, RevokeToken<'static>,
-        SetCurrency<'static>, SetItem<'static>, SetMaintenance, SetPolicy<'static>, Ship<'static>,
-        Unship, UpdateItem<'static>, UpdateItemOfSku<'static>, WithKey<'static, u64>;
-    [Request<Reply = OrderDetails>] for Cancel<'static>,
-        pygmy_client::request::CancelOrder<'static>, Confirm<'static>, GetOrder,
-        pygmy_client::request::PatchOrder<'static>, PlaceOrder<'static>, Refund<'static>,
-        Return<'static>, pygmy_client::request::ReturnOrder<'static>, Ship<'static>, Unship;
+        ToSchema] for PastNamesake, PastOrderSums, RefundOrder, UnshipOrder;
+    [Clone + Copy + Debug + Send + Sync] for ChangeMember<'static>, ChangeStockOfItem<'static>,
+        CreateItem<'static>, DeleteItem, GetItem, GetPrices, IssueToken<'static>,
+        ListChanges<'static>, ListItems<'static>, ListLedger<'static>, RaiseLevel<'static>,
+        Refund<'static>, RevokeToken<'static>, SetItem<'static>, SetMaintenance, SetPolicy<'static>,
+        Unship, UpdateItem<'static>, UpdateItemOfSku<'static>;
     [Request<Reply = ClusterStatus>] for ChangeMember<'static>, GetCluster;
-    [Request<Reply = ItemDetails>] for ChangeStockOfItem<'static>, ChangeStockOfSku<'static>,
-        CreateItem<'static>, GetItem, SetItem<'static>, UpdateItem<'static>,
-        UpdateItemOfSku<'static>;
-    [Request<Reply = Machines>] for CreateJoinToken<'static>, GetMachines, RevokeJoinToken<'static>,
-        RotateSecret;
+    [Request<Reply = ItemDetails>] for ChangeStockOfItem<'static>, CreateItem<'static>, GetItem,
+        SetItem<'static>, UpdateItem<'static>, UpdateItemOfSku<'static>;
     [Request<Reply = ()>] for DeleteItem, RevokeToken<'static>;
-    [Request<Reply = ErasedCustomer>] for pygmy_client::request::EraseOrder<'static>;
-    [Request<Reply = ReservationDetails>] for Extend<'static>, GetReservation, Release,
-        ReplaceLines<'static>, Reserve<'static>;
-    [Clone + Copy + Debug + Default + Send + Sync] for GetCluster, GetClusterSettings, GetCurrency,
-        GetIdentity, GetMachines, GetPolicy, GetPurge, GetStockPolicy, ListTokens, ListTopics,
-        RotateSecret, StartPurge, Verify;
-    [Request<Reply = ClusterSettings>] for GetClusterSettings;
-    [Request<Reply = MoneyPolicy>] for GetCurrency, SetCurrency<'static>;
-    [Request<Reply = Identity>] for GetIdentity;
-    [Request<Reply = ItemDetailsPage>] for GetItems, ListItems<'static>;
-    [Request<Reply = PolicyInForce>] for GetPolicy, SetPolicy<'static>;
     [Request<Reply = PricesDetails>] for GetPrices;
-    [Request<Reply = PurgeStatus>] for GetPurge;
-    [Request<Reply = StockPolicy>] for GetStockPolicy, PutStockPolicy<'static>;
-    [Request<Reply = <GetItem as Request>::Reply>] for IfVersion<GetItem>, WithKey<'static,
-        GetItem>;
-    [Request<Reply = PastOrdersReport>] for ImportOrders<'static>;
     [Request<Reply = CreatedToken>] for IssueToken<'static>;
     [Request<Reply = ChangeDetailsPage>] for ListChanges<'static>;
-    [Request<Reply = JournalPage>] for ListJournal<'static>;
-    [Request<Reply = JournalDays>] for ListJournalDays<'static>;
+    [Request<Reply = ItemDetailsPage>] for ListItems<'static>;
     [Request<Reply = LedgerPage>] for ListLedger<'static>;
-    [Request<Reply = OrderDetailsPage>] for ListOrders<'static>;
-    [Request<Reply = ReservationDetailsPage>] for ListReservations<'static>;
+    [Request<Reply = FeatureLevel>] for RaiseLevel<'static>;
+    [Request<Reply = OrderDetails>] for Refund<'static>, Unship;
+    [Request<Reply = Maintenance>] for SetMaintenance;
+    [Request<Reply = PolicyInForce>] for SetPolicy<'static>, GetPolicy;
+    [Clone + Copy + Debug + Default + Send + Sync] for GetCluster, GetIdentity, GetPolicy,
+        ListTokens, ListTopics, Verify;
+    [Request<Reply = Identity>] for GetIdentity;
     [Request<Reply = Tokens>] for ListTokens;
     [Request<Reply = Topics>] for ListTopics;
-    [Request<Reply = ClusterSettingsPatch>] for PatchClusterSettings<'static>;
-    [Request<Reply = OrderBatchDetails>] for PlaceOrders<'static>;
-    [Request<Reply = FeatureLevel>] for RaiseLevel<'static>;
-    [Request<Reply = Maintenance>] for SetMaintenance;
-    [Request<Reply = Purge>] for StartPurge;
     [Request<Reply = VerificationReport>] for Verify;
+    [Request<Reply = <GetItem as Request>::Reply>] for IfVersion<GetItem>, WithKey<'static,
+        GetItem>;
 }
 
 functions! {
-    (<Bearer>) {
-        fn new(secret: &str) -> Option<Bearer>;
-        fn read(file: &Path) -> std::io::Result<Bearer>;
-        fn header_value(this: &Bearer) -> HeaderValue;
-    }
     (<Client>) {
-        local async fn execute[R: Request](this: &Client, request: R) -> Result<R::Reply,
-            RequestError>;
-        async fn changes(this: &Client, query: &ChangeQuery) -> Result<ChangePage, ClientError>;
-        async fn changes_details(this: &Client, query: &ChangeQuery) -> Result<ChangeDetailsPage,
-            ClientError>;
-        async fn cluster(this: &Client) -> Result<Cluster, ClientError>;
-        async fn verify(this: &Client) -> Result<Verification, ClientError>;
-        async fn cluster_status(this: &Client) -> Result<ClusterStatus, ClientError>;
-        async fn raise_level(this: &Client, level: Option<u8>) -> Result<u8, ClientError>;
-        async fn change_member(this: &Client, change: &MemberChange) -> Result<ClusterStatus,
-            ClientError>;
-        async fn policy(this: &Client) -> Result<PolicyInForce, ClientError>;
-        async fn set_policy(this: &Client, policy: &Policy, condition: Precondition) ->
-            Result<PolicyInForce, ClientError>;
-        async fn set_policy_with_key(this: &Client, policy: &Policy, condition: Precondition, key:
-            &str) -> Result<PolicyInForce, ClientError>;
-        async fn currency(this: &Client) -> Result<Option<String>, ClientError>;
-        async fn set_currency(this: &Client, code: Option<&str>) -> Result<Option<String>,
-            ClientError>;
-        async fn set_maintenance(this: &Client, on: bool) -> Result<Maintenance, ClientError>;
-        async fn set_maintenance_with_key(this: &Client, on: bool, key: &str) -> Result<Maintenance,
-            ClientError>;
-        async fn heartbeat(this: &Client) -> Result<BTreeMap<String, u8>, ClientError>;
-        async fn verification(this: &Client) -> Result<VerificationReport, ClientError>;
-        local async fn import(this: &Client, file: impl Stream<Item = std::io::Result<Bytes>> + Send
-            + 'static, options: ImportOptions, key: &str) -> Result<Import, ClientError>;
-        async fn export(this: &Client, what: Exported, format: FileFormat) -> Result<impl
-            Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError>;
-        async fn export_between(this: &Client, what: Exported, format: FileFormat, from:
-            Option<&str>, to: Option<&str>) -> Result<impl Stream<Item = Result<Bytes, ClientError>>
-            + use<>, ClientError>;
-        async fn export_for_spreadsheet(this: &Client, what: Exported, decimal: &str, from:
-            Option<&str>, to: Option<&str>) -> Result<impl Stream<Item = Result<Bytes, ClientError>>
-            + use<>, ClientError>;
-        async fn items(this: &Client, query: &ItemQuery) -> Result<ItemPage, ClientError>;
-        async fn item(this: &Client, id: u64) -> Result<Item, ClientError>;
-        async fn put_item(this: &Client, id: u64, item: &PutItem, condition: Precondition) ->
-            Result<Item, ClientError>;
-        async fn put_item_with_key(this: &Client, id: u64, item: &PutItem, condition: Precondition,
-            key: &str) -> Result<Item, ClientError>;
-        async fn change_stock(this: &Client, id: u64, change: &ChangeStock, condition: Precondition)
-            -> Result<Item, ClientError>;
-        async fn change_stock_with_key(this: &Client, id: u64, change: &ChangeStock, condition:
-            Precondition, key: &str) -> Result<Item, ClientError>;
-        async fn create_item(this: &Client, item: &NewItem) -> Result<Item, ClientError>;
-        async fn create_item_with_key(this: &Client, item: &NewItem, key: &str) -> Result<Item,
-            ClientError>;
-        async fn patch_item(this: &Client, id: u64, patch: &PatchItem, condition: Precondition) ->
-            Result<Item, ClientError>;
-        async fn patch_item_with_key(this: &Client, id: u64, patch: &PatchItem, condition:
-            Precondition, key: &str) -> Result<Item, ClientError>;
-        async fn prices(this: &Client, id: u64) -> Result<Prices, ClientError>;
-        async fn items_details(this: &Client, filter: &ItemFilter) -> Result<ItemDetailsPage,
-            ClientError>;
-        async fn items_of_topic(this: &Client, topic: &str) -> Result<Vec<ItemDetails>,
-            ClientError>;
-        async fn item_details(this: &Client, id: u64) -> Result<ItemDetails, ClientError>;
-        async fn topics(this: &Client) -> Result<Topics, ClientError>;
-        async fn put_item_details(this: &Client, id: u64, item: &PutItemBody, condition:
-            Precondition, key: &str) -> Result<ItemDetails, ClientError>;
-        async fn change_stock_details(this: &Client, id: u64, change: &ChangeStock, condition:
-            Precondition, key: &str) -> Result<ItemDetails, ClientError>;
-        async fn ledger(this: &Client, id: u64, query: &LedgerQuery) -> Result<LedgerPage,
-            ClientError>;
-        async fn create_item_details(this: &Client, item: &NewItemBody, key: &str) ->
-            Result<ItemDetails, ClientError>;
-        async fn patch_item_details(this: &Client, id: u64, patch: &PatchItemBody, condition:
-            Precondition, key: &str) -> Result<ItemDetails, ClientError>;
-        async fn delete_item(this: &Client, id: u64, condition: Precondition) -> Result<(),
-            ClientError>;
-        async fn delete_item_with_key(this: &Client, id: u64, condition: Precondition, key: &str) ->
-            Result<(), ClientError>;
-        async fn prices_details(this: &Client, id: u64) -> Result<PricesDetails, ClientError>;
-        async fn search(this: &Client, topic: &str) -> Result<BTreeMap<String, String>,
-            ClientError>;
-        async fn lookup(this: &Client, id: u64) -> Result<Option<Lookup>, ClientError>;
-        async fn buy(this: &Client, id: u64) -> Result<Purchase, ClientError>;
-        async fn place_order(this: &Client, order: &NewOrder) -> Result<Order, ClientError>;
-        async fn place_order_with_key(this: &Client, order: &NewOrder, key: &str) -> Result<Order,
-            ClientError>;
-        async fn place_orders(this: &Client, batch: &NewOrderBatch) -> Result<OrderBatch,
-            ClientError>;
-        async fn place_orders_with_key(this: &Client, batch: &NewOrderBatch, key: &str) ->
-            Result<OrderBatch, ClientError>;
-        async fn cancel_order(this: &Client, id: u64, cancel: &pygmy_client::api::CancelOrder) ->
-            Result<Order, ClientError>;
-        async fn cancel_order_with_key(this: &Client, id: u64, cancel:
-            &pygmy_client::api::CancelOrder, key: &str) -> Result<Order, ClientError>;
-        async fn order(this: &Client, id: u64) -> Result<Order, ClientError>;
-        async fn orders(this: &Client, query: &OrderQuery) -> Result<OrderPage, ClientError>;
-        async fn place_order_details(this: &Client, order: &NewOrderBody, key: &str) ->
-            Result<OrderDetails, ClientError>;
-        async fn place_orders_details(this: &Client, batch: &NewOrderBatchBody, key: &str) ->
-            Result<OrderBatchDetails, ClientError>;
-        async fn cancel_order_details(this: &Client, id: u64, cancel:
-            &pygmy_client::api::CancelOrder, key: &str) -> Result<OrderDetails, ClientError>;
-        async fn patch_order(this: &Client, id: u64, patch: &pygmy_client::api::PatchOrder) ->
-            Result<OrderDetails, ClientError>;
-        async fn patch_order_with_key(this: &Client, id: u64, patch: &pygmy_client::api::PatchOrder,
-            key: &str) -> Result<OrderDetails, ClientError>;
-        async fn return_order(this: &Client, id: u64, returned: &pygmy_client::api::ReturnOrder) ->
-            Result<OrderDetails, ClientError>;
-        async fn return_order_with_key(this: &Client, id: u64, returned:
-            &pygmy_client::api::ReturnOrder, key: &str) -> Result<OrderDetails, ClientError>;
-        async fn order_details(this: &Client, id: u64) -> Result<OrderDetails, ClientError>;
-        async fn orders_details(this: &Client, filter: &OrderFilter) -> Result<OrderDetailsPage,
-            ClientError>;
-        async fn reserve(this: &Client, wanted: &NewReservation) -> Result<Reservation,
-            ClientError>;
-        async fn reserve_with_key(this: &Client, wanted: &NewReservation, key: &str) ->
-            Result<Reservation, ClientError>;
-        async fn extend(this: &Client, id: u64, ttl_seconds: u64) -> Result<Reservation,
-            ClientError>;
-        async fn confirm(this: &Client, id: u64) -> Result<Order, ClientError>;
-        async fn confirm_with_key(this: &Client, id: u64, key: &str) -> Result<Order, ClientError>;
-        async fn release(this: &Client, id: u64) -> Result<Reservation, ClientError>;
-        async fn release_with_key(this: &Client, id: u64, key: &str) -> Result<Reservation,
-            ClientError>;
-        async fn reservation(this: &Client, id: u64) -> Result<Reservation, ClientError>;
-        async fn reservations(this: &Client, query: &ReservationQuery) -> Result<ReservationPage,
-            ClientError>;
-        async fn reserve_details(this: &Client, wanted: &NewReservationBody, key: &str) ->
-            Result<ReservationDetails, ClientError>;
-        async fn extend_details(this: &Client, id: u64, extension: &ExtendReservation, key: &str) ->
-            Result<ReservationDetails, ClientError>;
-        async fn confirm_details(this: &Client, id: u64, amounts: &ConfirmReservation, key: &str) ->
-            Result<OrderDetails, ClientError>;
-        async fn release_details(this: &Client, id: u64, key: &str) -> Result<ReservationDetails,
-            ClientError>;
-        async fn reservation_details(this: &Client, id: u64) -> Result<ReservationDetails,
-            ClientError>;
-        async fn reservations_details(this: &Client, filter: &ReservationFilter) ->
-            Result<ReservationDetailsPage, ClientError>;
-        async fn identity(this: &Client) -> Result<Identity, ClientError>;
-        async fn tokens(this: &Client) -> Result<Tokens, ClientError>;
-        async fn create_token(this: &Client, token: &CreateToken) -> Result<CreatedToken,
-            ClientError>;
-        async fn revoke_token(this: &Client, name: &str) -> Result<(), ClientError>;
-        async fn erase_customer(this: &Client, erase: &EraseCustomer) -> Result<ErasedCustomer,
-            ClientError>;
-        local async fn import_file(this: &Client, file: impl Stream<Item = std::io::Result<Bytes>> +
-            Send + 'static, file_options: &ImportFile, key: &str) -> Result<ImportReport,
-            ClientError>;
-        async fn export_file(this: &Client, options: &ExportFile) -> Result<impl Stream<Item =
-            Result<Bytes, ClientError>> + use<>, ClientError>;
-        async fn backup(this: &Client) -> Result<impl Stream<Item = Result<Bytes, ClientError>> +
-            use<>, ClientError>;
-        async fn stale_backup(this: &Client) -> Result<impl Stream<Item = Result<Bytes,
-            ClientError>> + use<>, ClientError>;
-        fn follow(this: &Client, after: Option<u64>, kinds: &[&str]) -> Follow;
-        fn follow_details(this: &Client, after: Option<u64>, kinds: &[&str]) -> FollowDetails;
-        fn resume_feed(this: &Client, cluster_id: &str, after: u64, kinds: &[&str]) ->
-            FollowDetails;
         async fn prepare(this: &Client, key: &str) -> Result<Pending, ClientError>;
         fn pending(this: &Client, key: &str) -> Option<Pending>;
         local async fn resume[R: Request](this: &Client, pending: &Pending, request: R) ->
             Result<R::Reply, RequestError>;
         fn set_pending(this: &Client, pending: Pending) -> ();
-        fn retry_since(this: &Client, key: &str) -> Option<u64>;
-        fn set_retry_since(this: &Client, key: &str, since: u64) -> ();
-        async fn ready(this: &Client) -> Result<Readiness, ClientError>;
-        async fn cluster_ready(this: &Client) -> Result<Readiness, ClientError>;
-        fn with_token(this: Client, token: impl Into<Option<Bearer>>) -> Client;
-        fn token(this: &Client) -> Option<&Bearer>;
-        fn new(url: &str) -> Result<Client, ClientError>;
-        fn with_timeouts(url: &str, timeouts: Timeouts) -> Result<Client, ClientError>;
-        fn with_trust(url: &str, timeouts: Timeouts, trust: Trust) -> Result<Client, ClientError>;
-        fn with_consistency(this: Client, consistency: Consistency) -> Client;
-        fn url(this: &Client) -> &str;
-        fn scheme(this: &Client) -> &str;
-        fn trust(this: &Client) -> &Trust;
-        fn session_index(this: &Client) -> u64;
-        fn new_key() -> String;
-    }
-    (<ClientError>) {
-        fn problem(this: &ClientError) -> Option<&Problem>;
     }
     (<ExportFile>) {
-        fn journal() -> ExportFile;
         fn ledger() -> ExportFile;
-    }
-    (<Exported>) {
-        fn as_str(this: Exported) -> &'static str;
-    }
-    (<FileFormat>) {
-        fn as_str(this: FileFormat) -> &'static str;
-        fn media_type(this: FileFormat) -> &'static str;
-    }
-    (<Follow>) {
-        fn position(this: &Follow) -> Option<u64>;
-    }
-    (<FollowDetails>) {
-        fn position(this: &FollowDetails) -> Option<u64>;
-    }
-    (<ImportFile>) {
-        fn length(this: ImportFile, length: u64) -> ImportFile;
-        fn map(this: ImportFile, map: impl Into<String>) -> ImportFile;
-        fn encoding(this: ImportFile, encoding: impl Into<String>) -> ImportFile;
-        fn decimal(this: ImportFile, decimal: impl Into<String>) -> ImportFile;
-    }
-    (<ItemFilter>) {
-        fn of_sku(sku: impl Into<String>) -> ItemFilter;
     }
     (<OrderFilter>) {
         fn of_customer(customer: impl Into<String>) -> OrderFilter;
-        fn of_reference(reference: impl Into<String>) -> OrderFilter;
-    }
-    (<Timeouts>) {
-        fn within(total: Duration) -> Timeouts;
-    }
-    (<Trust>) {
-        fn from_file(path: impl AsRef<Path>) -> std::io::Result<Trust>;
-        fn from_pem(pem: &[u8]) -> std::io::Result<Trust>;
     }
     (<CancelBody>) {
         fn lines(this: CancelBody, lines: impl IntoIterator<Item = LineUnits>) -> CancelBody;
-        fn refund_cents(this: CancelBody, cents: u64) -> CancelBody;
-        fn tax_cents(this: CancelBody, cents: u64) -> CancelBody;
-        fn reason(this: CancelBody, reason: impl Into<String>) -> CancelBody;
     }
     (<ConfirmBody>) {
-        fn new(lines: impl IntoIterator<Item = ConfirmLine>) -> ConfirmBody;
-        fn discount_cents(this: ConfirmBody, cents: u64) -> ConfirmBody;
-        fn shipping_cents(this: ConfirmBody, cents: u64) -> ConfirmBody;
-        fn tax_cents(this: ConfirmBody, cents: u64, included: bool) -> ConfirmBody;
-        fn expected_total_cents(this: ConfirmBody, cents: u64) -> ConfirmBody;
-        fn customer(this: ConfirmBody, customer: impl Into<String>) -> ConfirmBody;
-        fn reference(this: ConfirmBody, reference: impl Into<String>) -> ConfirmBody;
         fn unique_reference(this: ConfirmBody, reference: impl Into<String>) -> ConfirmBody;
         fn metadata(this: ConfirmBody, metadata: Metadata) -> ConfirmBody;
         fn after_expiry(this: ConfirmBody) -> ConfirmBody;
     }
-    (<ConfirmLine>) {
-        fn of_item(item: u64) -> ConfirmLine;
-        fn of_sku(sku: impl Into<String>) -> ConfirmLine;
-        fn of_line(line: u32) -> ConfirmLine;
-        fn unit_price_cents(this: ConfirmLine, cents: u64) -> ConfirmLine;
-        fn discount_cents(this: ConfirmLine, cents: u64) -> ConfirmLine;
-        fn tax_cents(this: ConfirmLine, cents: u64) -> ConfirmLine;
-    }
-    (<ConfirmReservation>) {
-        fn new(lines: impl IntoIterator<Item = ConfirmedLine>) -> ConfirmReservation;
-        fn discount_cents(this: ConfirmReservation, cents: u64) -> ConfirmReservation;
-        fn shipping_cents(this: ConfirmReservation, cents: u64) -> ConfirmReservation;
-        fn tax_cents(this: ConfirmReservation, cents: u64, included: bool) -> ConfirmReservation;
-        fn expected_total_cents(this: ConfirmReservation, cents: u64) -> ConfirmReservation;
-    }
-    (<ConfirmedLine>) {
-        fn new(item: u64, unit_price_cents: Option<u64>, discount_cents: Option<u64>) ->
-            ConfirmedLine;
-    }
-    (<Consistency>) {
-        fn as_str(this: Consistency) -> &'static str;
-    }
-    (<CreateToken>) {
-        fn new(name: impl Into<String>, scopes: Vec<Scope>) -> CreateToken;
-    }
-    (<EraseCustomer>) {
-        fn new(customer: impl Into<String>) -> EraseCustomer;
-    }
-    (<ExtendReservation>) {
-        fn new(ttl_seconds: u64) -> ExtendReservation;
-    }
-    (<FeatureLevel>) {
-        fn new(level: Option<u8>) -> FeatureLevel;
-    }
-    (<LineUnits>) {
-        fn of_item(item: u64, quantity: u64) -> LineUnits;
-        fn of_sku(sku: impl Into<String>, quantity: u64) -> LineUnits;
-        fn of_line(line: u32, quantity: u64) -> LineUnits;
-    }
-    (<MachineRole>) {
-        fn as_str(this: MachineRole) -> &'static str;
-    }
-    (<MemberChange>) {
-        fn new(action: MemberAction, member: impl Into<String>) -> MemberChange;
-    }
-    (<Metadata>) {
-        fn is_empty(this: &Metadata) -> bool;
-    }
-    (<MoneyPolicy>) {
-        fn new(currency: Option<String>) -> MoneyPolicy;
-    }
-    (<NewBatchOrderBody>) {
-        fn new(order: NewOrderBody, idempotency_key: Option<String>) -> NewBatchOrderBody;
-        fn into_parts(this: NewBatchOrderBody) -> (NewOrderBody, Option<String>);
-    }
-    (<NewItemBody>) {
-        fn new(title: impl Into<String>, topic: impl Into<String>, price_cents: u64) -> NewItemBody;
-        fn stock(this: NewItemBody, stock: u64) -> NewItemBody;
-        fn sku(this: NewItemBody, sku: impl Into<String>) -> NewItemBody;
-        fn metadata(this: NewItemBody, metadata: Metadata) -> NewItemBody;
-        fn backorder_limit(this: NewItemBody, units: u64) -> NewItemBody;
-        fn customer_limit(this: NewItemBody, units: u64) -> NewItemBody;
-    }
-    (<NewJoinToken>) {
-        fn new(secret_hash: impl Into<String>, role: MachineRole) -> NewJoinToken;
-    }
-    (<NewOrderBatchBody>) {
-        fn new(atomic: bool, orders: impl IntoIterator<Item = NewBatchOrderBody>) ->
-            NewOrderBatchBody;
-    }
     (<NewOrderBody>) {
-        fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> NewOrderBody;
-        fn separate_lines(this: NewOrderBody) -> NewOrderBody;
-        fn customer(this: NewOrderBody, customer: impl Into<String>) -> NewOrderBody;
-        fn reference(this: NewOrderBody, reference: impl Into<String>) -> NewOrderBody;
-        fn discount_cents(this: NewOrderBody, cents: u64) -> NewOrderBody;
-        fn shipping_cents(this: NewOrderBody, cents: u64) -> NewOrderBody;
-        fn tax_cents(this: NewOrderBody, cents: u64, included: bool) -> NewOrderBody;
-        fn expected_total_cents(this: NewOrderBody, cents: u64) -> NewOrderBody;
-        fn metadata(this: NewOrderBody, metadata: Metadata) -> NewOrderBody;
         fn unique_reference(this: NewOrderBody, reference: impl Into<String>) -> NewOrderBody;
         fn already_sold(this: NewOrderBody, handed_over: bool) -> NewOrderBody;
-    }
-    (<NewOrderLineBody>) {
-        fn of_item(item: u64, quantity: u64) -> NewOrderLineBody;
-        fn of_sku(sku: impl Into<String>, quantity: u64) -> NewOrderLineBody;
-        fn expected_price_cents(this: NewOrderLineBody, cents: u64) -> NewOrderLineBody;
-        fn unit_price_cents(this: NewOrderLineBody, cents: u64) -> NewOrderLineBody;
-        fn discount_cents(this: NewOrderLineBody, cents: u64) -> NewOrderLineBody;
-        fn tax_cents(this: NewOrderLineBody, cents: u64) -> NewOrderLineBody;
-    }
-    (<NewReservationBody>) {
-        fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> NewReservationBody;
-        fn ttl_seconds(this: NewReservationBody, ttl_seconds: u64) -> NewReservationBody;
-        fn separate_lines(this: NewReservationBody) -> NewReservationBody;
-        fn customer(this: NewReservationBody, customer: impl Into<String>) -> NewReservationBody;
-        fn reference(this: NewReservationBody, reference: impl Into<String>) -> NewReservationBody;
-        fn metadata(this: NewReservationBody, metadata: Metadata) -> NewReservationBody;
-    }
-    (<OrderResultStatus>) {
-        fn as_str(this: OrderResultStatus) -> &'static str;
     }
     (<PastNamesake>) {
         fn new(at: impl Into<String>, amount_cents: u64) -> PastNamesake;
     }
-    (<PastReturnLine>) {
-        fn new(line: u64, quantity: u64) -> PastReturnLine;
-    }
-    (<PatchItemBody>) {
-        fn sku(this: PatchItemBody, sku: Option<String>) -> PatchItemBody;
-        fn metadata(this: PatchItemBody, patch: Option<MetadataPatch>) -> PatchItemBody;
-        fn backorder_limit(this: PatchItemBody, units: u64) -> PatchItemBody;
-        fn customer_limit(this: PatchItemBody, units: u64) -> PatchItemBody;
-    }
-    (<pygmy_client::api::PatchOrder>) {
-        fn label(this: pygmy_client::api::PatchOrder, label: impl Into<String>) ->
-            pygmy_client::api::PatchOrder;
-        fn customer(this: pygmy_client::api::PatchOrder, customer: Option<String>) ->
-            pygmy_client::api::PatchOrder;
-        fn reference(this: pygmy_client::api::PatchOrder, reference: Option<String>) ->
-            pygmy_client::api::PatchOrder;
-        fn without_label(this: pygmy_client::api::PatchOrder) -> pygmy_client::api::PatchOrder;
-        fn metadata(this: pygmy_client::api::PatchOrder, patch: Option<MetadataPatch>) ->
-            pygmy_client::api::PatchOrder;
-    }
-    (<PutItemBody>) {
-        fn new(title: impl Into<String>, topic: impl Into<String>, price_cents: u64) -> PutItemBody;
-        fn stock(this: PutItemBody, stock: u64) -> PutItemBody;
-        fn sku(this: PutItemBody, sku: impl Into<String>) -> PutItemBody;
-        fn metadata(this: PutItemBody, metadata: Metadata) -> PutItemBody;
-        fn backorder_limit(this: PutItemBody, units: u64) -> PutItemBody;
-        fn customer_limit(this: PutItemBody, units: u64) -> PutItemBody;
-    }
     (<RefundOrder>) {
         fn new(lines: impl IntoIterator<Item = LineUnits>, shipping: bool) -> RefundOrder;
-    }
-    (<ReservationLines>) {
-        fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> ReservationLines;
-        fn separate_lines(this: ReservationLines) -> ReservationLines;
-    }
-    (<ReturnBody>) {
-        fn new(lines: impl IntoIterator<Item = LineUnits>, restock: bool) -> ReturnBody;
-        fn refund(cents: u64) -> ReturnBody;
-        fn refund_cents(this: ReturnBody, cents: u64) -> ReturnBody;
-        fn tax_cents(this: ReturnBody, cents: u64) -> ReturnBody;
-        fn reason(this: ReturnBody, reason: impl Into<String>) -> ReturnBody;
-    }
-    (<pygmy_client::api::ReturnOrder>) {
-        fn new(lines: impl IntoIterator<Item = ReturnedLine>, restock: bool) ->
-            pygmy_client::api::ReturnOrder;
-        fn refund_cents(this: pygmy_client::api::ReturnOrder, cents: u64) ->
-            pygmy_client::api::ReturnOrder;
-        fn reason(this: pygmy_client::api::ReturnOrder, reason: impl Into<String>) ->
-            pygmy_client::api::ReturnOrder;
-    }
-    (<ReturnedLine>) {
-        fn new(item: u64, quantity: u64) -> ReturnedLine;
-    }
-    (<Scope>) {
-        fn as_str(this: Scope) -> &'static str;
-        fn parse(name: &str) -> Option<Scope>;
-        fn includes(this: Scope, other: Scope) -> bool;
-        fn is_narrow(this: Scope) -> bool;
-    }
-    (<ShipOrder>) {
-        fn new(lines: impl IntoIterator<Item = LineUnits>) -> ShipOrder;
-        fn reference(this: ShipOrder, reference: impl Into<String>) -> ShipOrder;
-    }
-    (<StockPolicy>) {
-        fn new(commit_until_shipped: bool) -> StockPolicy;
-    }
-    (<StoreCurrency>) {
-        fn new(currency: Option<String>) -> StoreCurrency;
-    }
-    (pygmy_client::event_stream) {
-        fn is_wanted(headers: &HeaderMap) -> bool;
-        fn takes_gzip(headers: &HeaderMap) -> bool;
-    }
-    (<Cancel<'a>>) {
-        fn new['a](id: u64, cancel: &'a CancelBody) -> Cancel<'a>;
-    }
-    (<pygmy_client::request::CancelOrder<'a>>) {
-        fn new['a](id: u64, cancel: &'a pygmy_client::api::CancelOrder) ->
-            pygmy_client::request::CancelOrder<'a>;
     }
     (<ChangeMember<'a>>) {
         fn new['a](change: &'a MemberChange) -> ChangeMember<'a>;
@@ -1057,38 +144,14 @@ functions! {
     (<ChangeStockOfItem<'a>>) {
         fn new['a](id: u64, change: &'a ChangeStock) -> ChangeStockOfItem<'a>;
     }
-    (<ChangeStockOfSku<'a>>) {
-        fn new['a](sku: &'a str, change: &'a ChangeStock) -> ChangeStockOfSku<'a>;
-    }
-    (<Confirm<'a>>) {
-        fn new['a](id: u64) -> Confirm<'a>;
-        fn amounts['a](this: Confirm<'a>, amounts: &'a ConfirmReservation) -> Confirm<'a>;
-        fn body['a](this: Confirm<'a>, body: &'a ConfirmBody) -> Confirm<'a>;
-    }
     (<CreateItem<'a>>) {
         fn new['a](item: &'a NewItemBody) -> CreateItem<'a>;
-    }
-    (<CreateJoinToken<'a>>) {
-        fn new['a](token: &'a NewJoinToken) -> CreateJoinToken<'a>;
     }
     (<DeleteItem>) {
         fn new(id: u64) -> DeleteItem;
     }
-    (<pygmy_client::request::EraseOrder<'a>>) {
-        fn new['a](id: u64, fields: &'a pygmy_client::api::EraseOrder) ->
-            pygmy_client::request::EraseOrder<'a>;
-    }
-    (<Extend<'a>>) {
-        fn new['a](id: u64, extension: &'a ExtendReservation) -> Extend<'a>;
-    }
     (<GetCluster>) {
         fn new() -> GetCluster;
-    }
-    (<GetClusterSettings>) {
-        fn new() -> GetClusterSettings;
-    }
-    (<GetCurrency>) {
-        fn new() -> GetCurrency;
     }
     (<GetIdentity>) {
         fn new() -> GetIdentity;
@@ -1096,34 +159,11 @@ functions! {
     (<GetItem>) {
         fn new(id: u64) -> GetItem;
     }
-    (<GetItems>) {
-        fn with_ids(ids: impl IntoIterator<Item = u64>) -> GetItems;
-        fn with_skus(skus: impl IntoIterator<Item = impl AsRef<str>>) -> GetItems;
-    }
-    (<GetMachines>) {
-        fn new() -> GetMachines;
-    }
-    (<GetOrder>) {
-        fn new(id: u64) -> GetOrder;
-    }
     (<GetPolicy>) {
         fn new() -> GetPolicy;
     }
     (<GetPrices>) {
         fn new(id: u64) -> GetPrices;
-    }
-    (<GetPurge>) {
-        fn new() -> GetPurge;
-    }
-    (<GetReservation>) {
-        fn new(id: u64) -> GetReservation;
-    }
-    (<GetStockPolicy>) {
-        fn new() -> GetStockPolicy;
-    }
-    (<ImportOrders<'a>>) {
-        fn new['a](body: &'a PastOrders) -> ImportOrders<'a>;
-        fn dry_run['a](this: ImportOrders<'a>, dry_run: bool) -> ImportOrders<'a>;
     }
     (<IssueToken<'a>>) {
         fn new['a](token: &'a CreateToken) -> IssueToken<'a>;
@@ -1134,20 +174,8 @@ functions! {
     (<ListItems<'a>>) {
         fn new['a](filter: &'a ItemFilter) -> ListItems<'a>;
     }
-    (<ListJournal<'a>>) {
-        fn new['a](filter: &'a JournalFilter) -> ListJournal<'a>;
-    }
-    (<ListJournalDays<'a>>) {
-        fn new['a](filter: &'a JournalFilter) -> ListJournalDays<'a>;
-    }
     (<ListLedger<'a>>) {
         fn new['a](id: u64, query: &'a LedgerQuery) -> ListLedger<'a>;
-    }
-    (<ListOrders<'a>>) {
-        fn new['a](filter: &'a OrderFilter) -> ListOrders<'a>;
-    }
-    (<ListReservations<'a>>) {
-        fn new['a](filter: &'a ReservationFilter) -> ListReservations<'a>;
     }
     (<ListTokens>) {
         fn new() -> ListTokens;
@@ -1155,65 +183,14 @@ functions! {
     (<ListTopics>) {
         fn new() -> ListTopics;
     }
-    (<PatchClusterSettings<'a>>) {
-        fn new['a](patch: &'a ClusterSettingsPatch) -> PatchClusterSettings<'a>;
-    }
-    (<pygmy_client::request::PatchOrder<'a>>) {
-        fn new['a](id: u64, patch: &'a pygmy_client::api::PatchOrder) ->
-            pygmy_client::request::PatchOrder<'a>;
-    }
-    (<PlaceOrder<'a>>) {
-        fn new['a](order: &'a NewOrderBody) -> PlaceOrder<'a>;
-    }
-    (<PlaceOrders<'a>>) {
-        fn new['a](batch: &'a NewOrderBatchBody) -> PlaceOrders<'a>;
-    }
-    (<PutStockPolicy<'a>>) {
-        fn new['a](policy: &'a StockPolicy) -> PutStockPolicy<'a>;
-    }
     (<RaiseLevel<'a>>) {
         fn new['a](wanted: &'a FeatureLevel) -> RaiseLevel<'a>;
     }
     (<Refund<'a>>) {
         fn new['a](id: u64, refund: &'a RefundOrder) -> Refund<'a>;
     }
-    (<Release>) {
-        fn new(id: u64) -> Release;
-    }
-    (<ReplaceLines<'a>>) {
-        fn new['a](id: u64, lines: &'a ReservationLines) -> ReplaceLines<'a>;
-    }
-    (<This as Request>) {
-        fn with_key[This: Request](this: This, key: &str) -> WithKey<'_, This>;
-        fn if_version[This: Request](this: This, version: u64) -> IfVersion<This>;
-    }
-    (<RequestError>) {
-        fn outcome(this: &RequestError) -> WriteOutcome;
-        fn key(this: &RequestError) -> Option<&str>;
-        fn problem(this: &RequestError) -> Option<&ProblemDetails>;
-        fn refusal(this: &RequestError) -> Option<&ProblemDetails>;
-    }
-    (<Reserve<'a>>) {
-        fn new['a](wanted: &'a NewReservationBody) -> Reserve<'a>;
-    }
-    (<Return<'a>>) {
-        fn new['a](id: u64, returned: &'a ReturnBody) -> Return<'a>;
-    }
-    (<pygmy_client::request::ReturnOrder<'a>>) {
-        fn new['a](id: u64, returned: &'a pygmy_client::api::ReturnOrder) ->
-            pygmy_client::request::ReturnOrder<'a>;
-    }
-    (<RevokeJoinToken<'a>>) {
-        fn new['a](id: &'a str) -> RevokeJoinToken<'a>;
-    }
     (<RevokeToken<'a>>) {
         fn new['a](name: &'a str) -> RevokeToken<'a>;
-    }
-    (<RotateSecret>) {
-        fn new() -> RotateSecret;
-    }
-    (<SetCurrency<'a>>) {
-        fn new['a](wanted: &'a MoneyPolicy) -> SetCurrency<'a>;
     }
     (<SetItem<'a>>) {
         fn new['a](id: u64, item: &'a PutItemBody, condition: Precondition) -> SetItem<'a>;
@@ -1223,12 +200,6 @@ functions! {
     }
     (<SetPolicy<'a>>) {
         fn new['a](policy: &'a Policy) -> SetPolicy<'a>;
-    }
-    (<Ship<'a>>) {
-        fn new['a](id: u64, shipment: &'a ShipOrder) -> Ship<'a>;
-    }
-    (<StartPurge>) {
-        fn new() -> StartPurge;
     }
     (<Unship>) {
         fn new(id: u64, shipment: u64) -> Unship;

@@ -1,4 +1,4 @@
-//! The interface of `pygmy_storage` in version 0.5.0.
+//! What version 0.5.0 adds to `pygmy_storage`.
 
 use pygmy_storage::apply::{ApplyState, Effects};
 use pygmy_storage::disk::{Added, Batch, DirVolume, Engine, Filter, Key, Level, MemoryEngine,
@@ -43,9 +43,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 paths! {
-    [pygmy_storage] {Error, Result, apply, disk, model, packed, persist, query, state}
-    [pygmy_storage::apply] {ApplyState, BATCH_REFUSALS_MAX, CHUNKS_PER_ENTRY, Effects,
-        IMPORT_REFUSALS_MAX, apply, apply_blank, try_apply}
+    [pygmy_storage] {disk, model, packed, persist}
+    [pygmy_storage::apply] {ApplyState, CHUNKS_PER_ENTRY}
     [pygmy_storage::disk] {Added, Batch, DirVolume, Engine, Error, Filter, KEY_BYTES, Key, Level,
         MemoryEngine, MemoryVolume, NewFile, Packer, Pair, Record, Result, Scan, Scratch, Since,
         SledEngine, Space, VALUE_BYTES_MAX, Volume, WalEngine, blob, codec, level, read_file,
@@ -86,19 +85,15 @@ paths! {
         copy_corrected_snapshot, copy_snapshot, export_throttled, newest_snapshot,
         remove_snapshots_before}
     [pygmy_storage::persist::verify] {verify}
-    [pygmy_storage::query] {LedgerCursor, LedgerPage, Movement, MovementReason, OrderFilter,
-        OrderListing, OrderLocation, OrderPage, Page, ReservationFilter, Searches, UsedItemFields,
-        View, journal, search}
+    [pygmy_storage::query] {LedgerCursor, LedgerPage, Movement, MovementReason, OrderListing,
+        OrderPage, ReservationFilter, Searches, journal, search}
     [pygmy_storage::query::journal] {Entry, ImportedPosition, JournalReader, Position}
     [pygmy_storage::query::search] {Index, Listing, ListingPage, Position, QUERY_BYTES_MAX,
         QueryError, Sort, SortBy, SortKey, Words, fold}
-    [pygmy_storage::state] {Check, Effects, HASH_RING_INTERVAL, HASH_RING_LENGTH, ItemPage,
-        OrderLocation, PAGE_IDS, Packed, RECENT_CANCELLATIONS, RECENT_CHANGES, RECENT_LEDGER,
-        RECENT_ORDERS, State, packed_chunks}
+    [pygmy_storage::state] {Check, Effects, ItemPage, OrderLocation, packed_chunks}
 }
 
 aliases! {
-    pygmy_storage::Result<u64, u64> = Result<u64, u64>;
     Pair = (Vec<u8>, Vec<u8>);
     Scan<'static> = Box<dyn DoubleEndedIterator<Item = pygmy_storage::Result<Pair>> + 'static>;
     Scratch = (Box<dyn Write + Send>, Box<dyn Read + Send>);
@@ -114,9 +109,7 @@ aliases! {
 }
 
 constants! {
-    usize = pygmy_storage::apply::BATCH_REFUSALS_MAX;
     usize = pygmy_storage::apply::CHUNKS_PER_ENTRY;
-    usize = pygmy_storage::apply::IMPORT_REFUSALS_MAX;
     usize = pygmy_storage::disk::KEY_BYTES;
     Level = <Level>::FIRST;
     Level = <Level>::LATEST;
@@ -152,18 +145,11 @@ constants! {
     u64 = pygmy_storage::packed::CHUNK_ROWS;
     usize = pygmy_storage::query::search::QUERY_BYTES_MAX;
     [&'static str; _] = <Sort>::NAMES;
-    u64 = pygmy_storage::state::HASH_RING_INTERVAL;
-    usize = pygmy_storage::state::HASH_RING_LENGTH;
-    u64 = pygmy_storage::state::PAGE_IDS;
-    u64 = pygmy_storage::state::RECENT_CANCELLATIONS;
-    u64 = pygmy_storage::state::RECENT_CHANGES;
-    u64 = pygmy_storage::state::RECENT_LEDGER;
-    u64 = pygmy_storage::state::RECENT_ORDERS;
 }
 
 structs! {
     open Effects {items: Vec<(LogIndex, ItemId)>, reservations: Vec<ReservationId>, amendments:
-        Vec<OrderId>, customer_counts: Vec<u64>, erased: Vec<OrderId>, keys: Vec<u64>}
+        Vec<OrderId>, erased: Vec<OrderId>}
     open Record {level: Level, bytes: Vec<u8>}
     open Space {free_bytes: u64, total_bytes: u64}
     open AbsentFields {title: bool, topic: bool, price: bool}
@@ -325,16 +311,14 @@ structs! {
     open LedgerPage {rows: Vec<Movement>, next: Option<LedgerCursor>}
     open Movement {delta: i64, reason: MovementReason, reference: Option<Arc<str>>, order:
         Option<OrderId>, reservation: Option<ReservationId>, index: LogIndex, at_ms: LogTimeMs}
-    open OrderFilter {item: Option<ItemId>, customer: Option<String>, reference: Option<String>,
-        status: Option<OrderStatus>, label: Option<String>, from_ms: Option<LogTimeMs>, to_ms:
-        Option<LogTimeMs>}
+    open OrderFilter {item: Option<ItemId>, status: Option<OrderStatus>, from_ms: Option<LogTimeMs>,
+        to_ms: Option<LogTimeMs>}
     open OrderListing {filter: OrderFilter, customer_contains: Option<String>, fulfillment:
         Option<Fulfillment>, newest_first: bool}
     open OrderPage {rows: Vec<FullOrder>, next_after: Option<OrderId>}
-    open Page<u64> {rows: Vec<Arc<u64>>, next_after: Option<u64>}
     open ReservationFilter {status: Option<String>, customer: Option<String>, reference:
         Option<String>, is_short: Option<bool>}
-    open View {state: State, history: Arc<History>}
+    open View {history: Arc<History>}
     open Entry {kind: EntryKind, order: OrderId, money: Money, currency: Option<Currency>, index:
         LogIndex, at_ms: LogTimeMs}
     open Listing {topic: Option<String>, words: Option<Words>, in_stock: Option<bool>,
@@ -348,10 +332,6 @@ structs! {
 }
 
 enums! {
-    growing pygmy_storage::Error {Io {context: String, source: std::io::Error}, Corrupt {what:
-        String, detail: String}, UnknownFormat {what: String, version: u8}, TooLarge {what: String,
-        bytes: usize, limit: usize}, Locked {path: String}, Failed {detail: String}, Replaced {path:
-        String}, Gone {what: &'static str}}
     growing Key {Meta, ItemPage {0: u64}, Orders {0: u64}, Ledger {0: u64}, Keys {0: u64},
         OrderSummary {0: u64}, LedgerSummary {0: u64}, ReservationPage {0: u64}, Cancellations {0:
         u64}, Changes {0: u64}, AmendmentPage {0: u64}, ErasedData {0: u64}, LogEntries {0: u64},
@@ -449,21 +429,19 @@ enums! {
         ItemId}}
     growing Origin {Empty, Checkpoint, Snapshot {damage: Vec<String>}, Lost {damage: Vec<String>}}
     growing MovementReason {Sold, Stock {0: StockReason}}
-    growing OrderLocation {Missing, InMemory {0: Arc<Order>}, InHistory {row: u64, erased:
-        PersonalFields}}
+    growing OrderLocation {InMemory {0: Arc<Order>}, InHistory {row: u64, erased: PersonalFields}}
     growing QueryError {TooLong, TooManyWords}
     growing SortBy {Id, Title, Price, Updated}
     growing SortKey {Number {0: u64}, Text {0: String}}
 }
 
 traits! {
-    [Debug + Display + std::error::Error + Send + Sync] for pygmy_storage::Error;
-    [From<pygmy_storage::Error>] for std::io::Error;
     [Debug + Default + Send + Sync] for ApplyState, ChunkIndex, CarryOver, Searches;
-    [Clone + Debug + Default + Eq + PartialEq + Send + Sync] for Effects, DirtyPages, OrderFilter,
-        OrderListing, OrderPage, ReservationFilter, Listing;
+    [Clone + Debug + Default + Eq + PartialEq + Send + Sync] for DirtyPages, OrderListing,
+        OrderPage, ReservationFilter, Listing;
+    [From<OrderFilter>] for OrderListing;
     [Send + Sync] for Added<2>, Packer, Since<2>;
-    [Clone + Debug + Default + Send + Sync] for Batch, Sequence<u64>, State;
+    [Clone + Debug + Default + Send + Sync] for Batch, Sequence<u64>;
     [Debug + Send + Sync + Volume] for DirVolume;
     [Clone + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for Filter,
         ChangeOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, CancelOrder, Cancellation,
@@ -471,14 +449,16 @@ traits! {
         LineSku, OrderChange, Outcome, PlaceOrderOfBatch, PlaceOrders, PriceHistory, Proposal,
         PutItems, Registered, RegistryChange, Reservation, ReservationChange, Shipment, Token,
         TokenChange, Chunk<u64>, Summary, ItemPage;
+    [From<&'static AmendOrder> + From<&'static CancelOrder> + From<&'static ReturnUnits>] for
+        ChangeOrder;
+    [From<Arc<str>>] for LineSku;
     [Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync] for Key;
     [Clone + Copy + Debug + Default + DeserializeOwned + Display + Eq + Hash + Ord + PartialEq +
         PartialOrd + Send + Serialize + Sync] for Level;
     [Debug + Default + Engine + Send + Sync] for MemoryEngine;
     [Clone + Debug + Default + Send + Sync + Volume] for MemoryVolume;
     [Clone + Debug + Eq + PartialEq + Send + Sync] for Record, ChangePage, Changes, FullOrder,
-        Prices, Contents, Header, Origin, LedgerPage, Movement, Page<u64>, Entry, ListingPage,
-        Words, Check;
+        Prices, Contents, Header, Origin, LedgerPage, Movement, Entry, ListingPage, Words, Check;
     [Debug + Engine + Send + Sync] for SledEngine, WalEngine;
     [Clone + Copy + Debug + Eq + PartialEq + Send + Sync] for Space, BatchResult<'static>,
         Fulfillment, PricePeriod, Correction, LedgerCursor, MovementReason;
@@ -491,8 +471,7 @@ traits! {
         Metadata, OrderLine, OrdersImported, PastChange, PastLine, PastOrder, PatchItem, PlaceOrder,
         PlaceOrderLine, Policy, PutItem, PutItemsRow, RefundSubject, Registry, ReplaceLines,
         Reserve, Return, ReturnUnits, Revision, Sold, Tokens;
-    [From<&'static AmendOrder> + From<&'static CancelOrder> + From<&'static ReturnUnits>] for
-        ChangeOrder;
+    [FromIterator<(String, String)>] for Metadata;
     [Clone + Copy + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for Change,
         ChangeAction, ChargedLine, Currency, EntryKind, ErasedOrder, Event, ImportStock, KeyClaim,
         OpenLine, OrderStatus, PriceSpan, RecordedSale, RefusedLine, ReservationStatus, SoldLine,
@@ -505,15 +484,12 @@ traits! {
         LedgerRow, Order;
     [Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync] for LineProgress,
         UsedItemFields, Packed, Sort, SortBy;
-    [From<Arc<str>>] for LineSku;
-    [FromIterator<(String, String)>] for Metadata;
     [Clone + Debug + DeserializeOwned + Display + Eq + std::error::Error + PartialEq + Send +
         Serialize + Sync] for PastRefusal, Rejection, TokenRefusal, WrongState;
     [From<Rejection>] for PastRefusal;
     [From<RefusedLine> + From<WrongState>] for Rejection;
     [Debug + Send + Sync] for History, Pin, StateCopy, StateStore, JournalReader<'static>;
-    [From<OrderFilter>] for OrderListing;
-    [Clone + Debug + Send + Sync] for OrderLocation, View, Index;
+    [Clone + Debug + Send + Sync] for Index;
     [From<OrderPage>] for Page<Order>;
     [Clone + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync] for
         pygmy_storage::query::search::Position, SortKey;
@@ -522,14 +498,6 @@ traits! {
 }
 
 functions! {
-    (<pygmy_storage::Error>) {
-        fn io(context: impl Into<String>, source: std::io::Error) -> pygmy_storage::Error;
-        fn corrupt(what: impl Into<String>, detail: impl Into<String>) -> pygmy_storage::Error;
-        fn is_full(this: &pygmy_storage::Error) -> bool;
-        fn is_missing(this: &pygmy_storage::Error) -> bool;
-        fn bad_sector_as_damage(this: pygmy_storage::Error) -> pygmy_storage::Error;
-        fn is_damage(this: &pygmy_storage::Error) -> bool;
-    }
     (<ApplyState>) {
         fn new(state: State) -> ApplyState;
         fn state(this: &ApplyState) -> &State;
@@ -1049,7 +1017,6 @@ functions! {
         fn item_with_sku['s](this: &'s View, sku: &str) -> Option<&'s Arc<Item>>;
         fn items(this: &View, topic: Option<&str>, after: Option<ItemId>, limit: usize) ->
             Page<Item>;
-        fn topics(this: &View) -> impl Iterator<Item = (&str, usize)>;
         fn reservation(this: &View, id: ReservationId) -> Option<&Arc<Reservation>>;
         fn prices(this: &View, id: ItemId) -> Option<Prices>;
         fn changes(this: &View, after: LogIndex, limit: usize) -> pygmy_storage::Result<Changes>;
@@ -1086,30 +1053,20 @@ functions! {
     (<State>) {
         fn item(this: &State, id: ItemId) -> Option<&Arc<Item>>;
         fn item_with_sku['s](this: &'s State, sku: &str) -> Option<&'s Arc<Item>>;
-        fn item_count(this: &State) -> usize;
-        fn has_sold_out(this: &State) -> bool;
-        fn has_skus(this: &State) -> bool;
-        fn change_count(this: &State) -> u64;
         fn changes_are_in_memory(this: &State, after: LogIndex) -> bool;
         fn changes_complete_after(this: &State) -> LogIndex;
         fn policy(this: &State) -> &Policy;
         fn stock_policy(this: &State) -> StockPolicy;
-        fn policy_is_set(this: &State) -> bool;
         fn policy_index(this: &State) -> Option<LogIndex>;
-        fn maintenance(this: &State) -> bool;
         fn registry(this: &State) -> &Arc<Registry>;
         fn tokens(this: &State) -> &Arc<Tokens>;
         fn level(this: &State) -> Level;
         fn purge_index(this: &State) -> Option<LogIndex>;
         fn counted_units(this: &State, item: ItemId, customer: &str) -> u64;
         fn reservation_count(this: &State) -> ReservationId;
-        fn held_count(this: &State) -> u64;
         fn next_expiry_ms(this: &State) -> Option<LogTimeMs>;
-        fn key_count(this: &State) -> u64;
         fn shortened_key_retention_ms(this: &State) -> Option<LogTimeMs>;
         fn order_count(this: &State) -> OrderId;
-        fn open_order_count(this: &State) -> u64;
-        fn has_cancellations(this: &State) -> bool;
         fn next_order_number(this: &State) -> OrderId;
         fn order_fields(this: &State) -> UsedFields;
         fn find_order(this: &State, id: OrderId) -> OrderLocation;
@@ -1118,11 +1075,8 @@ functions! {
         fn status_of(this: &State, order: &Order) -> OrderStatus;
         fn order_status(this: &State, id: OrderId) -> Option<OrderStatus>;
         fn applied(this: &State) -> Option<LogIndex>;
-        fn raft(this: &State) -> &[u8];
-        fn set_raft(this: &mut State, bytes: Arc<[u8]>) -> ();
         fn log_time_ms(this: &State) -> LogTimeMs;
         fn hash_ring(this: &State) -> impl Iterator<Item = (LogIndex, u128)> + '_;
-        fn state_hash(this: &State) -> u128;
         fn evict_packed(this: &mut State, packed: Packed) -> ();
     }
     (pygmy_storage::state) {
