@@ -24,7 +24,7 @@ IMAGE ?= localhost/pygmy
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
-	vendure-check cost cost-record manual-check
+	vendure-check cost cost-record manual-check deny-check
 
 help:
 	@echo "Run a cluster:"
@@ -50,6 +50,7 @@ help:
 	@echo "make doc-check                          only the documentation of the code"
 	@echo "make fix                                format, and apply the suggestions of the lints"
 	@echo "make msrv-check                         compile with the oldest supported Rust"
+	@echo "make deny-check                         check the dependencies against deny.toml"
 	@echo "make api-check                          compile a program that names every released Rust item"
 	@echo
 	@echo "Check with faults:"
@@ -124,6 +125,9 @@ fix:
 
 msrv-check:
 	scripts/check/msrv-check.sh
+
+deny-check:
+	scripts/check/deny-check.sh
 
 api-check:
 	cargo check --package pygmy-released-client
