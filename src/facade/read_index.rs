@@ -7,7 +7,7 @@
 //! 2. the change feed has delivered every change up to that index, and
 //! 3. none of these changes concerns the item.
 //!
-//! The proof for the read index is in `raft/src/node/read_index.rs`. This module keeps its first
+//! The proof for the read index is in `raft/src/node/requests/read_index.rs`. This module keeps its first
 //! premise: the round begins after the reads that it serves. So [`run`] takes the reads from the
 //! queue before it requests the index, and an index from any other reply is never used for them.
 //!

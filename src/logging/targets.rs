@@ -3,13 +3,19 @@
 //! The target of an event is the path of its module, which begins with the name of its crate.
 
 /// The released target of a module, and its target now. A module precedes those that it contains.
-const MOVED: [(&str, &str); 6] = [
+const MOVED: [(&str, &str); 12] = [
     ("pygmy::facade", "pygmy_facade"),
     ("pygmy::http", "pygmy_http"),
     ("pygmy::http::node", "pygmy_rest"),
     ("pygmy::http::node", "pygmy_rest::handlers"),
     ("pygmy::table", "pygmy_table"),
     ("pygmy_raft::network", "pygmy_raft::peer"),
+    ("pygmy_raft::node", "pygmy_raft::node::health"),
+    ("pygmy_raft::node", "pygmy_raft::node::integrity"),
+    ("pygmy_raft::node", "pygmy_raft::node::leadership"),
+    ("pygmy_raft::node", "pygmy_raft::node::membership"),
+    ("pygmy_raft::node", "pygmy_raft::node::requests"),
+    ("pygmy_raft::node", "pygmy_raft::node::upkeep"),
 ];
 
 /// A filter, after a copy of each of its directives for the modules that have moved.

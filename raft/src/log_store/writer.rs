@@ -328,7 +328,7 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
         }
         if let Some((&first, _)) = self.records.range(..=upto.index).next() {
             match format::blank_purged(self.engine, &mut self.batch, first, upto.index) {
-                // `node::log_scrub` finds it, and purges the whole record.
+                // `node::upkeep::log_scrub` finds it, and purges the whole record.
                 Err(error) if error.is_damage() => {}
                 blanked => blanked?,
             }

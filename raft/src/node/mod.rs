@@ -1,51 +1,14 @@
 //! One member of the cluster: start and stop, writes, reads, status, and background tasks.
 
-mod address_change;
-mod admission;
-mod archive;
-mod background;
-mod backup;
-mod bootstrap;
-mod clock;
-mod clock_check;
-mod cluster_events;
-mod commit_probe;
-mod control;
-mod demotion;
-mod disk;
-mod divergence;
-mod election_timeout;
-mod exclusion;
-mod fast_failover;
-mod forward;
-mod heartbeat;
-mod leader_search;
-mod leadership_transfer;
-mod level;
-mod log_scrub;
-mod log_time;
+mod health;
+mod integrity;
+mod leadership;
 mod membership;
-mod metrics;
-mod old_copy;
-mod old_records;
-mod pacing;
-mod purge;
-mod purge_status;
-mod read;
-mod read_index;
-mod reconfiguration;
-mod recovery;
-mod scrub;
-mod search_index;
-mod service;
-mod snapshot_receiver;
-mod staleness;
+mod requests;
 mod start;
 mod start_error;
-mod status;
-mod survey;
+mod upkeep;
 mod warnings;
-mod write;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -85,15 +48,15 @@ use crate::{
 };
 
 pub use self::{
-    backup::Backup,
-    control::PrepareRestart,
-    level::{MemberVersion, RaiseError},
-    metrics::{MemberMetrics, NodeMetrics},
-    purge_status::MemberPurge,
-    read::{Freshness, ReadError},
+    health::level::{MemberVersion, RaiseError},
+    health::metrics::{MemberMetrics, NodeMetrics},
+    health::status::{ClusterStatus, NodeStatus},
+    health::survey::MemberHealth,
+    membership::control::PrepareRestart,
+    requests::read::{Freshness, ReadError},
     start_error::StartError,
-    status::{ClusterStatus, NodeStatus},
-    survey::MemberHealth,
+    upkeep::backup::Backup,
+    upkeep::purge_status::MemberPurge,
 };
 
 /// The settings of a node.
@@ -197,23 +160,23 @@ pub struct Node<E: Environment, T: Transport> {
     started: InstantOf<TypeConfig<E>>,
     /// Identifies this process in the times that it sends to leaders.
     process: u64,
-    contact: staleness::LeaderContact,
+    contact: leadership::staleness::LeaderContact,
     /// How the last leader lost leadership, until the next leader is logged.
-    leader_exit: Mutex<Option<(NodeId, cluster_events::LeaderExit)>>,
+    leader_exit: Mutex<Option<(NodeId, leadership::cluster_events::LeaderExit)>>,
     refusals: Arc<LogThrottle<E>>,
     quorum: Arc<QuorumContact<E>>,
     /// Whether the state is at least as new as any that this node showed before it was restarted.
     recovered: AtomicBool,
     draining: AtomicBool,
-    control: control::ControlState,
-    /// The queue of [`read_index::run_rounds`]. When one of these three queues is full, the request
+    control: membership::control::ControlState,
+    /// The queue of [`requests::read_index::run_rounds`]. When one of these three queues is full, the request
     /// fails as overloaded.
-    read_index: mpsc::Sender<read_index::PendingRead>,
-    /// The queue of [`write::run_submitter`].
-    submit: mpsc::Sender<write::Submitted<E>>,
-    /// The queue of [`forward::run_forwarder`].
-    forward: mpsc::Sender<forward::Forward>,
-    incoming: tokio::sync::Mutex<Option<snapshot_receiver::Incoming>>,
+    read_index: mpsc::Sender<requests::read_index::PendingRead>,
+    /// The queue of [`requests::write::run_submitter`].
+    submit: mpsc::Sender<requests::write::Submitted<E>>,
+    /// The queue of [`requests::forward::run_forwarder`].
+    forward: mpsc::Sender<requests::forward::Forward>,
+    incoming: tokio::sync::Mutex<Option<integrity::snapshot_receiver::Incoming>>,
     /// When the last restock was due.
     restocked: Mutex<Option<InstantOf<TypeConfig<E>>>>,
     /// The index at which a snapshot was last requested, and when.
@@ -221,26 +184,26 @@ pub struct Node<E: Environment, T: Transport> {
     last_backup: Mutex<Option<SystemTime>>,
     archive: Mutex<Option<Progress>>,
     has_archive_fault: AtomicBool,
-    disk: disk::Disk,
-    scrub: scrub::Scrub<E>,
-    purge: purge::Purge,
-    pacing: pacing::Pacing,
+    disk: health::disk::Disk,
+    scrub: upkeep::scrub::Scrub<E>,
+    purge: upkeep::purge::Purge,
+    pacing: requests::pacing::Pacing,
     /// Held during a fast fail-over.
     failover_running: tokio::sync::Mutex<()>,
-    versions: Mutex<level::MemberVersions<E>>,
-    clock: clock::LogClock<E>,
+    versions: Mutex<health::level::MemberVersions<E>>,
+    clock: health::clock::LogClock<E>,
     warnings: warnings::Warnings<E>,
-    answers: Mutex<survey::Answers>,
-    start_check: admission::StartCheck,
+    answers: Mutex<health::survey::Answers>,
+    start_check: integrity::admission::StartCheck,
     /// The members that found no other process of this member at its last announcement.
     move_witnesses: Mutex<BTreeSet<NodeId>>,
     /// Why this node must not take part in the cluster any more.
-    excluded: OnceLock<exclusion::Exclusion>,
+    excluded: OnceLock<integrity::exclusion::Exclusion>,
     /// The members that have reported their exclusion, each with the reason.
     excluded_members: Mutex<BTreeMap<NodeId, String>>,
     /// The index of the newest committed membership that this node was told of.
     told_membership: AtomicU64,
-    comparison: divergence::Comparison,
+    comparison: integrity::divergence::Comparison,
     /// Whether this node has joined to become a voter, and still requests its promotion.
     is_joining: AtomicBool,
     /// Held while the membership is changed.

@@ -20,10 +20,15 @@ use pygmy_storage::{
 use tokio::sync::mpsc;
 
 use super::{
-    Node, Settings, Timing, address_change, background, bootstrap, clock, cluster_events, disk,
-    election_timeout, exclusion, forward, heartbeat, leadership_transfer, level, membership,
-    read_index, recovery, snapshot_receiver, staleness, start_error::StartError, survey, warnings,
-    write,
+    Node, Settings, Timing,
+    health::{clock, disk, level, survey},
+    integrity::{exclusion, recovery, snapshot_receiver},
+    leadership::{cluster_events, election_timeout, heartbeat, leadership_transfer, staleness},
+    membership::{address_change, bootstrap, joins},
+    requests::{forward, read_index, write},
+    start_error::StartError,
+    upkeep::background,
+    warnings,
 };
 use crate::{
     credentials::{Credentials, SecretProof},
@@ -86,9 +91,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let quorum = Arc::<QuorumContact<E>>::default();
         let refusals = Arc::<LogThrottle<E>>::default();
         let transport = AddressBook::new(transport);
-        let awaits_promotion = membership::awaits_promotion(&*volume)?;
-        let comparison = super::divergence::Comparison::load(&*volume)?;
-        let purge = super::purge::Purge::load(&*volume)?;
+        let awaits_promotion = joins::awaits_promotion(&*volume)?;
+        let comparison = super::integrity::divergence::Comparison::load(&*volume)?;
+        let purge = super::upkeep::purge::Purge::load(&*volume)?;
         let network = PeerNetworkFactory::new(
             transport.clone(),
             credentials.clone(),
@@ -97,7 +102,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             quorum.clone(),
             refusals.clone(),
         );
-        let scrub = super::scrub::Scrub::new(network.snapshots());
+        let scrub = super::upkeep::scrub::Scrub::new(network.snapshots());
         let stored = read_views.head().map(|head| head.membership.clone()).unwrap_or_default();
         let stored = stored.nodes().map(|(_, member)| member.clone()).collect();
         let round_trip = election_timeout::longest_round_trip(&transport, &settings, stored).await;
@@ -134,14 +139,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             incoming: tokio::sync::Mutex::new(None),
             restocked: Mutex::new(None),
             snapshot_requested: Mutex::default(),
-            control: super::control::ControlState::default(),
+            control: super::membership::control::ControlState::default(),
             last_backup: Mutex::default(),
             archive: Mutex::default(),
             has_archive_fault: AtomicBool::new(false),
             disk: disk::Disk::default(),
             scrub,
             purge,
-            pacing: super::pacing::Pacing::default(),
+            pacing: super::requests::pacing::Pacing::default(),
             failover_running: tokio::sync::Mutex::new(()),
             versions: Mutex::default(),
             clock: clock::LogClock::new(),
@@ -177,8 +182,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(TypeConfig::<E>::spawn(background::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run_hang_check(weak.clone())));
-        drop(TypeConfig::<E>::spawn(super::scrub::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(super::log_scrub::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(super::upkeep::scrub::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(super::upkeep::log_scrub::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(election_timeout::run(weak.clone(), timing)));
@@ -187,7 +192,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(TypeConfig::<E>::spawn(recovery::await_recovery(weak.clone())));
         drop(TypeConfig::<E>::spawn(address_change::run(weak.clone())));
         if awaits_promotion {
-            drop(TypeConfig::<E>::spawn(membership::run_promotion(weak)));
+            drop(TypeConfig::<E>::spawn(joins::run_promotion(weak)));
         }
         Ok(node)
     }
@@ -226,7 +231,7 @@ fn identify<E: Environment, T: Transport>(
         if settings.join {
             let stays_learner = settings.learner;
             let (cluster, node_id) = bootstrap::join::<E, T>(settings, transport).await?;
-            membership::set_awaits_promotion(&*volume, !stays_learner)?;
+            joins::set_awaits_promotion(&*volume, !stays_learner)?;
             Identity { name, node_id, cluster, level: Level::FIRST }.store(&*volume)?;
             tracing::info!(%cluster, node_id, "joined the cluster as a new member");
             return Ok(NodeIds { node_id, cluster: Some(cluster) });
@@ -305,7 +310,7 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         quorum_loss_probe_interval: Some(election_max * 6),
         // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
-        // Must be off: premise 4 of `node::read_index`. With the line above, replicas would
+        // Must be off: premise 4 of `node::requests::read_index`. With the line above, replicas would
         // diverge: a restored leader continues in its old term, and gives the log ids of entries
         // that it had sent but not synced to new entries.
         enable_leader_restore: Some(sabotage::active(sabotage::LEADER_RESTORE)),

@@ -141,3 +141,8 @@ impl<E: Environment> QuorumContact<E> {
 pub(crate) fn is_quorum(voters: &[BTreeSet<NodeId>], is_counted: impl Fn(NodeId) -> bool) -> bool {
     voters.iter().all(|all| all.iter().filter(|id| is_counted(**id)).count() * 2 > all.len())
 }
+
+/// Whether some members are a majority of each configuration.
+pub(crate) fn has_quorum(voters: &[BTreeSet<NodeId>], members: &BTreeSet<NodeId>) -> bool {
+    is_quorum(voters, |id| members.contains(&id))
+}

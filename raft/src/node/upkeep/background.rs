@@ -1,0 +1,233 @@
+//! Periodic background work: checkpoints, snapshots, log purges, and the leader's own writes (the
+//! initial policy, ticks of log time, restocking).
+//!
+//! The checks peek at the state, because a read view makes the next entries copy what they change.
+
+use std::{
+    sync::{PoisonError, Weak},
+    time::Duration,
+};
+
+use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::{
+    model::{Command, Currency, Policy},
+    state::State,
+};
+
+use crate::{
+    environment::Environment,
+    node::Node,
+    peer::Transport,
+    proposal::{Proposed, WriteError},
+    state_machine::StateMachine,
+    types::TypeConfig,
+};
+
+/// The interval of checks for due work.
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// The most entries of one purge. It blocks the log writer for a few milliseconds; a purge of a
+/// million entries would block it for 250 ms.
+pub(in crate::node) const PURGE_ENTRIES_MAX: u64 = 20_000;
+/// The time after which an unfinished snapshot is requested again: there may have been no disk
+/// space for it.
+const SNAPSHOT_RETRY: Duration = Duration::from_secs(60);
+/// The longest series of ticks. The other background work waits for its end.
+const TICKING_MAX: Duration = Duration::from_secs(1);
+/// The timeout of the leader's own writes.
+const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Shown while `key_limit` shortens the retention of idempotency keys.
+const KEYS_REMOVED_EARLY: &str = "idempotency keys are removed before key_retention_hours, because \
+    more than key_limit are in use; raise key_limit with `pygmy policy set`";
+
+/// Runs until the node is dropped or its Raft core has stopped.
+pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let mut keys_logged = false;
+    loop {
+        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
+        let Some(node) = node.upgrade() else { return };
+        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            return;
+        }
+        node.drive_checkpoint().await;
+        node.drive_snapshot().await;
+        node.drive_purge();
+        node.forget_source().await;
+        if node.is_leader() {
+            node.set_initial_policy().await;
+            node.leave_joint_consensus().await;
+            node.tick().await;
+            node.restock().await;
+            node.check_key_retention(&mut keys_logged);
+        }
+    }
+}
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    async fn drive_checkpoint(&self) {
+        let driven = self
+            .raft
+            .with_state_machine(|machine: &mut StateMachine<E>| {
+                let driven = machine.drive_checkpoint();
+                Box::pin(async move { driven })
+            })
+            .await;
+        if let Ok(Err(error)) = driven {
+            // The log still has all entries. But a disk that fails for the state cannot be trusted
+            // with the log either.
+            tracing::error!(%error, "a checkpoint failed; this node must stop");
+            self.shut_down_core().await;
+        }
+    }
+
+    /// Builds a snapshot after enough new entries, by number or by bytes, and purges the log up to
+    /// some distance below it. openraft's own policy is off, because it can purge entries that are
+    /// not applied yet.
+    async fn drive_snapshot(&self) {
+        let status = self.status();
+        let applied = status.applied_index.unwrap_or(0);
+        let snapshot = status.snapshot_index.unwrap_or(0);
+        // A snapshot would copy the damaged history, and its rebuild needs the log.
+        if self.history_damage().is_some() {
+            return;
+        }
+        if self.snapshot_is_due(applied, snapshot) {
+            if let Err(error) = self.raft.trigger().snapshot().await {
+                tracing::warn!(%error, "the Raft core stopped before a snapshot");
+            }
+            return;
+        }
+        // Purge only entries that both a synced snapshot and a synced checkpoint cover, and keep
+        // the newest of these for lagging followers and the archive. The limit of bytes has the
+        // last word.
+        let covered = snapshot.min(self.read_views.checkpointed().saturating_sub(1));
+        let limit = self.settings.log_limit_bytes;
+        let mut lagging = self.members_up();
+        lagging.retain(|_, acknowledged| *acknowledged < Some(applied));
+        let upto = covered
+            .saturating_sub(self.settings.keep_log_entries)
+            .min(self.scrub.transfers.needed_after(&lagging).unwrap_or(u64::MAX))
+            .min(self.archived_index())
+            .max(self.log.index_before(limit / 4).min(covered));
+        let purged = status.purged_index.unwrap_or(0);
+        // Purge in steps, because each purge writes a record. The steps are short, because a purge
+        // blocks the log writer.
+        let step = (self.settings.snapshot_entries / 8).clamp(1, PURGE_ENTRIES_MAX);
+        let bytes = self.log.bytes_after(purged).saturating_sub(self.log.bytes_after(upto));
+        if (upto >= purged + step || (upto > purged && bytes >= limit / 16))
+            && let Err(error) =
+                self.raft.trigger().purge_log(upto.min(purged + PURGE_ENTRIES_MAX)).await
+        {
+            tracing::warn!(%error, "the Raft core stopped before a purge");
+        }
+    }
+
+    /// Whether a snapshot is due. If so, records the request.
+    fn snapshot_is_due(&self, applied: u64, snapshot: u64) -> bool {
+        let now = TypeConfig::<E>::now();
+        let mut last = self.snapshot_requested.lock().unwrap_or_else(PoisonError::into_inner);
+        let requested = match *last {
+            Some((index, at)) if now - at < SNAPSHOT_RETRY => index.max(snapshot),
+            _ => snapshot,
+        };
+        // While it is unknown which replica is right, a member that returns should get the log or
+        // an earlier snapshot, and decide. The limit of bytes has the last word.
+        let due = (applied.saturating_sub(requested) >= self.settings.snapshot_entries
+            && !self.comparison.is_disputed())
+            || (applied > requested
+                && self.log.bytes_after(requested) >= self.settings.log_limit_bytes / 2);
+        if due {
+            *last = Some((applied, now));
+        }
+        due
+    }
+
+    /// Sets the initial feature level and policy of a new cluster.
+    async fn set_initial_policy(&self) {
+        if self.read_views.peek(State::policy_is_set) != Some(false) {
+            return;
+        }
+        self.set_initial_level().await;
+        let mut policy = self.settings.policy.clone();
+        // A client may have set other decimals already. With items, each attempt would be refused.
+        let decimals = Currency::decimals_of(self.view().state.policy().currency);
+        if decimals != Currency::DECIMALS_DEFAULT {
+            policy.currency = None;
+        }
+        let proposed = Proposed { key: None, command: Command::SetPolicy(policy.clone()) };
+        let mut set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
+        if matches!(set, Err(WriteError::LevelTooLow(_))) {
+            tracing::warn!(
+                "a member of an earlier version does not know the currency of the policy; set it \
+                 after the upgrade with `pygmy policy set`"
+            );
+            let policy = Policy { currency: None, ..policy };
+            let proposed = Proposed { key: None, command: Command::SetPolicy(policy) };
+            set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
+        }
+        // After a failure the policy is still not set, so the next check retries this.
+        if let Err(error) = set {
+            tracing::debug!(%error, "setting the initial policy failed; retrying");
+        }
+    }
+
+    /// Proposes ticks while a reservation is due to expire. Each one ends some, and the writes of
+    /// clients are applied between them.
+    ///
+    /// A tick has the time of an expiry, and announces no jump. So a clock that is wrong while no
+    /// client writes leaves log time no further ahead than the reservations last.
+    async fn tick(&self) {
+        let until = TypeConfig::<E>::now() + TICKING_MAX;
+        while let Some(time) = self.log_time()
+            && let Some(Some(due_ms)) =
+                self.read_views.peek(|s| s.last_expiry_ms(time.before_jump_ms))
+            && TypeConfig::<E>::now() < until
+            && self.check_disk_space().is_ok()
+        {
+            let tick = self.write_at(due_ms, &Command::Tick);
+            // After a failure the reservation is still held, so the next check retries this.
+            if !matches!(TypeConfig::<E>::timeout(OWN_WRITE_TIMEOUT, tick).await, Ok(Some(()))) {
+                return tracing::debug!("advancing log time failed; retrying");
+            }
+        }
+    }
+
+    /// Warns while `key_limit` shortens the retention of idempotency keys: then a late retry is
+    /// applied a second time.
+    fn check_key_retention(&self, is_logged: &mut bool) {
+        let Some(kept_ms) = self.read_views.peek(State::shortened_key_retention_ms).flatten()
+        else {
+            return;
+        };
+        if !std::mem::replace(is_logged, true) {
+            tracing::warn!(kept_s = kept_ms / 1000, "{KEYS_REMOVED_EARLY}");
+        }
+        self.warnings.show(KEYS_REMOVED_EARLY.to_owned());
+    }
+
+    /// Restocks sold-out items at the interval of the policy.
+    async fn restock(&self) {
+        let interval_ms = self.read_views.peek(|state| state.policy().restock_interval_ms);
+        let Some(interval_ms) = interval_ms.flatten() else { return };
+        let now = TypeConfig::<E>::now();
+        {
+            let mut last = self.restocked.lock().unwrap_or_else(PoisonError::into_inner);
+            let restocked_at = *last.get_or_insert(now);
+            if now - restocked_at < Duration::from_millis(interval_ms) {
+                return;
+            }
+            *last = Some(now);
+        }
+        let view = self.view();
+        if !view.state.has_sold_out() || view.state.maintenance() {
+            return;
+        }
+        let proposed = Proposed { key: None, command: Command::Restock };
+        match self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
+            Ok(reply) => tracing::info!(outcome = ?reply.applied.outcome, "restocked"),
+            Err(error) => {
+                tracing::warn!(%error, "restocking failed; retrying after the next interval");
+            }
+        }
+    }
+}
