@@ -246,20 +246,24 @@ fn storage_layers_point_one_way() {
 
 /// The compiler then keeps all other code from writing them.
 #[test]
-fn parts_of_state_have_private_fields() {
+fn parts_have_private_fields() {
     let mut sources = sources();
-    sources.retain(|file, _| file.starts_with("storage/src/state/"));
+    let folders = ["storage/src/state/", "raft/src/node/"];
+    sources.retain(|file, _| folders.iter().any(|folder| file.starts_with(folder)));
     let visible_fields = |name: &str| -> Vec<&str> {
         let start = format!(" struct {name} {{\n");
         let found = sources.values().find_map(|text| text.split_once(&start));
-        let (_, fields) = found.unwrap_or_else(|| panic!("{name} is no part of the state"));
+        let (_, fields) = found.unwrap_or_else(|| panic!("{name} is no part"));
         let fields = fields.lines().take_while(|line| *line != "}");
         fields.filter(|line| line.trim_start().starts_with("pub")).collect()
     };
     let parts = visible_fields("State");
     assert!(parts.len() >= 6, "{parts:?}");
-    for part in parts {
-        let (_, name) = part.trim_end_matches(',').split_once(": ").expect("a field has a type");
+    let types = parts.iter().map(|part| part.trim_end_matches(',').split(": ").nth(1).unwrap());
+    let generic =
+        ["Requests", "Leadership", "Health", "Upkeep"].map(|p| format!("{p}<E: Environment>"));
+    let of_node = generic.iter().map(String::as_str).chain(["Standing", "Membership", "Integrity"]);
+    for name in types.chain(of_node) {
         assert_eq!(visible_fields(name), [""; 0], "only the methods of {name} write its fields");
     }
 }

@@ -377,8 +377,8 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             }
             Err(error) => return Err(error.into()),
         }
-        // openraft stops without a snapshot. `node::upkeep::scrub` rebuilds the file from this state or a
-        // later one.
+        // openraft stops without a snapshot. `node::upkeep::scrub` rebuilds the file from this
+        // state or a later one.
         let head = self.read_views.head()?;
         let (last_log_id, last_membership) = (head.last_applied, head.membership.clone());
         let meta = SnapshotMeta { last_log_id, last_membership };

@@ -2,7 +2,8 @@
 
 use std::{cmp::Ordering, fmt, marker::PhantomData};
 
-use openraft::{RaftTypeConfig, impls};
+use futures_util::FutureExt;
+use openraft::{RaftTypeConfig, impls, type_config::TypeConfigExt};
 
 // Programs of 0.1.0 import these from here.
 #[doc(hidden)]
@@ -38,6 +39,11 @@ impl<E: Environment> RaftTypeConfig for TypeConfig<E> {
     where
         T: openraft::OptionalSend + 'static;
     type ErrorSource = impls::BoxedErrorSource;
+}
+
+/// Runs a task to its end. The box lets all tasks share the generated code of the runtime.
+pub(crate) fn spawn<E: Environment>(task: impl Future<Output: Send + 'static> + Send + 'static) {
+    drop(TypeConfig::<E>::spawn(task.boxed()));
 }
 
 // Implemented by hand: derives would require the same traits of the environment, which is only a

@@ -104,10 +104,10 @@ pub struct LogStats {
 
 /// The vote, commit index and membership that the Raft core has passed to the log.
 ///
-/// Premise 5 of `node::requests::read_index`: the log records each of them before any other node can
-/// learn it. The core saves a vote before it sends it, and saves the commit index before it applies
-/// the entries. It can send the commit index to followers earlier; `peer::commit_index` records
-/// that one before it is sent.
+/// Premise 5 of `node::requests::read_index`: the log records each of them before any other node
+/// can learn it. The core saves a vote before it sends it, and saves the commit index before it
+/// applies the entries. It can send the commit index to followers earlier; `peer::commit_index`
+/// records that one before it is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Promised {
     /// The newest vote. It may not be synced yet.
@@ -140,8 +140,8 @@ impl<E: Environment> LogStore<E> {
         // Both channels are unbounded, because the Raft core must not block on the disk. The writes
         // in flight bound them: on the leader, each append belongs to clients that wait for a
         // reply; on a follower, to one of a few calls in flight. While a leader's own disk hangs,
-        // the other members still commit its entries. So `node::health::disk` checks `writer_lags` and
-        // `pending_write`, and the leader refuses writes.
+        // the other members still commit its entries. So `node::health::disk` checks `writer_lags`
+        // and `pending_write`, and the leader refuses writes.
         let (ops, queued) = mpsc::unbounded_channel();
         let (batches, coalesced) = mpsc::unbounded_channel();
         // Both tasks end when the last handle of the log store is dropped.
@@ -424,8 +424,8 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         // Written together with the next operation, and not synced by itself: after a crash
-        // `node::integrity::recovery` waits until a lost commit index is known again. Waking the writer for it
-        // would double the number of its batches.
+        // `node::integrity::recovery` waits until a lost commit index is known again. Waking the
+        // writer for it would double the number of its batches.
         self.shared.cache().committed = committed;
         Ok(())
     }

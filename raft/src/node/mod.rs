@@ -1,22 +1,23 @@
-//! One member of the cluster: start and stop, writes, reads, status, and background tasks.
+//! One member of the cluster.
+//!
+//! [`Node`] has what all its parts use: the Raft core, the log, the state and the network. Each
+//! folder is one part, whose fields are private to it. `requests` has the path of a write and a
+//! read, and `standing` says whether the member may vote and serve.
 
 mod health;
 mod integrity;
 mod leadership;
 mod membership;
 mod requests;
+mod standing;
 mod start;
 mod start_error;
 mod upkeep;
 mod warnings;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::{
-        Arc, Mutex, OnceLock,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
-    time::{Duration, SystemTime},
+    sync::{Arc, Weak},
+    time::Duration,
 };
 
 use openraft::{
@@ -29,34 +30,30 @@ use pygmy_storage::{
     model::Policy,
     query::View,
 };
-use tokio::sync::mpsc;
 
 use crate::{
-    archive::Progress,
     credentials::Credentials,
     environment::{Environment, millis},
     log_store::{LogStats, LogStore},
     log_throttle::LogThrottle,
     member::{ClusterId, Member, NodeId},
-    peer::{
-        Transport, address_book::AddressBook, commit_index::SentCommitIndex,
-        match_index::MatchIndexes, quorum::QuorumContact,
-    },
+    peer::{Transport, address_book::AddressBook, match_index::MatchIndexes},
     read_view::ReadViews,
     state_machine::{CheckpointPolicy, StateMachine},
     types::TypeConfig,
 };
 
 pub use self::{
-    health::level::{MemberVersion, RaiseError},
-    health::metrics::{MemberMetrics, NodeMetrics},
-    health::status::{ClusterStatus, NodeStatus},
-    health::survey::MemberHealth,
+    health::{
+        level::{MemberVersion, RaiseError},
+        metrics::{MemberMetrics, NodeMetrics},
+        status::{ClusterStatus, NodeStatus},
+        survey::MemberHealth,
+    },
     membership::control::PrepareRestart,
     requests::read::{Freshness, ReadError},
     start_error::StartError,
-    upkeep::backup::Backup,
-    upkeep::purge_status::MemberPurge,
+    upkeep::{backup::Backup, purge_status::MemberPurge},
 };
 
 /// The settings of a node.
@@ -154,60 +151,21 @@ pub struct Node<E: Environment, T: Transport> {
     raft: Raft<TypeConfig<E>, StateMachine<E>>,
     log: LogStore<E>,
     read_views: Arc<ReadViews>,
-    commit_index: SentCommitIndex,
     match_indexes: MatchIndexes,
     transport: AddressBook<T>,
     started: InstantOf<TypeConfig<E>>,
     /// Identifies this process in the times that it sends to leaders.
     process: u64,
-    contact: leadership::staleness::LeaderContact,
-    /// How the last leader lost leadership, until the next leader is logged.
-    leader_exit: Mutex<Option<(NodeId, leadership::cluster_events::LeaderExit)>>,
     refusals: Arc<LogThrottle<E>>,
-    quorum: Arc<QuorumContact<E>>,
-    /// Whether the state is at least as new as any that this node showed before it was restarted.
-    recovered: AtomicBool,
-    draining: AtomicBool,
-    control: membership::control::ControlState,
-    /// The queue of [`requests::read_index::run_rounds`]. When one of these three queues is full, the request
-    /// fails as overloaded.
-    read_index: mpsc::Sender<requests::read_index::PendingRead>,
-    /// The queue of [`requests::write::run_submitter`].
-    submit: mpsc::Sender<requests::write::Submitted<E>>,
-    /// The queue of [`requests::forward::run_forwarder`].
-    forward: mpsc::Sender<requests::forward::Forward>,
-    incoming: tokio::sync::Mutex<Option<integrity::snapshot_receiver::Incoming>>,
-    /// When the last restock was due.
-    restocked: Mutex<Option<InstantOf<TypeConfig<E>>>>,
-    /// The index at which a snapshot was last requested, and when.
-    snapshot_requested: Mutex<Option<(u64, InstantOf<TypeConfig<E>>)>>,
-    last_backup: Mutex<Option<SystemTime>>,
-    archive: Mutex<Option<Progress>>,
-    has_archive_fault: AtomicBool,
-    disk: health::disk::Disk,
-    scrub: upkeep::scrub::Scrub<E>,
-    purge: upkeep::purge::Purge,
-    pacing: requests::pacing::Pacing,
-    /// Held during a fast fail-over.
-    failover_running: tokio::sync::Mutex<()>,
-    versions: Mutex<health::level::MemberVersions<E>>,
-    clock: health::clock::LogClock<E>,
     warnings: warnings::Warnings<E>,
-    answers: Mutex<health::survey::Answers>,
-    start_check: integrity::admission::StartCheck,
-    /// The members that found no other process of this member at its last announcement.
-    move_witnesses: Mutex<BTreeSet<NodeId>>,
-    /// Why this node must not take part in the cluster any more.
-    excluded: OnceLock<integrity::exclusion::Exclusion>,
-    /// The members that have reported their exclusion, each with the reason.
-    excluded_members: Mutex<BTreeMap<NodeId, String>>,
-    /// The index of the newest committed membership that this node was told of.
-    told_membership: AtomicU64,
-    comparison: integrity::divergence::Comparison,
-    /// Whether this node has joined to become a voter, and still requests its promotion.
-    is_joining: AtomicBool,
-    /// Held while the membership is changed.
-    membership_change: tokio::sync::Mutex<()>,
+
+    standing: standing::Standing,
+    requests: requests::Requests<E>,
+    leadership: leadership::Leadership<E>,
+    membership: membership::Membership,
+    integrity: integrity::Integrity,
+    health: health::Health<E>,
+    upkeep: upkeep::Upkeep<E>,
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
@@ -262,7 +220,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub fn leader(&self) -> Option<(NodeId, Member)> {
         let metrics = self.raft.server_metrics();
         let metrics = metrics.borrow_watched();
-        let id = metrics.current_leader.filter(|_| self.excluded.get().is_none())?;
+        let id = metrics.current_leader.filter(|_| !self.standing.is_excluded())?;
         let member = metrics.membership_config.get_node(&id)?.clone();
         Some((id, member))
     }
@@ -270,7 +228,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The leader's id, as far as this node knows.
     pub fn leader_id(&self) -> Option<NodeId> {
         let leader = self.raft.server_metrics().borrow_watched().current_leader;
-        leader.filter(|_| self.excluded.get().is_none())
+        leader.filter(|_| !self.standing.is_excluded())
     }
 
     /// Whether this node is the leader, as far as it knows.
@@ -280,12 +238,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Whether reads are served: see [`ReadError::Recovering`].
     pub fn has_recovered(&self) -> bool {
-        self.recovered.load(Ordering::Acquire) && self.excluded.get().is_none()
+        self.standing.may_serve()
     }
 
     /// Whether the node is shutting down.
     pub fn is_draining(&self) -> bool {
-        self.draining.load(Ordering::Acquire) || self.excluded.get().is_some()
+        self.standing.is_stopping() || self.standing.is_excluded()
     }
 
     /// Waits until the Raft core has stopped, and returns the reason. A node cannot work without
@@ -298,16 +256,17 @@ impl<E: Environment, T: Transport> Node<E, T> {
         loop {
             let ended = server_metrics.changed().await.is_err();
             let running = metrics.borrow_watched().running_state.clone();
-            if let (true, Some(exclusion)) = (ended || running.is_err(), self.excluded.get()) {
+            if let (true, Some(exclusion)) = (ended || running.is_err(), self.standing.exclusion())
+            {
                 return exclusion.reported::<E>().await;
             }
             if let Err(fatal) = running {
                 let stopped = || format!("the Raft core has stopped: {fatal}");
-                return self.disk.fault().unwrap_or_else(stopped);
+                return self.health.disk().fault().unwrap_or_else(stopped);
             }
             if ended {
                 let stopped = || "the Raft core has stopped".to_owned();
-                return self.disk.fault().unwrap_or_else(stopped);
+                return self.health.disk().fault().unwrap_or_else(stopped);
             }
         }
     }
@@ -316,7 +275,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// refused. A leader should [transfer leadership](Self::transfer_leadership) first.
     pub async fn stop(&self) {
         self.await_log_repair().await;
-        self.draining.store(true, Ordering::Release);
+        self.standing.stop();
         self.log.fail_when_full();
         let checkpoint = self
             .raft
@@ -345,6 +304,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
+    /// Whether the tasks of this node must end.
+    fn is_stopping(&self) -> bool {
+        self.is_draining() || self.raft.metrics().borrow_watched().running_state.is_err()
+    }
+
     /// The longest election timeout in force.
     fn election_timeout(&self) -> Duration {
         Duration::from_millis(self.raft.config().election_timeout_max)
@@ -353,4 +317,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
     fn since_start_ms(&self) -> u64 {
         millis(TypeConfig::<E>::now() - self.started)
     }
+}
+
+/// The node after a pause, unless it is dropped or stops. The head of each periodic task.
+async fn after<E: Environment, T: Transport>(
+    node: &Weak<Node<E, T>>,
+    pause: Duration,
+) -> Option<Arc<Node<E, T>>> {
+    TypeConfig::<E>::sleep(pause).await;
+    node.upgrade().filter(|node| !node.is_stopping())
 }

@@ -1,12 +1,6 @@
 //! Starts a node: checks its data directory, opens log and state, and spawns its tasks.
 
-use std::{
-    sync::{
-        Arc, Mutex, OnceLock,
-        atomic::{AtomicBool, AtomicU64},
-    },
-    time::Duration,
-};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use openraft::{Config, Raft, SnapshotPolicy, type_config::TypeConfigExt};
@@ -17,17 +11,17 @@ use pygmy_storage::{
         store::{self, Origin},
     },
 };
-use tokio::sync::mpsc;
 
 use super::{
     Node, Settings, Timing,
-    health::{clock, disk, level, survey},
-    integrity::{exclusion, recovery, snapshot_receiver},
-    leadership::{cluster_events, election_timeout, heartbeat, leadership_transfer, staleness},
-    membership::{address_change, bootstrap, joins},
-    requests::{forward, read_index, write},
+    health::{self, Health},
+    integrity::{self, Integrity},
+    leadership::{self, Leadership, election_timeout},
+    membership::{self, Membership, bootstrap, joins},
+    requests::{self, Requests},
+    standing::{Exclusion, Standing},
     start_error::StartError,
-    upkeep::background,
+    upkeep::{self, Upkeep},
     warnings,
 };
 use crate::{
@@ -46,9 +40,6 @@ use crate::{
     types::{TypeConfig, alias::LogId},
 };
 
-/// The timeout of a call that forwards writes to the leader.
-const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
-
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Starts a node on a volume. Then [`handle_peer`](Self::handle_peer) answers its peers, and
     /// [`establish`](Self::establish) bootstraps the cluster.
@@ -60,8 +51,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if restore::is_unfinished(&*volume)? {
             return Err(StartError::UnfinishedRestore { location: volume.location() });
         }
-        snapshot_receiver::remove_incoming(&*volume)?;
-        let excluded = exclusion::Exclusion::load(&*volume)?;
+        let integrity = Integrity::load(&*volume)?;
+        let excluded = Exclusion::load(&*volume)?;
         let identity =
             identify::<E, T>(volume.clone(), settings.clone(), transport.clone()).await?;
         let location = volume.location();
@@ -91,9 +82,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let quorum = Arc::<QuorumContact<E>>::default();
         let refusals = Arc::<LogThrottle<E>>::default();
         let transport = AddressBook::new(transport);
-        let awaits_promotion = joins::awaits_promotion(&*volume)?;
-        let comparison = super::integrity::divergence::Comparison::load(&*volume)?;
-        let purge = super::upkeep::purge::Purge::load(&*volume)?;
+        let standing = Standing::new(joins::awaits_promotion(&*volume)?);
         let network = PeerNetworkFactory::new(
             transport.clone(),
             credentials.clone(),
@@ -102,7 +91,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             quorum.clone(),
             refusals.clone(),
         );
-        let scrub = super::upkeep::scrub::Scrub::new(network.snapshots());
+        let upkeep = Upkeep::load(&*volume, network.snapshots())?;
         let stored = read_views.head().map(|head| head.membership.clone()).unwrap_or_default();
         let stored = stored.nodes().map(|(_, member)| member.clone()).collect();
         let round_trip = election_timeout::longest_round_trip(&transport, &settings, stored).await;
@@ -113,54 +102,27 @@ impl<E: Environment, T: Transport> Node<E, T> {
             Box::pin(Raft::new(identity.node_id, Arc::new(config), network, log.clone(), machine));
         let raft = raft.await.map_err(|e| StartError::Raft(e.to_string()))?;
 
-        let (read_index, reads) = mpsc::channel(settings.waiting_max);
-        let (submit, submitted) = mpsc::channel(settings.waiting_max);
-        let (forward, forwards) = mpsc::channel(settings.waiting_max);
+        let (requests, queues) = Requests::new(settings.waiting_max, commit_index);
         let node = Arc::new(Self {
             credentials,
             volume,
             raft,
             log,
             read_views,
-            commit_index,
             match_indexes,
             transport,
             started: TypeConfig::<E>::now(),
             process: random_id::<E>(),
-            contact: staleness::LeaderContact::default(),
-            leader_exit: Mutex::default(),
             refusals,
-            quorum,
-            recovered: AtomicBool::new(false),
-            draining: AtomicBool::new(false),
-            read_index,
-            submit,
-            forward,
-            incoming: tokio::sync::Mutex::new(None),
-            restocked: Mutex::new(None),
-            snapshot_requested: Mutex::default(),
-            control: super::membership::control::ControlState::default(),
-            last_backup: Mutex::default(),
-            archive: Mutex::default(),
-            has_archive_fault: AtomicBool::new(false),
-            disk: disk::Disk::default(),
-            scrub,
-            purge,
-            pacing: super::requests::pacing::Pacing::default(),
-            failover_running: tokio::sync::Mutex::new(()),
-            versions: Mutex::default(),
-            clock: clock::LogClock::new(),
             warnings: warnings::Warnings::new(&settings.member.name),
-            answers: Mutex::default(),
-            start_check: Default::default(),
-            excluded: OnceLock::new(),
-            excluded_members: Mutex::default(),
-            told_membership: AtomicU64::new(0),
-            comparison,
-            move_witnesses: Mutex::default(),
-            is_joining: AtomicBool::new(awaits_promotion),
-            membership_change: tokio::sync::Mutex::new(()),
             settings,
+            standing,
+            requests,
+            leadership: Leadership::new(quorum),
+            membership: Membership::default(),
+            integrity,
+            health: Health::new(),
+            upkeep,
         });
         if let Some(exclusion) = excluded {
             node.set_excluded(exclusion);
@@ -169,31 +131,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
             // It has promised nothing that it could have lost.
             node.end_start_check();
         }
-        let weak = Arc::downgrade(&node);
-        drop(TypeConfig::<E>::spawn(survey::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(leadership_transfer::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(read_index::run_rounds(weak.clone(), reads)));
-        drop(TypeConfig::<E>::spawn(write::run_submitter(node.raft.clone(), submitted)));
-        drop(TypeConfig::<E>::spawn(forward::run_forwarder(
-            weak.clone(),
-            forwards,
-            FORWARD_TIMEOUT,
-        )));
-        drop(TypeConfig::<E>::spawn(background::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(disk::run_hang_check(weak.clone())));
-        drop(TypeConfig::<E>::spawn(super::upkeep::scrub::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(super::upkeep::log_scrub::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(election_timeout::run(weak.clone(), timing)));
-        drop(TypeConfig::<E>::spawn(level::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(exclusion::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(recovery::await_recovery(weak.clone())));
-        drop(TypeConfig::<E>::spawn(address_change::run(weak.clone())));
-        if awaits_promotion {
-            drop(TypeConfig::<E>::spawn(joins::run_promotion(weak)));
-        }
+        requests::start(&node, queues);
+        leadership::start(&node, timing);
+        membership::start(&node);
+        integrity::start(&node);
+        health::start(&node);
+        upkeep::start(&node);
         Ok(node)
     }
 
@@ -310,9 +253,9 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         quorum_loss_probe_interval: Some(election_max * 6),
         // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
-        // Must be off: premise 4 of `node::requests::read_index`. With the line above, replicas would
-        // diverge: a restored leader continues in its old term, and gives the log ids of entries
-        // that it had sent but not synced to new entries.
+        // Must be off: premise 4 of `node::requests::read_index`. With the line above, replicas
+        // would diverge: a restored leader continues in its old term, and gives the log ids of
+        // entries that it had sent but not synced to new entries.
         enable_leader_restore: Some(sabotage::active(sabotage::LEADER_RESTORE)),
         // Must be off: a member that has lost acknowledged entries could vote for a candidate that
         // lacks them, too.

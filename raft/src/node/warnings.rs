@@ -1,12 +1,9 @@
 //! Conditions that need an operator: logged, and shown in the status while they last.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
+use parking_lot::Mutex;
 
 use crate::{environment::Environment, log_throttle::LogThrottle, types::TypeConfig};
 
@@ -45,7 +42,7 @@ impl<E: Environment> Warnings<E> {
     /// Shows a warning in the status as it is, without logging it.
     pub(super) fn show(&self, warning: String) {
         let now = TypeConfig::<E>::now();
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         seen.retain(|_, at| now - (*at).min(now) < SHOWN_FOR);
         if seen.len() < SHOWN_MAX || seen.contains_key(&warning) {
             seen.insert(warning, now);
@@ -55,7 +52,7 @@ impl<E: Environment> Warnings<E> {
     /// The warnings whose causes were observed within [`SHOWN_FOR`].
     pub(super) fn current(&self) -> Vec<String> {
         let now = TypeConfig::<E>::now();
-        let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = self.seen.lock();
         let current = seen.iter().filter(|(_, at)| now - (**at).min(now) < SHOWN_FOR);
         current.map(|(warning, _)| warning.clone()).collect()
     }

@@ -7,10 +7,10 @@
 //! a client depends on it. A read that waits for the commit index asks the leader for a read index
 //! (`node::requests::read`), which releases the delayed append to its member.
 //!
-//! Premise 5 of `node::requests::read_index`: a commit index is recorded here before it is sent. The
-//! Raft core lets its replication send a commit index before it passes it to the log store, and may
-//! wait for a disk in between. Without this record, a read index could be lower than the index of a
-//! state that a follower already shows.
+//! Premise 5 of `node::requests::read_index`: a commit index is recorded here before it is sent.
+//! The Raft core lets its replication send a commit index before it passes it to the log store, and
+//! may wait for a disk in between. Without this record, a read index could be lower than the index
+//! of a state that a follower already shows.
 
 use std::{
     collections::BTreeMap,

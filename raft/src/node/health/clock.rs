@@ -17,12 +17,10 @@
 //!    If the estimate jumps forward instead, timeouts keep their length because the leader puts a
 //!    `SkipTime` before its next entry.
 
-use std::{
-    pin::pin,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::pin::pin;
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use crate::{
@@ -34,7 +32,7 @@ use crate::{
 /// How long a jump of the wall clock must last before the steady clock follows it, in milliseconds.
 const JUMP_IGNORED_FOR: u64 = 300_000;
 /// A clock is wrong if it differs from the agreed time by more than this.
-pub(in crate::node) const CLOCK_OFF_MS: u64 = 10_000;
+pub(super) const CLOCK_OFF_MS: u64 = 10_000;
 /// Differences up to this are measurement errors.
 const TOLERANCE_MS: u64 = 100;
 /// The most that the monotonic clock may gain on the wall clock between two surveys.
@@ -47,7 +45,7 @@ const SLOWDOWN: u64 = 1000;
 
 /// The log time of a node, for the entries that it proposes as the leader.
 #[derive(Debug)]
-pub(in crate::node) struct LogClock<E: Environment> {
+pub(super) struct LogClock<E: Environment> {
     started: InstantOf<TypeConfig<E>>,
     clocks: Mutex<Clocks>,
     /// Wakes the writes that wait for the first comparison, in the order of their arrival.
@@ -55,37 +53,37 @@ pub(in crate::node) struct LogClock<E: Environment> {
 }
 
 impl<E: Environment> LogClock<E> {
-    pub(in crate::node) fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self { started: TypeConfig::<E>::now(), clocks: Mutex::default(), changed: Notify::new() }
     }
 
     /// Reads the clocks under the lock, so that the readings arrive in order.
     fn read(&self) -> (MutexGuard<'_, Clocks>, Reading) {
-        let clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
+        let clocks = self.clocks.lock();
         (clocks, Reading { monotonic_ms: self.monotonic_ms(), wall_ms: E::clock_ms() })
     }
 
     /// The uptime of the machine. If that is unknown, the machine counts as booted long ago.
-    pub(in crate::node) fn monotonic_ms(&self) -> u64 {
+    pub(super) fn monotonic_ms(&self) -> u64 {
         let of_runtime = || JUMP_IGNORED_FOR + millis(TypeConfig::<E>::now() - self.started);
         E::uptime().map_or_else(of_runtime, millis)
     }
 
     /// The log time, at least that of the newest entry, `applied_ms`. `None` until the members'
     /// clocks were compared.
-    pub(in crate::node) fn now(&self, applied_ms: u64) -> Option<LogTime> {
+    pub(super) fn now(&self, applied_ms: u64) -> Option<LogTime> {
         let (clocks, now) = self.read();
         Some(clocks.estimate?.log_time(now, applied_ms))
     }
 
     /// The steady clock of this member.
-    pub(in crate::node) fn steady_ms(&self, applied_ms: u64) -> u64 {
+    pub(super) fn steady_ms(&self, applied_ms: u64) -> u64 {
         let (mut clocks, now) = self.read();
         clocks.steady_ms(now, applied_ms)
     }
 
     /// Waits until the members' clocks were compared.
-    pub(in crate::node) async fn wait_until_set(&self) {
+    pub(super) async fn wait_until_set(&self) {
         let mut changed = pin!(self.changed.notified());
         // Registered before the check, so that no change in between is missed.
         changed.as_mut().enable();
@@ -97,7 +95,7 @@ impl<E: Environment> LogClock<E> {
     /// Corrects the estimate by the steady clocks of the voters of each configuration in force;
     /// `None` stands for a voter that did not answer. Returns the estimate, unless too few have
     /// answered, and whether the clocks of a majority have ever agreed on it.
-    pub(in crate::node) fn correct(
+    pub(super) fn correct(
         &self,
         clocks_ms: &[Vec<Option<u64>>],
         applied_ms: u64,

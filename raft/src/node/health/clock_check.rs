@@ -18,7 +18,7 @@ const LOG_TIME_AHEAD: &str = "log time is more than a minute ahead of the member
     restore it with `pygmy restore --correct-times`";
 
 /// Shown in place of a member's name, while no majority says whose clock is wrong.
-pub(in crate::node) const CLOCKS_DISAGREE: &str = "the clocks of the voters disagree, and no majority says \
+pub(super) const CLOCKS_DISAGREE: &str = "the clocks of the voters disagree, and no majority says \
     which is right, so new dates may be too early; check the time on each member";
 
 /// Whether a clock with this offset from the agreed time is wrong.
@@ -34,12 +34,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Warns while log time is far ahead of the agreed time of the members' clocks.
-    pub(in crate::node) fn check_log_time(&self, agreed_ms: u64) {
+    pub(super) fn check_log_time(&self, agreed_ms: u64) {
         let ahead_ms = self.read_views.log_time_ms().saturating_sub(agreed_ms);
         if ahead_ms <= AHEAD_MS {
             return;
         }
-        if !std::mem::replace(&mut self.versions().log_time_logged, true) {
+        if !std::mem::replace(&mut self.health.versions.lock().log_time_logged, true) {
             tracing::warn!(ahead_s = ahead_ms / 1000, "{LOG_TIME_AHEAD}");
         }
         self.warnings.show(LOG_TIME_AHEAD.to_owned());
@@ -48,7 +48,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Warns about members with wrong clocks.
     pub(in crate::node) fn check_clocks(&self) {
         for (id, member, _) in self.members() {
-            let mut versions = self.versions();
+            let mut versions = self.health.versions.lock();
             let offset_ms = versions.known.get(&id).and_then(|known| known.clock_offset_ms);
             let Some(offset_ms) = offset_ms.filter(|ms| is_off(*ms)) else { continue };
             self.warnings.show(format!(

@@ -23,20 +23,21 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Mutex, MutexGuard, OnceLock, PoisonError, Weak,
+        OnceLock, Weak,
         atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::type_config::TypeConfigExt;
+use parking_lot::Mutex;
 use pygmy_storage::{Error, disk::Space};
 
 use crate::{
     disk_state::{DiskState, FULL_BYTES},
     environment::Environment,
     member::NodeId,
-    node::Node,
+    node::{Node, after},
     peer::Transport,
     proposal::WriteError,
     sabotage,
@@ -84,7 +85,7 @@ pub(in crate::node) struct Disk {
 }
 
 impl Disk {
-    pub(in crate::node) fn state(&self) -> DiskState {
+    pub(super) fn state(&self) -> DiskState {
         let index = usize::from(self.own.load(Ordering::Acquire));
         DiskState::ALL.get(index).copied().unwrap_or_default()
     }
@@ -120,17 +121,12 @@ impl Disk {
     pub(in crate::node) fn fault(&self) -> Option<String> {
         self.fault.get().cloned()
     }
-
-    fn others(&self) -> MutexGuard<'_, BTreeMap<NodeId, DiskState>> {
-        // No code panics while holding the lock.
-        self.others.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The state of this node's disk.
     pub fn disk_state(&self) -> DiskState {
-        self.disk.state()
+        self.health.disk.state()
     }
 
     /// The disk space of this node; `None` for a volume without limit.
@@ -145,16 +141,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Errors: [`WriteError::DiskFull`] if this node's disk is full, or if the voters with disk
     /// space are no majority. [`WriteError::Overloaded`] if this node's disk hangs.
     pub(in crate::node) fn check_disk_space(&self) -> Result<(), WriteError> {
-        if self.disk.refuses_clients() {
+        if self.health.disk.refuses_clients() {
             return Err(WriteError::Overloaded);
         }
         if sabotage::active(sabotage::STOP_WHEN_FULL) {
             return Ok(());
         }
-        if self.disk.state() == DiskState::Full {
+        if self.health.disk.state() == DiskState::Full {
             return Err(WriteError::disk_full(self.name()));
         }
-        let others = self.disk.others();
+        let others = self.health.disk.others.lock();
         if others.values().all(|state| *state != DiskState::Full) {
             return Ok(());
         }
@@ -171,13 +167,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    fn is_stopping(&self) -> bool {
-        self.is_draining() || self.raft.metrics().borrow_watched().running_state.is_err()
-    }
-
     /// Updates the state of this node's disk, and preallocates space for the log.
     async fn check_space(&self) -> Option<Space> {
-        self.disk.space_checks.fetch_add(1, Ordering::Relaxed);
+        self.health.disk.space_checks.fetch_add(1, Ordering::Relaxed);
         let (volume, log) = (self.volume.clone(), self.log.clone());
         let check = E::offload(move || {
             // Any error counts as missing space.
@@ -192,14 +184,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 return None;
             }
         };
-        self.disk.log_is_full.store(!reserve, Ordering::Release);
+        self.health.disk.log_is_full.store(!reserve, Ordering::Release);
         let free_bytes = space.map_or(u64::MAX, |space| space.free_bytes);
-        let (before, state) = (self.disk.state(), self.disk.state().next(free_bytes, ahead));
+        let (before, state) =
+            (self.health.disk.state(), self.health.disk.state().next(free_bytes, ahead));
         if state == before {
             return space;
         }
         let index = DiskState::ALL.iter().position(|known| *known == state).unwrap_or(0);
-        self.disk.own.store(u8::try_from(index).unwrap_or(0), Ordering::Release);
+        self.health.disk.own.store(u8::try_from(index).unwrap_or(0), Ordering::Release);
         let free_mb = free_bytes >> 20;
         match state {
             DiskState::Full => tracing::error!(
@@ -230,17 +223,17 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(in crate::node) async fn stop_after_disk_fault(&self, fault: &Error) {
         tracing::error!(error = %fault, "disk fault; this node must stop");
         // Only the first fault is recorded.
-        let _ = self.disk.fault.set(fault.to_string());
+        let _ = self.health.disk.fault.set(fault.to_string());
         self.shut_down_core().await;
     }
 
     /// Takes the disk states of the other members from the last survey, and warns about full disks.
-    pub(in crate::node) fn compare_disks(&self) {
+    pub(super) fn compare_disks(&self) {
         let mut answered: BTreeMap<NodeId, DiskState> =
             self.answers().iter().map(|(id, answer)| (*id, answer.hello.disk)).collect();
         answered.remove(&self.id());
-        self.disk.others().clone_from(&answered);
-        let own = self.disk.state();
+        self.health.disk.others.lock().clone_from(&answered);
+        let own = self.health.disk.state();
         for (id, member, _) in self.members() {
             let state = if id == self.id() { Some(own) } else { answered.get(&id).copied() };
             let problem = match state.unwrap_or_default() {
@@ -256,12 +249,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
     fn check_log_writer(&self, write: &mut Pending, space_check: &mut Pending) {
         let lags = self.log.writer_lags();
         let is_overdue = write.is_overdue(self.log.pending_write());
-        let is_stuck = space_check.is_overdue(Some(self.disk.space_checks.load(Ordering::Relaxed)));
+        let is_stuck =
+            space_check.is_overdue(Some(self.health.disk.space_checks.load(Ordering::Relaxed)));
         // On a full disk, the log waits for space. But such a disk still answers space checks.
-        let hangs = lags || (is_overdue && (self.disk.state() != DiskState::Full || is_stuck));
-        self.disk.log_lags.store(lags, Ordering::Relaxed);
-        self.disk.has_transferred.fetch_and(hangs, Ordering::Relaxed);
-        match (self.disk.hangs.swap(hangs, Ordering::Relaxed), hangs) {
+        let hangs =
+            lags || (is_overdue && (self.health.disk.state() != DiskState::Full || is_stuck));
+        self.health.disk.log_lags.store(lags, Ordering::Relaxed);
+        self.health.disk.has_transferred.fetch_and(hangs, Ordering::Relaxed);
+        match (self.health.disk.hangs.swap(hangs, Ordering::Relaxed), hangs) {
             (false, true) => tracing::error!("the disk does not complete writes"),
             (true, false) => tracing::info!("the disk completes writes again"),
             (true, true) | (false, false) => {}
@@ -311,20 +306,15 @@ impl Pending {
 }
 
 /// Checks whether this node's disk hangs. Runs until the node is dropped or stops.
-pub(in crate::node) async fn run_hang_check<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run_hang_check<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let (mut write, mut space_check) = Default::default();
-    loop {
-        TypeConfig::<E>::sleep(HANG_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_stopping() {
-            return;
-        }
+    while let Some(node) = after(&node, HANG_INTERVAL).await {
         node.check_log_writer(&mut write, &mut space_check);
     }
 }
 
 /// Checks the disk periodically. Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut warned = false;
     for check in 0u64.. {
         let Some(node) = node.upgrade() else { return };

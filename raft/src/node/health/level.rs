@@ -6,16 +6,9 @@
 //! with the highest level that all members support. See [`pygmy_storage::disk::level`] for its
 //! effects.
 
-use std::{
-    collections::BTreeMap,
-    sync::{MutexGuard, PoisonError, Weak},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Weak, time::Duration};
 
-use openraft::{
-    async_runtime::watch::WatchReceiver,
-    type_config::{TypeConfigExt, alias::InstantOf},
-};
+use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     disk::Level,
     model::{Command, Outcome},
@@ -25,7 +18,7 @@ use crate::{
     environment::{Environment, millis},
     identity::Identity,
     member::{Member, NodeId},
-    node::Node,
+    node::{Node, after},
     peer::Transport,
     proposal::WriteError,
     types::TypeConfig,
@@ -49,15 +42,15 @@ pub struct MemberVersion {
 
 /// The known versions of the members.
 #[derive(Debug)]
-pub(in crate::node) struct MemberVersions<E: Environment> {
+pub(super) struct MemberVersions<E: Environment> {
     /// The last answer of each member.
-    pub(in crate::node) known: BTreeMap<NodeId, MemberVersion>,
+    pub(super) known: BTreeMap<NodeId, MemberVersion>,
     /// The highest level that every member supports, and the time since when they do.
     available: Option<(Level, InstantOf<TypeConfig<E>>)>,
     /// When this node's wrong clock was last logged.
-    pub(in crate::node) clock_logged: Option<InstantOf<TypeConfig<E>>>,
+    pub(super) clock_logged: Option<InstantOf<TypeConfig<E>>>,
     /// Whether it was logged that log time is in the future.
-    pub(in crate::node) log_time_logged: bool,
+    pub(super) log_time_logged: bool,
 }
 
 impl<E: Environment> Default for MemberVersions<E> {
@@ -137,30 +130,33 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    pub(in crate::node) fn versions(&self) -> MutexGuard<'_, MemberVersions<E>> {
-        self.versions.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The program's version of a member, if it is known.
-    pub(in crate::node) fn version_of(&self, id: NodeId) -> Option<String> {
+    pub(super) fn version_of(&self, id: NodeId) -> Option<String> {
         match id == self.id() {
             true => Some(self.settings.version.clone()),
-            false => self.versions().known.get(&id).map(|member| member.version.clone()),
+            false => {
+                self.health.versions.lock().known.get(&id).map(|member| member.version.clone())
+            }
         }
     }
 
     /// The highest level that every member is known to support.
-    pub(in crate::node) fn available_level(&self) -> Level {
-        self.versions().available.map_or(Level::FIRST, |(level, _)| level).max(self.level())
+    pub(super) fn available_level(&self) -> Level {
+        self.health
+            .versions
+            .lock()
+            .available
+            .map_or(Level::FIRST, |(level, _)| level)
+            .max(self.level())
     }
 
     /// Records the versions of the members that answered a survey.
-    pub(in crate::node) fn record_versions(&self, answered: &BTreeMap<NodeId, MemberVersion>) {
+    pub(super) fn record_versions(&self, answered: &BTreeMap<NodeId, MemberVersion>) {
         let members = self.members();
         let levels = members.iter().map(|(id, ..)| answered.get(id).map(|member| member.level));
         let level = levels.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().min());
         let now = TypeConfig::<E>::now();
-        let mut versions = self.versions();
+        let mut versions = self.health.versions.lock();
         versions.known.retain(|id, _| members.iter().any(|(member, ..)| member == id));
         versions.known.extend(answered.clone());
         versions.available = level.map(|level| match versions.available {
@@ -172,7 +168,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The highest level that every member supports, and for how long they have. `None` while a
     /// member does not answer.
     fn supported_level(&self) -> Option<(Level, Duration)> {
-        let available = self.versions().available;
+        let available = self.health.versions.lock().available;
         available.map(|(level, since)| (level, TypeConfig::<E>::now() - since))
     }
 
@@ -198,14 +194,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
 /// Records the cluster's level in the data directory, and raises the level when it is due and this
 /// node leads. Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let (mut recorded, mut announced) = (Level::FIRST, None);
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         if node.level() > recorded {
             recorded = node.level();
             let volume = node.volume.clone();

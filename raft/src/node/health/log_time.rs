@@ -21,7 +21,7 @@ use crate::{
 impl<E: Environment, T: Transport> Node<E, T> {
     /// `None` after the start, until the members' clocks were compared.
     pub(in crate::node) fn log_time(&self) -> Option<LogTime> {
-        self.clock.now(self.read_views.log_time_ms())
+        self.health.clock.now(self.read_views.log_time_ms())
     }
 
     pub(in crate::node) fn log_time_ms(&self) -> Option<u64> {
@@ -46,7 +46,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         deadline: Duration,
     ) -> BoxFuture<'_, Result<u64, WriteError>> {
         let prepared = async {
-            self.clock.wait_until_set().await;
+            self.health.clock.wait_until_set().await;
             let LogTime { now_ms, before_jump_ms } = self.log_time()?;
             if before_jump_ms < now_ms && self.level() >= SKIPPED_TIME {
                 self.write_at(before_jump_ms, &Command::SkipTime(now_ms)).await?;

@@ -1,8 +1,6 @@
 //! The measurements of a node for monitoring. Taking them calls no other member.
 
-use std::{sync::PoisonError, time::SystemTime};
-
-use tokio::sync::mpsc;
+use std::time::SystemTime;
 
 use crate::{
     environment::{Environment, millis},
@@ -43,12 +41,12 @@ pub struct MemberMetrics {
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Records the time of the newest scheduled backup: the Unix epoch while there is none.
     pub fn record_backup(&self, time: SystemTime) {
-        *self.last_backup.lock().unwrap_or_else(PoisonError::into_inner) = Some(time);
+        *self.health.last_backup.lock() = Some(time);
     }
 
     /// The age of the newest scheduled backup, if there is one.
-    pub(in crate::node) fn backup_age_s(&self) -> Option<u64> {
-        let written = (*self.last_backup.lock().unwrap_or_else(PoisonError::into_inner))?;
+    pub(super) fn backup_age_s(&self) -> Option<u64> {
+        let written = (*self.health.last_backup.lock())?;
         let written_ms = millis(written.duration_since(SystemTime::UNIX_EPOCH).ok()?);
         (written_ms > 0).then(|| E::clock_ms().saturating_sub(written_ms) / 1000)
     }
@@ -64,25 +62,18 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 lag: status.last_index.saturating_sub(m.matched_index.unwrap_or(0)),
             })
         });
-        let silent_ms = self.contact.quorum_at().map(|at| self.since_start_ms().saturating_sub(at));
+        let silent_ms = self.reported_quorum_age().map(millis);
         let committed = self.log.promised().committed.map_or(0, |id| id.index + 1);
-        let clock_offset_ms = self.versions().known.get(&self.id()).and_then(|v| v.clock_offset_ms);
+        let clock_offset_ms =
+            self.health.versions.lock().known.get(&self.id()).and_then(|v| v.clock_offset_ms);
         NodeMetrics {
             has_quorum: status.is_some() || silent_ms.is_some_and(|ms| ms <= window),
             apply_lag: committed.saturating_sub(self.read_views.next()),
             clock_offset_ms,
-            queues: [
-                ("reads", length(&self.read_index)),
-                ("writes", length(&self.submit)),
-                ("forwards", length(&self.forward)),
-            ],
+            queues: self.requests.queue_lengths(),
             warnings: self.own_warnings().len(),
-            last_backup: *self.last_backup.lock().unwrap_or_else(PoisonError::into_inner),
+            last_backup: *self.health.last_backup.lock(),
             members: members.collect(),
         }
     }
-}
-
-fn length<T>(queue: &mpsc::Sender<T>) -> usize {
-    queue.max_capacity() - queue.capacity()
 }

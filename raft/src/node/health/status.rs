@@ -1,6 +1,6 @@
 //! The status of this node, and of the cluster as the leader sees it.
 
-use std::{collections::BTreeSet, sync::atomic::Ordering, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::disk::Level;
@@ -201,28 +201,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// The members of the newest membership: id, member, and whether it is a voter.
-    pub fn members(&self) -> Vec<(NodeId, Member, bool)> {
-        let metrics = self.raft.server_metrics();
-        let membership = metrics.borrow_watched().membership_config.clone();
-        let voters: Vec<NodeId> = membership.voter_ids().collect();
-        membership.nodes().map(|(id, m)| (*id, m.clone(), voters.contains(id))).collect()
-    }
-
-    /// The voters of each configuration in force: two during a membership change, the newer last.
-    pub(in crate::node) fn voters(&self) -> Vec<BTreeSet<NodeId>> {
-        let metrics = self.raft.server_metrics();
-        let metrics = metrics.borrow_watched();
-        metrics.membership_config.membership().get_joint_config().clone()
-    }
-
-    /// Whether this node is a majority by itself.
-    pub(in crate::node) fn is_only_voter(&self) -> bool {
-        self.voters().iter().flatten().eq([&self.id()])
-    }
-
     /// The warnings of this node.
-    pub(in crate::node) fn own_warnings(&self) -> Vec<String> {
+    pub(super) fn own_warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings.current();
         warnings.extend(self.divergence().map(str::to_owned));
         warnings
@@ -235,7 +215,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         for (_, answer) in self.answers().iter().filter(|(id, _)| **id != self.id()) {
             warnings.extend(answer.hello.warnings.iter().cloned());
         }
-        warnings.extend(self.excluded_members().values().cloned());
+        warnings.extend(self.health.excluded_members.lock().values().cloned());
         if let [old, new] = self.voters().as_slice() {
             let names = |ids: &BTreeSet<NodeId>| {
                 let named = ids.iter().map(|id| format!("{} (id {id})", self.name_of(*id)));
@@ -268,7 +248,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     pub(in crate::node) fn leader_status(&self) -> Result<LeaderStatus, NotLeader> {
-        if self.excluded.get().is_some() {
+        if self.standing.is_excluded() {
             return Err(NotLeader { leader: None });
         }
         let mut warnings: Vec<String> = self.all_warnings().into_iter().collect();
@@ -350,22 +330,22 @@ impl<E: Environment, T: Transport> Node<E, T> {
             drained: self.is_drained(),
             backup_age_s: self.backup_age_s(),
             durable_indexes: self.match_indexes.durable_of(members),
-            state_hashes: match self.excluded.get() {
+            state_hashes: match self.standing.exclusion() {
                 Some(_) => Vec::new(),
                 None => self.read_views.state_hashes(),
             },
             warnings: self.warnings.current(),
-            exclusion: self.excluded.get().map(|exclusion| exclusion.reason.clone()),
+            exclusion: self.standing.exclusion().map(|exclusion| exclusion.reason.clone()),
             is_damaged: self.history_damage().is_some(),
-            is_joining: self.is_joining.load(Ordering::Relaxed),
-            finished_purge: self.purge.finished(),
-            purge_step: self.purge.step(),
+            is_joining: self.standing.is_joining(),
+            finished_purge: self.upkeep.purge().finished(),
+            purge_step: self.upkeep.purge().step(),
             archive: self.archive(),
-            has_archive_fault: self.has_archive_fault.load(Ordering::Relaxed),
-            steady_clock_ms: Some(self.clock.steady_ms(self.read_views.log_time_ms())),
+            has_archive_fault: self.has_archive_fault(),
+            steady_clock_ms: Some(self.health.clock.steady_ms(self.read_views.log_time_ms())),
             membership_index: self.membership_index(),
-            has_copied_state: self.comparison.has_copied_state(),
-            confirmed_index: self.comparison.confirmed_index(),
+            has_copied_state: self.integrity.comparison().has_copied_state(),
+            confirmed_index: self.integrity.comparison().confirmed_index(),
         }
     }
 }

@@ -1,18 +1,19 @@
 //! The survey: each member sends `Hello` to all others, once a second.
 //!
 //! The replies carry all that members know of each other outside the log: durable indexes for the
-//! [start check](crate::node::integrity::admission), [state hashes](crate::node::integrity::divergence), [clocks](super::clock),
+//! [start check](crate::node::integrity::admission),
+//! [state hashes](crate::node::integrity::divergence), [clocks](super::clock),
 //! [disk states](super::disk), [versions](super::level), drains and warnings. The survey waits for
 //! no disk and no write, so it continues while these hang.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{MutexGuard, PoisonError, Weak},
+    ops::Deref,
     time::Duration,
 };
 
 use futures_util::future::join_all;
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::type_config::TypeConfigExt;
 use pygmy_storage::disk::Level;
 
 use super::clock_check::CLOCKS_DISAGREE;
@@ -26,14 +27,9 @@ use crate::{
         call::call,
         wire::{HelloReply, PeerRequest, PeerResponse},
     },
-    sabotage,
     types::TypeConfig,
 };
 
-const INTERVAL: Duration = Duration::from_secs(1);
-/// The interval after the start, until the start check has ended and the members' clocks were
-/// compared. Writes wait for both.
-const FIRST_INTERVAL: Duration = Duration::from_millis(50);
 pub(in crate::node) const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 /// A reading of a member's clock is not used after this time. No survey takes that long, unless
 /// this process was paused, its machine has slept, or its monotonic clock has jumped.
@@ -68,17 +64,19 @@ pub(in crate::node) type Answers = BTreeMap<NodeId, Answer>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The replies to the last survey.
-    pub(in crate::node) fn answers(&self) -> MutexGuard<'_, Answers> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(in crate::node) fn answers(&self) -> impl Deref<Target = Answers> {
+        self.health.answers.lock()
     }
 
-    pub(in crate::node) fn excluded_members(&self) -> MutexGuard<'_, BTreeMap<NodeId, String>> {
-        self.excluded_members.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(in crate::node) fn forget_survey(&self) {
+        self.health.answers.lock().clear();
+        self.health.excluded_members.lock().clear();
     }
 
     /// The measurements of a member, if it answered the last call.
     pub fn member_health(&self, id: NodeId) -> Option<MemberHealth> {
-        let clock_offset_ms = self.versions().known.get(&id).and_then(|v| v.clock_offset_ms);
+        let clock_offset_ms =
+            self.health.versions.lock().known.get(&id).and_then(|v| v.clock_offset_ms);
         let answers = self.answers();
         let Answer { hello, round_trip, .. } = answers.get(&id)?;
         Some(MemberHealth {
@@ -92,7 +90,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Updates the measurements of a member before the next survey does.
     pub(in crate::node) fn record_drained(&self, id: NodeId, drained: bool) {
-        if let Some(answer) = self.answers().get_mut(&id) {
+        if let Some(answer) = self.health.answers.lock().get_mut(&id) {
             answer.hello.drained = drained;
         }
     }
@@ -111,12 +109,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let versions = self.compare_clocks(&answers);
         // Kept while the member is silent, so that the status says why.
-        let mut excluded = self.excluded_members();
+        let mut excluded = self.health.excluded_members.lock();
         excluded.retain(|id, _| !answers.contains_key(id) && members.iter().any(|(m, ..)| m == id));
         excluded
             .extend(answers.iter().filter_map(|(id, a)| Some((*id, a.hello.exclusion.clone()?))));
         drop(excluded);
-        *self.answers() = answers;
+        *self.health.answers.lock() = answers;
         self.record_versions(&versions);
         self.compare_disks();
         versions
@@ -136,7 +134,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Sends `Hello` to a member, or with id 0 to any node at its address. Records the durable
     /// indexes of the reply.
     pub(in crate::node) async fn ask(&self, id: NodeId, member: &Member) -> Option<Answer> {
-        let (began, began_ms) = (TypeConfig::<E>::now(), self.clock.monotonic_ms());
+        let (began, began_ms) = (TypeConfig::<E>::now(), self.health.clock.monotonic_ms());
         let Self { transport, credentials, match_indexes, .. } = self;
         let request = PeerRequest::<E>::Hello;
         let hello = if id == self.id() {
@@ -168,7 +166,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Corrects log time by the clocks of the voters. Returns the version of each member, with the
     /// offset of its clock.
     fn compare_clocks(&self, answers: &Answers) -> BTreeMap<NodeId, MemberVersion> {
-        let now_ms = self.clock.monotonic_ms();
+        let now_ms = self.health.clock.monotonic_ms();
         let running_on = |clock_ms: u64, answer: &Answer| {
             // The first release does not send its clock.
             let age = Duration::from_millis(now_ms.saturating_sub(answer.at_ms));
@@ -188,7 +186,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         };
         let readings: Vec<_> = self.voters().iter().map(readings).collect();
-        let estimate = self.clock.correct(&readings, self.read_views.log_time_ms());
+        let estimate = self.health.clock.correct(&readings, self.read_views.log_time_ms());
         let agreed = estimate.and_then(|(time_ms, is_agreed)| is_agreed.then_some(time_ms));
         if let Some(agreed_ms) = agreed {
             self.check_log_time(agreed_ms);
@@ -204,48 +202,5 @@ impl<E: Environment, T: Transport> Node<E, T> {
             (*id, MemberVersion { version: answer.hello.version.clone(), level, clock_offset_ms })
         };
         answers.iter().map(version_of).collect()
-    }
-
-    /// One survey with all checks of its replies.
-    async fn survey_and_check(&self) {
-        let is_starting = !self.start_check.has_ended();
-        let (mut has_answer, mut has_listened) = (false, false);
-        if is_starting {
-            self.resolve_members().await;
-            // Before the calls, so that the last ones follow the call of a member.
-            has_listened = self.has_listened();
-            has_answer = self.has_no_witness() && !self.configured_members().await.is_empty();
-        }
-        if !self.members().is_empty() {
-            has_answer |= self.survey().await.keys().any(|id| *id != self.id());
-        }
-        let outdated = self.compare_membership().await.or_else(|| self.compare_durable_index());
-        if let Some(cause) = outdated.or_else(|| self.compare_hashes()) {
-            return self.exclude(&cause).await;
-        }
-        if is_starting && (has_answer || has_listened) {
-            self.end_start_check();
-        }
-        self.check_clocks();
-    }
-}
-
-/// Runs until the node is dropped, stops or is excluded.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    if sabotage::active(sabotage::VOTE_BEFORE_CHECK) {
-        node.upgrade().inspect(|node| node.end_start_check());
-        TypeConfig::<E>::sleep(INTERVAL).await;
-    }
-    while let Some(node) = node.upgrade() {
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            node.answers().clear();
-            node.excluded_members().clear();
-            // Releases the requests that wait. The Raft core refuses them.
-            return node.end_start_check();
-        }
-        node.survey_and_check().await;
-        let is_ready = node.start_check.has_ended() && node.log_time_ms().is_some();
-        drop(node);
-        TypeConfig::<E>::sleep(if is_ready { INTERVAL } else { FIRST_INTERVAL }).await;
     }
 }

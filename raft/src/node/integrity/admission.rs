@@ -3,12 +3,13 @@
 //! It may from the end of its start check until it is [excluded](super::exclusion). In the start
 //! check it asks all members up to which index they know it to have synced the log. Its log does
 //! not change meanwhile, so an older copy of its directory is found before it has any effect. At
-//! [another address](crate::node::membership::address_change) it does not campaign until it is known to be no copy.
+//! [another address](crate::node::membership::address_change) it does not campaign until it is
+//! known to be no copy.
 //!
-//! The check is one [survey](crate::node::health::survey), after the members' host names were resolved. It waits
-//! for no majority and for no particular member, so a minority that stays down delays it by its
-//! timeouts only. A survey without any answer is repeated, because the network of a restored
-//! machine can come up after its processes.
+//! The check is one [survey](crate::node::health::survey), after the members' host names were
+//! resolved. It waits for no majority and for no particular member, so a minority that stays down
+//! delays it by its timeouts only. A survey without any answer is repeated, because the network of
+//! a restored machine can come up after its processes.
 //!
 //! Two kinds of nodes may never get an answer: one that does not know the current addresses, and
 //! the only voter. Both could be [old copies](super::old_copy), so they listen for the surveys of
@@ -17,7 +18,6 @@
 
 use std::{
     net::SocketAddr,
-    pin::pin,
     sync::{
         OnceLock,
         atomic::{AtomicBool, Ordering},
@@ -27,7 +27,6 @@ use std::{
 
 use futures_util::future::join_all;
 use openraft::type_config::TypeConfigExt;
-use tokio::sync::Notify;
 
 use crate::{
     environment::{Environment, millis},
@@ -44,29 +43,11 @@ const LISTEN_TIME: Duration = Duration::from_millis(2500);
 
 /// The progress of the start check.
 #[derive(Debug, Default)]
-pub(in crate::node) struct StartCheck {
-    has_ended: AtomicBool,
-    ended: Notify,
+pub(super) struct StartCheck {
     /// Whether a request waits for the end.
     is_awaited: AtomicBool,
     /// When the node began to listen, in milliseconds since its start.
     listening_since_ms: OnceLock<u64>,
-}
-
-impl StartCheck {
-    pub(in crate::node) fn has_ended(&self) -> bool {
-        self.has_ended.load(Ordering::Acquire)
-    }
-
-    async fn wait(&self) {
-        self.is_awaited.store(true, Ordering::Relaxed);
-        let mut ended = pin!(self.ended.notified());
-        // Registered before the check, so that no change in between is missed.
-        ended.as_mut().enable();
-        if !self.has_ended() {
-            ended.await;
-        }
-    }
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
@@ -74,35 +55,37 @@ impl<E: Environment, T: Transport> Node<E, T> {
     ///
     /// Errors: it is excluded.
     pub(in crate::node) async fn admitted(&self) -> Result<(), Refusal> {
-        if !self.start_check.has_ended() {
-            self.start_check.wait().await;
+        if self.standing.is_checking() {
+            self.integrity.start_check.is_awaited.store(true, Ordering::Relaxed);
+            self.standing.checked().await;
         }
-        match self.excluded.get() {
+        match self.standing.exclusion() {
             Some(exclusion) => Err(Refusal::Stopped(exclusion.reason.clone())),
             None => Ok(()),
         }
     }
 
     /// Whether the log names no other voter. Then the start check asks the configured members, too.
-    pub(in crate::node) fn has_no_witness(&self) -> bool {
+    pub(super) fn has_no_witness(&self) -> bool {
         self.members().is_empty() || self.is_only_voter()
     }
 
     /// Whether the start check may end without the answer of another member.
-    pub(in crate::node) fn has_listened(&self) -> bool {
-        if !self.is_only_voter() && !self.start_check.is_awaited.load(Ordering::Relaxed) {
+    pub(super) fn has_listened(&self) -> bool {
+        if !self.is_only_voter() && !self.integrity.start_check.is_awaited.load(Ordering::Relaxed) {
             return false;
         }
         // No member can call a node without a fixed port, such as that of `pygmy serve --single`.
         let address = self.settings.member.peer.parse::<SocketAddr>();
-        let since_ms = *self.start_check.listening_since_ms.get_or_init(|| self.since_start_ms());
+        let since_ms =
+            *self.integrity.start_check.listening_since_ms.get_or_init(|| self.since_start_ms());
         address.is_ok_and(|address| address.port() == 0)
             || self.since_start_ms() >= since_ms + millis(LISTEN_TIME)
     }
 
     /// Waits for the first lookups of the members' host names. Otherwise slow DNS would make a
     /// member count as silent before it was asked.
-    pub(in crate::node) async fn resolve_members(&self) {
+    pub(super) async fn resolve_members(&self) {
         let mut members: Vec<_> = self.members().into_iter().map(|(_, member, _)| member).collect();
         if self.has_no_witness() {
             members.extend(self.settings.bootstrap.iter().map(|(_, member)| member.clone()));
@@ -115,15 +98,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Ends the start check. The Raft core starts no election before.
     pub(in crate::node) fn end_start_check(&self) {
-        self.start_check.has_ended.store(true, Ordering::Release);
+        self.standing.admit();
         self.update_campaigning();
-        self.start_check.ended.notify_waiters();
     }
 
     /// Whether this node may start an election: after a timeout, in a fast fail-over, or for a
     /// transfer.
     pub(in crate::node) fn may_campaign(&self) -> bool {
-        self.start_check.has_ended() && self.excluded.get().is_none() && self.is_sole_process()
+        self.standing.may_vote() && self.is_sole_process()
     }
 
     /// Tells the Raft core whether it may start elections after a timeout.

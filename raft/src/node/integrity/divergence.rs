@@ -1,4 +1,5 @@
-//! Compares the state hashes of the members, which each [survey](crate::node::health::survey) collects.
+//! Compares the state hashes of the members, which each [survey](crate::node::health::survey)
+//! collects.
 //!
 //! A replica whose hash differs from that of a majority of the voters is
 //! [excluded](super::exclusion). If hashes differ and no majority agrees, the wrong one is unknown:
@@ -8,16 +9,20 @@
 //! of its sender, so it is no witness until the snapshot is *confirmed*: two witnesses, or all
 //! voters, have had the same hash as the replica or the sender, at that index or a later one.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_storage::disk::{self, Volume, codec};
 use serde::{Deserialize, Serialize};
 
-use super::exclusion::{Cause, Kind};
-use crate::{environment::Environment, member::NodeId, node::Node, peer::Transport, sabotage};
+use super::exclusion::Cause;
+use crate::{
+    environment::Environment,
+    member::NodeId,
+    node::{Node, standing::Kind},
+    peer::Transport,
+    sabotage,
+};
 
 /// The file with the [`Source`] of the newest received snapshot, until that is confirmed.
 const SOURCE_FILE: &str = "copied";
@@ -32,10 +37,10 @@ struct Source {
 
 /// What the comparisons have shown about the state of this replica.
 #[derive(Debug)]
-pub(in crate::node) struct Comparison(Mutex<Standing>);
+pub(in crate::node) struct Comparison(Mutex<Findings>);
 
 #[derive(Debug, Default)]
-struct Standing {
+struct Findings {
     /// Whether the state differs from that of another voter, and no majority agrees on one.
     is_disputed: bool,
     confirmed_index: Option<u64>,
@@ -46,27 +51,27 @@ struct Standing {
 
 impl Comparison {
     /// After damage to the file, the first confirmation of any index counts.
-    pub(in crate::node) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
+    pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
         let decode = |bytes: Vec<u8>| codec::unseal(&bytes, SOURCE_FILE).unwrap_or_default();
         let unconfirmed = disk::read_file(volume, SOURCE_FILE)?.map(decode);
         let has_file = unconfirmed.is_some();
-        Ok(Self(Mutex::new(Standing { unconfirmed, has_file, ..Standing::default() })))
+        Ok(Self(Mutex::new(Findings { unconfirmed, has_file, ..Findings::default() })))
     }
 
-    fn standing(&self) -> MutexGuard<'_, Standing> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn findings(&self) -> MutexGuard<'_, Findings> {
+        self.0.lock()
     }
 
-    pub(in crate::node) fn is_disputed(&self) -> bool {
-        self.standing().is_disputed
+    pub(super) fn is_disputed(&self) -> bool {
+        self.findings().is_disputed
     }
 
     pub(in crate::node) fn confirmed_index(&self) -> Option<u64> {
-        self.standing().confirmed_index
+        self.findings().confirmed_index
     }
 
     pub(in crate::node) fn has_copied_state(&self) -> bool {
-        self.standing().unconfirmed.is_some() && !sabotage::active(sabotage::COUNT_COPIED_STATE)
+        self.findings().unconfirmed.is_some() && !sabotage::active(sabotage::COUNT_COPIED_STATE)
     }
 }
 
@@ -133,48 +138,50 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Whether the state of this replica differs from that of the majority, or from that of another
     /// voter while no majority agrees.
     pub fn has_diverged(&self) -> bool {
-        self.comparison.is_disputed() || self.divergence().is_some()
+        self.integrity.comparison.is_disputed() || self.divergence().is_some()
     }
 
     /// Records the origin of a snapshot. Call it before the snapshot is installed.
-    pub(in crate::node) async fn record_source(
+    pub(super) async fn record_source(
         &self,
         sender: NodeId,
         index: u64,
     ) -> pygmy_storage::Result<()> {
         let (source, volume) = (Source { sender, index }, self.volume.clone());
         E::offload(move || disk::write_file(&*volume, SOURCE_FILE, &codec::seal(&source))).await?;
-        let mut standing = self.comparison.standing();
-        (standing.unconfirmed, standing.confirmed_index) = (Some(source), None);
-        standing.has_file = true;
+        let mut findings = self.integrity.comparison.findings();
+        (findings.unconfirmed, findings.confirmed_index) = (Some(source), None);
+        findings.has_file = true;
         Ok(())
     }
 
     /// Removes the record of a snapshot that was confirmed.
     pub(in crate::node) async fn forget_source(&self) {
         let is_due = || {
-            let standing = self.comparison.standing();
-            standing.has_file && standing.unconfirmed.is_none()
+            let findings = self.integrity.comparison.findings();
+            findings.has_file && findings.unconfirmed.is_none()
         };
         // The lock keeps the next snapshot from being recorded meanwhile.
-        let Some(Ok(_no_install)) = is_due().then(|| self.incoming.try_lock()) else { return };
+        let Some(Ok(_no_install)) = is_due().then(|| self.integrity.incoming.try_lock()) else {
+            return;
+        };
         let volume = self.volume.clone();
         // After a failure the next call tries again.
         if is_due() && E::offload(move || volume.remove_file(SOURCE_FILE)).await.is_ok() {
-            self.comparison.standing().has_file = false;
+            self.integrity.comparison.findings().has_file = false;
         }
     }
 
     /// Why this replica serves no reads, if its state differs from that of the majority.
     pub fn divergence(&self) -> Option<&str> {
-        self.excluded
-            .get()
+        self.standing
+            .exclusion()
             .filter(|exclusion| exclusion.kind == Kind::Diverged)
             .map(|e| e.reason.as_str())
     }
 
     /// Compares the hashes of the last survey. Returns the cause for an exclusion, if there is one.
-    pub(in crate::node) fn compare_hashes(&self) -> Option<Cause> {
+    pub(super) fn compare_hashes(&self) -> Option<Cause> {
         let voters: BTreeSet<NodeId> = self.voters().into_iter().flatten().collect();
         let (verdict, have_all_answered) = {
             let answers = self.answers();
@@ -186,14 +193,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let own = report(self.id()).hashes;
             let reports: BTreeMap<_, _> = voters.iter().map(|id| (*id, report(*id))).collect();
             let verdict = judge(own, &reports);
-            let mut standing = self.comparison.standing();
-            let confirmed = standing.confirmed_index.max(newest_confirmed(own, &reports));
-            standing.unconfirmed.take_if(|source| {
+            let mut findings = self.integrity.comparison.findings();
+            let confirmed = findings.confirmed_index.max(newest_confirmed(own, &reports));
+            findings.unconfirmed.take_if(|source| {
                 let of_sender = hello(source.sender).and_then(|hello| hello.confirmed_index);
                 confirmed.max(of_sender) >= Some(source.index)
             });
-            standing.confirmed_index = confirmed;
-            standing.is_disputed = matches!(verdict, Verdict::Undecided(_));
+            findings.confirmed_index = confirmed;
+            findings.is_disputed = matches!(verdict, Verdict::Undecided(_));
             (verdict, voters.iter().all(|id| answers.contains_key(id)))
         };
         let name = self.name().to_owned();

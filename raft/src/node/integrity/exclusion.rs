@@ -17,13 +17,17 @@
 
 use std::{cmp::Ordering, sync::Weak, time::Duration};
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::type_config::TypeConfigExt;
 use pygmy_storage::disk::{self, Volume};
 
 use crate::{
     environment::{Environment, millis},
     member::{Member, NodeId},
-    node::{Node, membership::address_change},
+    node::{
+        Node, after,
+        membership::address_change,
+        standing::{Exclusion, Kind},
+    },
     peer::{CallError, Refusal, Transport, wire::LeaderStatus},
     sabotage,
     types::{
@@ -80,14 +84,6 @@ pub(in crate::node) enum Cause {
     Diverged { name: String, index: u64, location: String },
 }
 
-/// What follows from a cause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::node) enum Kind {
-    Removed,
-    UnusableLog,
-    Diverged,
-}
-
 impl Kind {
     /// The file that stores the reason.
     fn file(self) -> Option<&'static str> {
@@ -97,13 +93,6 @@ impl Kind {
             Self::Diverged => Some("diverged"),
         }
     }
-}
-
-/// The exclusion of a node.
-#[derive(Debug)]
-pub(in crate::node) struct Exclusion {
-    pub(in crate::node) kind: Kind,
-    pub(in crate::node) reason: String,
 }
 
 impl Exclusion {
@@ -133,14 +122,9 @@ impl Exclusion {
 }
 
 /// Runs until the node is dropped, stops or is excluded.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut announcements = address_change::backoff();
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         let leads = node.leader_status().is_ok();
         if leads || node.is_in_contact() && node.has_recovered() || node.cluster().is_none() {
             continue;
@@ -184,7 +168,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// The cause for an exclusion if the log ends before the durable index of this node.
-    pub(in crate::node) fn compare_durable_index(&self) -> Option<Cause> {
+    pub(super) fn compare_durable_index(&self) -> Option<Cause> {
         self.compare_log(self.match_indexes.durable(self.id())?)
     }
 
@@ -192,7 +176,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// An intact log always has all entries that were acknowledged before this call.
     fn compare_log(&self, acknowledged: u64) -> Option<Cause> {
         // The Raft core may truncate the log before it installs a snapshot.
-        let _no_install = self.incoming.try_lock().ok()?;
+        let _no_install = self.integrity.incoming.try_lock().ok()?;
         let last = self.log.last_index().max(self.read_views.applied()).unwrap_or(0);
         let (name, location) = (self.name().to_owned(), self.volume.location());
         (last < acknowledged).then_some(Cause::LogLost { name, location, last, acknowledged })
@@ -244,10 +228,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Makes an exclusion effective. Returns whether it is the first one.
     pub(in crate::node) fn set_excluded(&self, exclusion: Exclusion) -> bool {
         let reason = exclusion.reason.clone();
-        let is_first = self.excluded.set(exclusion).is_ok();
+        let is_first = self.standing.exclude(exclusion);
         if is_first {
             tracing::error!("{reason}");
-            self.end_start_check();
+            self.update_campaigning();
         }
         is_first
     }

@@ -9,7 +9,7 @@
 
 use std::sync::atomic::Ordering;
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::async_runtime::watch::WatchReceiver;
 use pygmy_storage::disk::{Level, level::REMINDERS};
 
 use super::exclusion::Cause;
@@ -23,14 +23,14 @@ use crate::{
         wire::{HelloReply, PeerRequest, Reminder},
     },
     sabotage,
-    types::{TypeConfig, alias::StoredMembership},
+    types::{alias::StoredMembership, spawn},
 };
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The log index of the newest membership that this node knows to be committed.
     pub fn membership_index(&self) -> u64 {
         let applied = self.read_views.head().map_or(0, |head| index_of(&head.membership));
-        applied.max(self.told_membership.load(Ordering::Relaxed))
+        applied.max(self.integrity.told_membership.load(Ordering::Relaxed))
     }
 
     /// Tells this node a [`membership_index`](Self::membership_index) of its cluster that was kept
@@ -38,7 +38,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// any effect, even if no other member can be reached.
     pub fn recall_membership(&self, index: u64) {
         if !sabotage::active(sabotage::TRUST_OWN_MEMBERSHIP) {
-            self.told_membership.fetch_max(index, Ordering::Relaxed);
+            self.integrity.told_membership.fetch_max(index, Ordering::Relaxed);
         }
     }
 
@@ -74,15 +74,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
         });
         let (transport, credentials) = (self.transport.clone(), self.credentials.clone());
         let address = address.to_owned();
-        drop(TypeConfig::<E>::spawn(async move {
+        spawn::<E>(async move {
             // After a failure, the next survey sends another one.
             drop(call(&transport, &credentials, id, &address, &request, HELLO_TIMEOUT).await);
-        }));
+        });
     }
 
     /// The cause for an exclusion if this node is the only voter of an outdated membership.
-    pub(in crate::node) async fn compare_membership(&self) -> Option<Cause> {
-        let (id, index) = (self.id(), self.told_membership.load(Ordering::Relaxed));
+    pub(super) async fn compare_membership(&self) -> Option<Cause> {
+        let (id, index) = (self.id(), self.integrity.told_membership.load(Ordering::Relaxed));
         let is_outdated =
             move |own: &StoredMembership| index_of(own) < index && own.voter_ids().eq([id]);
         if !is_outdated(&self.raft.server_metrics().borrow_watched().membership_config) {

@@ -3,10 +3,7 @@
 //!
 //! Premise 6 of [`node::requests::read_index`](crate::node::requests::read_index).
 
-use std::{
-    sync::{Weak, atomic::Ordering},
-    time::Duration,
-};
+use std::{sync::Weak, time::Duration};
 
 use openraft::{metrics::WaitError, type_config::TypeConfigExt};
 
@@ -20,7 +17,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Allows reads once the state is at least as new as any that this node showed before the restart.
 /// The node may have applied entries above the commit index that its log had synced.
-pub(in crate::node) async fn await_recovery<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn await_recovery<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     loop {
         let raft = match node.upgrade() {
             Some(node) => node.raft.clone(),
@@ -41,8 +38,10 @@ pub(in crate::node) async fn await_recovery<E: Environment, T: Transport>(node: 
     // newer state. The leader of a new cluster raises the feature level before it sets the policy:
     // a client that has read can use both.
     while let Some(node) = node.upgrade() {
-        if node.staleness().is_some() && node.view().state.policy_is_set() {
-            node.recovered.store(true, Ordering::Release);
+        if node.staleness().is_some()
+            && node.view().state.policy_is_set()
+            && node.standing.recover()
+        {
             tracing::info!(index = node.view().index(), "caught up; reads are served");
             return;
         }

@@ -25,7 +25,7 @@ use crate::{
 const INCOMING: &str = "incoming";
 
 /// A snapshot that is being received.
-pub(in crate::node) struct Incoming {
+pub(super) struct Incoming {
     transfer: u64,
     /// The offset of the next chunk.
     next: u64,
@@ -51,7 +51,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         // Held during the install, which may wait for disk space for hours. The sender gives up
         // earlier and calls again, so calls must not accumulate here.
         let given_up = Box::pin(TypeConfig::<E>::sleep(SNAPSHOT_CHUNK_TIMEOUT));
-        let mut slot = match select(Box::pin(self.incoming.lock()), given_up).await {
+        let mut slot = match select(Box::pin(self.integrity.incoming.lock()), given_up).await {
             Either::Left((slot, _)) => slot,
             Either::Right(_) => return Ok(PeerResponse::SnapshotRestart),
         };
@@ -131,7 +131,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         &self,
         applied: u64,
     ) -> pygmy_storage::Result<()> {
-        let mut slot = self.incoming.lock().await;
+        let mut slot = self.integrity.incoming.lock().await;
         let (unfinished, volume) = (slot.take(), self.volume.clone());
         let discard = move || {
             drop(unfinished);
@@ -166,6 +166,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
 }
 
 /// Removes the file of an interrupted transfer.
-pub(in crate::node) fn remove_incoming(volume: &dyn Volume) -> pygmy_storage::Result<()> {
+pub(super) fn remove_incoming(volume: &dyn Volume) -> pygmy_storage::Result<()> {
     volume.remove_file(INCOMING)
 }

@@ -1,11 +1,7 @@
 //! Logs cluster events for the operator, one line each: a new leader with the reason, a lost or
 //! restored quorum, members that go down or come up.
 
-use std::{
-    collections::BTreeSet,
-    sync::{PoisonError, Weak},
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Weak, time::Duration};
 
 use openraft::{
     async_runtime::watch::WatchReceiver,
@@ -15,7 +11,7 @@ use openraft::{
 use crate::{
     environment::{Environment, millis},
     member::NodeId,
-    node::Node,
+    node::{Node, after},
     peer::Transport,
     types::TypeConfig,
 };
@@ -44,16 +40,11 @@ struct Logged<E: Environment> {
 }
 
 /// Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let quorum_at = TypeConfig::<E>::now();
     let mut logged =
         Logged::<E> { leader: None, quorum_at, has_quorum: true, down: BTreeSet::new() };
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         if node.log.is_pristine() {
             logged.quorum_at = TypeConfig::<E>::now();
             continue;
@@ -67,12 +58,7 @@ pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Records how a leader lost leadership, for the log line about the next leader.
     pub(in crate::node) fn record_leader_exit(&self, leader: NodeId, how: LeaderExit) {
-        *self.leader_exit.lock().unwrap_or_else(PoisonError::into_inner) = Some((leader, how));
-    }
-
-    pub(in crate::node) fn name_of(&self, id: NodeId) -> String {
-        let member = self.members().into_iter().find(|(member, ..)| *member == id);
-        member.map_or_else(|| format!("node {id}"), |(_, member, _)| member.name)
+        *self.leadership.leader_exit.lock() = Some((leader, how));
     }
 
     fn log_leader(&self, logged: &mut Logged<E>) {
@@ -82,7 +68,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return;
         }
         let before = logged.leader.replace(leader).map(|(_, id)| id);
-        let leader_exit = self.leader_exit.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let leader_exit = self.leadership.leader_exit.lock().take();
         let reason = match (before, leader_exit) {
             (None, _) => "the first leader since this node was started".to_owned(),
             (Some(before), _) if before == leader.1 => "elected again".to_owned(),
@@ -104,10 +90,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let leads = self.is_leader();
         let age = match leads {
             true => self.quorum_age(&metrics.borrow_watched()),
-            false => self
-                .contact
-                .quorum_at()
-                .map(|at| Duration::from_millis(self.since_start_ms().saturating_sub(at))),
+            false => self.reported_quorum_age(),
         };
         let now = TypeConfig::<E>::now();
         if let Some(age) = age.filter(|age| *age <= now - logged.quorum_at) {

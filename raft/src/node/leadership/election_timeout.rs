@@ -77,10 +77,7 @@ pub(in crate::node) async fn longest_round_trip<T: Transport>(
 
 /// Warns when a round trip is too long for this node's election timeouts. Runs until the node is
 /// dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(
-    node: Weak<Node<E, T>>,
-    timing: Timing,
-) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>, timing: Timing) {
     loop {
         TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };

@@ -43,7 +43,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         // Boxed and owned: the compiler cannot prove the nested futures `Send` otherwise.
         Box::pin(async move {
             // A leader has several connections, and all of them close.
-            let Ok(_running) = self.failover_running.try_lock() else { return };
+            let Ok(_running) = self.leadership.failover_running.try_lock() else { return };
             let old_vote = self.raft.server_metrics().borrow_watched().vote;
             let was_leader = old_vote.committed && old_vote.leader_id.node_id == caller;
             if !was_leader || caller == self.id() || self.is_draining() {

@@ -20,16 +20,16 @@ use crate::{
 };
 
 /// Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     loop {
         let Some(node) = node.upgrade() else { return };
         // A stopping leader refuses writes. Its heartbeats would prevent an election for as long as
         // its last checkpoint waits for the disk.
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+        if node.is_stopping() {
             return node.raft.runtime_config().heartbeat(false);
         }
         node.update_quorum_ack();
-        node.quorum.set_silence(node.silence());
+        node.leadership.quorum.set_silence(node.silence());
         if node.is_leader() && node.raft.trigger().heartbeat().await.is_err() {
             return;
         }
@@ -48,10 +48,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let acknowledged = is_understood.then(|| QuorumAck {
             leader: self.id(),
             voters: voters.clone(),
-            sent_at: self.quorum.accepted_at(metrics.vote, voters),
+            sent_at: self.leadership.quorum.accepted_at(metrics.vote, voters),
         });
         drop(metrics);
-        self.quorum.set(acknowledged);
+        self.leadership.quorum.set(acknowledged);
     }
 
     /// How long an append without a reply is not repeated: zero unless this node leads, and no

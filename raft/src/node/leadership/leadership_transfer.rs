@@ -7,7 +7,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Weak, atomic::Ordering},
+    sync::Weak,
     time::Duration,
 };
 
@@ -21,13 +21,14 @@ use crate::{
     disk_state::DiskState,
     environment::{Environment, millis},
     member::NodeId,
-    node::{Node, health::clock_check::is_off},
+    node::{Node, after, health::clock_check::is_off},
     peer::{Transport, quorum::has_quorum, wire::HelloReply},
     sabotage,
     state_machine::StateMachine,
     types::{
         TypeConfig,
         alias::{LogId, Vote},
+        spawn,
     },
 };
 
@@ -140,21 +141,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
     fn own_handicap(&self) -> Handicap {
         let offset_ms = self.member_health(self.id()).and_then(|own| own.clock_offset_ms);
         Handicap {
-            disk_hangs: self.disk.hangs(),
+            disk_hangs: self.health.disk().hangs(),
             is_no_voter: self.voters().pop().is_some_and(|voters| !voters.contains(&self.id())),
             disk_is_full: self.disk_state() == DiskState::Full,
             is_damaged: self.history_damage().is_some(),
             is_drained: self.is_drained(),
             disk_is_low: self.disk_state() == DiskState::Low,
             clock_is_off: offset_ms.is_some_and(is_off),
-            has_archive_fault: self.has_archive_fault.load(Ordering::Relaxed),
+            has_archive_fault: self.has_archive_fault(),
         }
     }
 
     /// The best candidate that is able to commit, if it can be elected.
     async fn choose_successor(&self, candidates: &Candidates) -> Option<NodeId> {
         let least = candidates.values().min()?;
-        let (mut up, hangs) = (self.members_up(), self.disk.hangs());
+        let (mut up, hangs) = (self.members_up(), self.health.disk().hangs());
         // A hanging disk stores no vote.
         up.retain(|id, _| !hangs || *id != self.id());
         if !has_quorum(&self.voters(), &up.keys().copied().collect()) {
@@ -179,7 +180,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Makes the best candidate start an election. Returns whether there is one.
     async fn start_transfer(&self, candidates: &Candidates) -> bool {
         let Some(to) = self.choose_successor(candidates).await else { return false };
-        if self.disk.hangs() {
+        if self.health.disk().hangs() {
             // After the transfer the Raft core waits for the disk, to save its vote for the new
             // leader. It reports no outcomes meanwhile.
             let last = self.log.last_index().unwrap_or(0);
@@ -196,9 +197,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             tracing::warn!(%error, "the Raft core stopped before the leadership transfer");
             return false;
         }
-        self.disk.record_transfer();
+        self.health.disk().record_transfer();
         let after = self.election_timeout() * EXPIRY_TIMEOUTS;
-        drop(TypeConfig::<E>::spawn(expire(self.raft.clone(), vote, after)));
+        spawn::<E>(expire(self.raft.clone(), vote, after));
         tracing::info!(to, "transferring leadership");
         true
     }
@@ -208,7 +209,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     async fn await_successor(&self) {
         let until = TypeConfig::<E>::now() + TRANSFER_TIMEOUT;
         let mut metrics = self.raft.server_metrics();
-        while !self.disk.hangs() {
+        while !self.health.disk().hangs() {
             let leader = metrics.borrow_and_update().current_leader;
             if leader.is_some_and(|id| id != self.id()) {
                 tracing::info!(leader, "transferred leadership");
@@ -249,17 +250,12 @@ async fn expire<E: Environment>(
 
 /// Transfers leadership whenever another voter is better suited. Runs until the node is dropped or
 /// stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut backoff = Backoff::<E>::new(PAUSE_MIN, PAUSE_MAX);
     let mut has_failed = false;
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         let own = node.own_handicap();
-        let is_needless = own == Handicap::default() || node.disk.has_transferred();
+        let is_needless = own == Handicap::default() || node.health.disk().has_transferred();
         let mut better = if is_needless { Candidates::new() } else { node.candidates() };
         better.retain(|_, handicap| *handicap < own);
         let Some(reason) = better.values().min().map(|least| own.reason(*least)) else {

@@ -34,20 +34,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .is_some_and(|id| id.committed_leader_id().term == metrics.current_term);
         if is_caught_up && let Some(age) = self.quorum_age(&metrics) {
             // Recorded for the time after this node has lost leadership.
-            self.contact.reached(self.since_start_ms().saturating_sub(millis(age)));
+            self.leadership.contact.reached(self.since_start_ms().saturating_sub(millis(age)));
             return Some(age);
         }
         drop(metrics);
-        let fresh_at = self.contact.fresh_at(self.read_views.next())?;
+        let fresh_at = self.leadership.contact.fresh_at(self.read_views.next())?;
         Some(Duration::from_millis(self.since_start_ms().saturating_sub(fresh_at)))
     }
 
     /// The time since a quorum last acknowledged a leader, as far as this node knows; at most the
     /// time since its start. Unlike [`Node::staleness`], it does not grow while the node lags.
     pub fn quorum_silence(&self) -> Duration {
-        let since = |ms: u64| Duration::from_millis(self.since_start_ms().saturating_sub(ms));
-        let as_follower = since(self.contact.quorum_at().unwrap_or(0));
+        let since_start = || Duration::from_millis(self.since_start_ms());
+        let as_follower = self.reported_quorum_age().unwrap_or_else(since_start);
         self.staleness().map_or(as_follower, |staleness| staleness.min(as_follower))
+    }
+
+    /// The time since a quorum acknowledged a leader that this node heard from.
+    pub(in crate::node) fn reported_quorum_age(&self) -> Option<Duration> {
+        let at = self.leadership.contact.quorum_at()?;
+        Some(Duration::from_millis(self.since_start_ms().saturating_sub(at)))
     }
 
     /// The time since a quorum acknowledged this node as the leader; `None` if none did, and if
@@ -65,7 +71,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Some(Duration::ZERO);
         }
         let now = TypeConfig::<E>::now();
-        self.quorum.accepted_at(metrics.vote, voters).map(|at| now - at.min(now))
+        self.leadership.quorum.accepted_at(metrics.vote, voters).map(|at| now - at.min(now))
     }
 
     /// Whether this node was up to date with a leader within the failure window.
@@ -110,8 +116,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let Some(committed) = committed else { return };
         // An acknowledgement from before this node's start does not count.
         let Some(at) = sent_ms.checked_sub(acknowledged_ms) else { return };
-        self.contact.quorum.fetch_max(at + 1, Ordering::AcqRel);
-        self.contact.heard(at, committed.index + 1, self.read_views.next());
+        self.leadership.contact.quorum.fetch_max(at + 1, Ordering::AcqRel);
+        self.leadership.contact.heard(at, committed.index + 1, self.read_views.next());
     }
 }
 
@@ -120,7 +126,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 /// A leader's message does not prove that the state is fresh: a lagging follower gets messages,
 /// too. It counts once the follower has applied the log up to the commit index of the message.
 #[derive(Debug, Default)]
-pub(in crate::node) struct LeaderContact {
+pub(super) struct LeaderContact {
     /// The time of the newest message that counts, plus one; 0 for none.
     reached: AtomicU64,
     /// A message that does not count yet. Later ones are ignored until it does. Otherwise a
@@ -159,7 +165,7 @@ impl LeaderContact {
     }
 
     /// When a quorum last acknowledged a leader that this node heard from.
-    pub(in crate::node) fn quorum_at(&self) -> Option<u64> {
+    fn quorum_at(&self) -> Option<u64> {
         self.quorum.load(Ordering::Acquire).checked_sub(1)
     }
 

@@ -13,7 +13,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{MutexGuard, PoisonError, Weak},
+    sync::Weak,
     time::Duration,
 };
 
@@ -25,7 +25,7 @@ use crate::{
     backoff::Backoff,
     environment::{Environment, millis},
     member::{Member, NodeId},
-    node::Node,
+    node::{Node, after},
     peer::{
         Transport,
         call::call,
@@ -54,14 +54,9 @@ pub(in crate::node) const fn backoff<E: Environment>() -> Backoff<E> {
 }
 
 /// Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut backoff = backoff();
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         node.transport.refresh(node.members().into_iter().map(|(id, m, _)| (id, m.peer)));
         node.update_campaigning();
         let Some(recorded) = node.member(node.id()).filter(|_| backoff.is_due()) else { continue };
@@ -115,13 +110,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if self.member(self.id()).is_none_or(|own| own.peer == self.settings.member.peer) {
             return true;
         }
-        let mut witnesses = self.move_witnesses().clone();
+        let mut witnesses = self.membership.move_witnesses.lock().clone();
         witnesses.insert(self.id());
         has_quorum(&self.voters(), &witnesses)
-    }
-
-    fn move_witnesses(&self) -> MutexGuard<'_, BTreeSet<NodeId>> {
-        self.move_witnesses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn has_moved(&self, recorded: &Member) -> bool {
@@ -176,7 +167,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .collect();
         let mut refusals = replies.values().filter_map(|accepted| accepted.as_ref().err());
         let as_copy = refusals.clone().find(|reason| reason.ends_with(IS_COPY));
-        *self.move_witnesses() = replies.keys().copied().filter(|_| as_copy.is_none()).collect();
+        *self.membership.move_witnesses.lock() =
+            replies.keys().copied().filter(|_| as_copy.is_none()).collect();
         self.update_campaigning();
         let refusal = as_copy.or_else(|| refusals.next());
         if replies.is_empty() {
@@ -241,7 +233,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// On the leader: records addresses in the membership. After a failure the member announces
     /// them again.
     async fn record_addresses(&self, id: NodeId, new: &Announcement) {
-        let Ok(_change) = self.membership_change.try_lock() else { return };
+        let Ok(_change) = self.membership.change.try_lock() else { return };
         let Some(old) = self.member(id).filter(|_| self.is_leader()) else { return };
         let member = Member { api: new.api.clone(), peer: new.peer.clone(), ..old.clone() };
         if member == old || self.expect_single_configuration().is_err() {

@@ -30,7 +30,7 @@ const CONTROL_TIMEOUT: Duration = Duration::from_secs(8);
 pub type PrepareRestart = fn() -> BoxFuture<'static, Result<fn(), String>>;
 
 #[derive(Default)]
-pub(in crate::node) struct ControlState {
+pub(super) struct ControlState {
     drained: AtomicBool,
     restarting: AtomicBool,
     prepare_restart: OnceLock<PrepareRestart>,
@@ -39,17 +39,17 @@ pub(in crate::node) struct ControlState {
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Whether an operator has drained or is restarting this node.
     pub fn is_drained(&self) -> bool {
-        let ControlState { drained, restarting, .. } = &self.control;
+        let ControlState { drained, restarting, .. } = &self.membership.control;
         drained.load(Ordering::Relaxed) || restarting.load(Ordering::Relaxed)
     }
 
     /// Lets operators restart this node. Only the first call has an effect.
     pub fn allow_restarts(&self, prepare: PrepareRestart) {
-        self.control.prepare_restart.get_or_init(|| prepare);
+        self.membership.control.prepare_restart.get_or_init(|| prepare);
     }
 
     /// On the leader: sends a request to a member.
-    pub(in crate::node) async fn send_control(
+    pub(super) async fn send_control(
         &self,
         Observed { id, member, .. }: &Observed,
         control: Control,
@@ -71,7 +71,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     pub(in crate::node) async fn execute_control(&self, control: Control) -> Result<(), String> {
-        let (name, state) = (self.name(), &self.control);
+        let (name, state) = (self.name(), &self.membership.control);
         match control {
             Control::Drain => state.drained.store(true, Ordering::Relaxed),
             // A rolling restart relies on this: only the next process accepts the request.
@@ -86,7 +86,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let Some(prepare) = state.prepare_restart.get() else {
                     return Err(format!("{name} was not started by `pygmy serve`"));
                 };
-                if self.scrub.log_damage().is_some() {
+                if self.has_log_damage() {
                     return Err(format!(
                         "{name} would not start again until it has repaired its log"
                     ));

@@ -24,7 +24,7 @@ const RECORD: &str = "demoted";
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Whether a member was demoted while it was silent, as far as this node has applied the log.
-    pub(in crate::node) fn was_demoted(&self, id: NodeId) -> bool {
+    pub(super) fn was_demoted(&self, id: NodeId) -> bool {
         let registry = self.read_views.registry();
         let Some((record, cluster)) = registry.get(RECORD).zip(self.cluster()) else {
             return false;
@@ -34,7 +34,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// On the leader: records a demotion, and forgets those of former members.
-    pub(in crate::node) async fn record_demotion(&self, demoted: NodeId) -> Result<(), WriteError> {
+    pub(super) async fn record_demotion(&self, demoted: NodeId) -> Result<(), WriteError> {
         let Some(cluster) = self.cluster().filter(|_| self.level() >= REGISTRY) else {
             return Ok(());
         };

@@ -1,11 +1,7 @@
 //! Membership changes: adds learners, promotes them to voters, and replaces members that lost their
 //! disks.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Weak, atomic::Ordering},
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Weak, time::Duration};
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::{
@@ -50,7 +46,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         &self,
         member: Member,
     ) -> Result<(ClusterId, NodeId), MembershipError> {
-        let _change = self.membership_change.lock().await;
+        let _change = self.membership.change.lock().await;
         let (Ok(status), Some(cluster)) = (self.leader_status(), self.credentials.cluster()) else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
@@ -78,7 +74,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Checks that no interrupted change of the voters is pending. Any further change would end it,
     /// and keep the voters that it replaces or removes.
-    pub(in crate::node) fn expect_single_configuration(&self) -> Result<(), MembershipError> {
+    pub(super) fn expect_single_configuration(&self) -> Result<(), MembershipError> {
         match self.voters().len() {
             ..=1 => Ok(()),
             _ => Err(MembershipError::Failed("another change of the voters is pending".to_owned())),
@@ -86,10 +82,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// On the leader: reserves a node id. No later member gets this id or a lower one.
-    pub(in crate::node) async fn reserve_node_id(
-        &self,
-        at_least: NodeId,
-    ) -> Result<Outcome, WriteError> {
+    pub(super) async fn reserve_node_id(&self, at_least: NodeId) -> Result<Outcome, WriteError> {
         let proposed = Proposed { key: None, command: Command::ReserveNodeId { at_least } };
         Ok(self.propose(&proposed, RESERVE_TIMEOUT).await?.applied.outcome)
     }
@@ -123,7 +116,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// On the leader: promotes a learner to a voter. The same change removes all other members with
     /// its name.
     pub(in crate::node) async fn promote(&self, id: NodeId) -> Result<(), MembershipError> {
-        let _change = self.membership_change.lock().await;
+        let _change = self.membership.change.lock().await;
         let Ok(status) = self.leader_status() else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
@@ -195,7 +188,7 @@ pub(in crate::node) fn set_awaits_promotion(
 
 /// On a new member: requests its promotion until it is a voter, or was demoted. The leader refuses
 /// until the member has caught up.
-pub(in crate::node) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut reason = None;
     let mut backoff = Backoff::<E>::new(PROMOTE_INTERVAL / 2, PROMOTE_PAUSE_MAX);
     let volume = loop {
@@ -233,7 +226,7 @@ pub(in crate::node) async fn run_promotion<E: Environment, T: Transport>(node: W
         tracing::warn!(%error, "the end of the join could not be recorded");
     }
     let Some(node) = node.upgrade() else { return };
-    node.is_joining.store(false, Ordering::Relaxed);
+    node.standing.end_join();
     match node.was_demoted(node.id()) {
         true => tracing::info!("this node was demoted, and stays a learner"),
         false => tracing::info!("this node is now a voter"),

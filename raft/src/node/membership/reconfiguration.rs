@@ -80,7 +80,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     async fn execute(&self, change: &MemberChange) -> Result<(), ChangeError> {
-        let _change = self.membership_change.lock().await;
+        let _change = self.membership.change.lock().await;
         let status = self.acknowledged_status().await.map_err(|_| RETRY)?;
         if !status.membership_committed || self.expect_single_configuration().is_err() {
             return Err(RETRY);
@@ -172,7 +172,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// On the leader: completes a change that was interrupted between its two entries. Until then,
     /// each write needs a majority of the old and of the new voters.
     pub(in crate::node) async fn leave_joint_consensus(&self) {
-        let Ok(_change) = self.membership_change.try_lock() else { return };
+        let Ok(_change) = self.membership.change.try_lock() else { return };
         let membership = self.raft.server_metrics().borrow_watched().membership_config.clone();
         let [old, new] = membership.membership().get_joint_config().as_slice() else { return };
         // The log does not tell a removal from a demotion, so a former voter stays as a learner,

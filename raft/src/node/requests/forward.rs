@@ -28,7 +28,7 @@ use crate::{
         wire::{BODY_BYTES_MAX, PeerRequest, PeerResponse},
     },
     proposal::{Proposed, WriteError},
-    types::TypeConfig,
+    types::{TypeConfig, spawn},
 };
 
 /// The most writes in one call to the leader. Only a single request with more of them exceeds it.
@@ -59,7 +59,7 @@ const LEADER_CHECK: Duration = Duration::from_millis(50);
 const FORMER_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The writes of one request, in the queue to the leader.
-pub(in crate::node) struct Forward {
+pub(super) struct Forward {
     proposed: Vec<Proposed>,
     /// An upper bound of the bytes that the writes or their replies take in a call.
     bytes: usize,
@@ -71,18 +71,19 @@ pub(in crate::node) struct Forward {
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    pub(in crate::node) async fn forward(
-        &self,
-        proposed: Vec<Proposed>,
-        deadline: Duration,
-    ) -> Results {
+    pub(super) async fn forward(&self, proposed: Vec<Proposed>, deadline: Duration) -> Results {
         let (reply, results) = oneshot::channel();
         let (sending, mut sent) = oneshot::channel();
         let bytes = proposed.iter().map(|one| wire_bytes(&one.command)).sum();
         // The level never falls, so the leader refuses no other write for this reason.
         let level = self.level();
         let is_alone = level < Level::LATEST && Record::of(&proposed).level > level;
-        if self.forward.try_send(Forward { proposed, bytes, is_alone, sending, reply }).is_err() {
+        if self
+            .requests
+            .forward
+            .try_send(Forward { proposed, bytes, is_alone, sending, reply })
+            .is_err()
+        {
             return vec![Err(WriteError::Overloaded)];
         }
         let if_sent = match TypeConfig::<E>::timeout(deadline, results).await {
@@ -98,7 +99,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 }
 
 /// Forwards queued writes to the leader in batches, until the node is dropped.
-pub(in crate::node) async fn run_forwarder<E: Environment, T: Transport>(
+pub(super) async fn run_forwarder<E: Environment, T: Transport>(
     node: Weak<Node<E, T>>,
     mut queue: mpsc::Receiver<Forward>,
     timeout: Duration,
@@ -118,7 +119,7 @@ pub(in crate::node) async fn run_forwarder<E: Environment, T: Transport>(
         let Some(node) = node.upgrade() else { return };
         let batch = take_batch(&mut waiting);
         let send = async move { send_while_leading(&node, batch, timeout, permit).await };
-        drop(TypeConfig::<E>::spawn(send));
+        spawn::<E>(send);
     }
 }
 

@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// For each write, the reply that the record of its key decides, if there is one.
-pub(in crate::node) type Replays = Vec<Option<Reply>>;
+pub(super) type Replays = Vec<Option<Reply>>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Waits until the state has all confirmed writes, and no other search runs. The thread of a
@@ -35,7 +35,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         &self,
         until: InstantOf<TypeConfig<E>>,
     ) -> Result<OwnedMutexGuard<Searches>, WriteError> {
-        let lock = Arc::clone(&self.pacing.searches).lock_owned();
+        let lock = Arc::clone(&self.requests.pacing.searches).lock_owned();
         let searches = TypeConfig::<E>::timeout(Self::time_until(until), lock).await;
         let searches = searches.map_err(|_| WriteError::Overloaded)?;
         match self.await_fresh(Freshness::Linearizable, Self::time_until(until)).await {
@@ -58,7 +58,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// The orders of an import, each with the order of the store that it is.
-    pub(in crate::node) async fn search_imported(
+    pub(super) async fn search_imported(
         &self,
         mut orders: Vec<PastOrder>,
         until: InstantOf<TypeConfig<E>>,
@@ -70,7 +70,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// The replays of orders with these claims.
-    pub(in crate::node) async fn find_replays(
+    pub(super) async fn find_replays(
         &self,
         claims: Vec<Option<KeyClaim>>,
         until: InstantOf<TypeConfig<E>>,
@@ -95,22 +95,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
 }
 
 /// The claim of a write that places one order.
-pub(in crate::node) fn claim_of_order(write: &Proposed) -> Option<KeyClaim> {
+pub(super) fn claim_of_order(write: &Proposed) -> Option<KeyClaim> {
     let is_order = matches!(write.command, Command::PlaceOrder(_) | Command::PlaceOrderOfBatch(_));
     write.key.filter(|_| is_order)
 }
 
 /// The writes that must enter the log.
-pub(in crate::node) fn without_replays(
-    writes: Vec<Proposed>,
-    replays: &[Option<Reply>],
-) -> Vec<Proposed> {
+pub(super) fn without_replays(writes: Vec<Proposed>, replays: &[Option<Reply>]) -> Vec<Proposed> {
     let new = writes.into_iter().zip(replays).filter(|(_, replay)| replay.is_none());
     new.map(|(write, _)| write).collect()
 }
 
 /// The refusal of a retry whose key has expired. It refuses a whole atomic batch.
-pub(in crate::node) fn late_retry(replays: &[Option<Reply>]) -> Option<&Reply> {
+pub(super) fn late_retry(replays: &[Option<Reply>]) -> Option<&Reply> {
     replays.iter().flatten().find(|reply| {
         matches!(reply.applied.outcome, Outcome::Rejected(Rejection::KeyForgotten { .. }))
     })
@@ -132,7 +129,7 @@ fn with_orders(view: &View, mut replays: Replays) -> pygmy_storage::Result<Repla
 }
 
 /// An atomic batch, divided into the orders that their keys decide, and the rest for the log.
-pub(in crate::node) struct DividedBatch {
+pub(super) struct DividedBatch {
     replays: Replays,
     /// The position in the whole batch of each order of the rest.
     rest: Vec<u32>,
@@ -162,7 +159,7 @@ impl DividedBatch {
     }
 
     /// The reply to the whole batch, from the reply to the rest.
-    pub(in crate::node) fn complete(self, mut reply: Reply) -> Reply {
+    pub(super) fn complete(self, mut reply: Reply) -> Reply {
         let Outcome::Batch(of_rest) = &reply.applied.outcome else { return reply };
         let mut whole = BatchOutcome::clone(of_rest);
         whole.replayed.iter_mut().for_each(|(at, _)| *at = self.rest[*at as usize]);

@@ -6,7 +6,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
@@ -27,17 +27,17 @@ const SHORT_BATCH_LINES: usize = 250;
 /// The most lines of bulk work in flight. An import counts as all of them.
 const BULK_LINES_MAX: usize = 10_000;
 /// The interval at which bulk work checks whether the checkpoints have caught up.
-pub(in crate::node) const BULK_RETRY: Duration = Duration::from_millis(50);
+pub(super) const BULK_RETRY: Duration = Duration::from_millis(50);
 
 /// The expensive writes of one node.
-pub(in crate::node) struct Pacing {
+pub(super) struct Pacing {
     /// The chunks that the writes in flight read.
     chunks: Arc<Semaphore>,
     lines: Arc<Semaphore>,
     /// The changes of old orders that wait together, by the chunk of their orders.
-    waiting: std::sync::Mutex<BTreeMap<u64, Weak<Shared>>>,
+    waiting: parking_lot::Mutex<BTreeMap<u64, Weak<Shared>>>,
     /// Locked while [old records](super::old_records) are read for a request.
-    pub(in crate::node) searches: Arc<Mutex<Searches>>,
+    pub(super) searches: Arc<Mutex<Searches>>,
 }
 
 impl Default for Pacing {
@@ -48,7 +48,7 @@ impl Default for Pacing {
 }
 
 /// The permits of some writes, once they have them.
-pub(in crate::node) type Shared = OnceCell<Option<OwnedSemaphorePermit>>;
+pub(super) type Shared = OnceCell<Option<OwnedSemaphorePermit>>;
 
 impl Pacing {
     /// Waits until a write may read this many chunks. Changes of neighbouring orders that wait at
@@ -56,7 +56,7 @@ impl Pacing {
     async fn read(&self, chunks: usize, neighbours: Option<u64>) -> Arc<Shared> {
         let mut shared = Arc::<Shared>::default();
         if let Some(chunk) = neighbours {
-            let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut waiting = self.waiting.lock();
             // A turn that has begun takes no further writes, so that it ends.
             waiting.retain(|_, group| group.upgrade().is_some_and(|group| !group.initialized()));
             shared = waiting.get(&chunk).and_then(Weak::upgrade).unwrap_or(shared);
@@ -82,20 +82,20 @@ fn neighbourhood(writes: &[Proposed]) -> Option<u64> {
 
 /// What the writes of a request cost the state machine.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::node) struct Cost {
-    pub(in crate::node) chunks: usize,
+pub(super) struct Cost {
+    pub(super) chunks: usize,
     /// 0 unless they are bulk work.
     lines: usize,
 }
 
 impl Cost {
-    pub(in crate::node) fn is_free(self) -> bool {
+    pub(super) fn is_free(self) -> bool {
         self.chunks == 0 && self.lines == 0
     }
 }
 
 /// The right to have some writes in flight.
-pub(in crate::node) type Turn = (Option<OwnedSemaphorePermit>, Arc<Shared>);
+pub(super) type Turn = (Option<OwnedSemaphorePermit>, Arc<Shared>);
 
 fn batch_lines(command: &Command) -> usize {
     match command {
@@ -113,7 +113,7 @@ async fn acquire(semaphore: &Arc<Semaphore>, permits: usize) -> Option<OwnedSema
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    pub(in crate::node) fn cost_of(&self, writes: &[Proposed]) -> Cost {
+    pub(super) fn cost_of(&self, writes: &[Proposed]) -> Cost {
         let is_single = matches!(writes, [one] if !matches!(
             one.command,
             Command::PlaceOrders(_) | Command::ImportOrders(_) | Command::Erase(_)
@@ -122,7 +122,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let lines = if is_single { 0 } else { lines() };
         // A sale does not wait for the entry that is being applied. So a single write can pass
         // unchecked, but only until one of its kind was noticed.
-        let head = match is_single && self.pacing.chunks.available_permits() == CHUNKS_PER_ENTRY {
+        let head = match is_single
+            && self.requests.pacing.chunks.available_permits() == CHUNKS_PER_ENTRY
+        {
             true => self.read_views.try_head(),
             false => self.read_views.head().ok(),
         };
@@ -135,20 +137,20 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Waits until these writes may be in flight.
-    pub(in crate::node) async fn wait_for_turn(
+    pub(super) async fn wait_for_turn(
         &self,
         writes: &[Proposed],
         until: InstantOf<TypeConfig<E>>,
     ) -> Result<Turn, WriteError> {
         let cost = self.cost_of(writes);
         let turn = async {
-            let lines = acquire(&self.pacing.lines, cost.lines.min(BULK_LINES_MAX)).await;
+            let lines = acquire(&self.requests.pacing.lines, cost.lines.min(BULK_LINES_MAX)).await;
             while lines.is_some() && self.read_views.is_checkpoint_behind() {
                 TypeConfig::<E>::sleep(BULK_RETRY).await;
             }
             // More chunks than those of its order are for an old key, which no other write shares.
             let neighbours = neighbourhood(writes).filter(|_| cost.chunks <= 2);
-            (lines, self.pacing.read(cost.chunks, neighbours).await)
+            (lines, self.requests.pacing.read(cost.chunks, neighbours).await)
         };
         let turn = TypeConfig::<E>::timeout(Self::time_until(until), turn).await;
         turn.map_err(|_| WriteError::Overloaded)
@@ -156,13 +158,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// The time at which a request stops waiting: after half of its timeout. The other half is for
     /// the write, because one that times out has an unknown outcome.
-    pub(in crate::node) fn end_of_wait(
-        until: InstantOf<TypeConfig<E>>,
-    ) -> InstantOf<TypeConfig<E>> {
+    pub(super) fn end_of_wait(until: InstantOf<TypeConfig<E>>) -> InstantOf<TypeConfig<E>> {
         TypeConfig::<E>::now() + Self::time_until(until) / 2
     }
 
-    pub(in crate::node) fn time_until(time: InstantOf<TypeConfig<E>>) -> Duration {
+    pub(super) fn time_until(time: InstantOf<TypeConfig<E>>) -> Duration {
         let now = TypeConfig::<E>::now();
         if now < time { time - now } else { Duration::ZERO }
     }

@@ -124,7 +124,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let until = TypeConfig::<E>::now() + deadline;
         loop {
             let (read, index) = oneshot::channel();
-            self.read_index.try_send(read).map_err(|_| ReadError::Overloaded)?;
+            self.requests.read_index.try_send(read).map_err(|_| ReadError::Overloaded)?;
             match TypeConfig::<E>::timeout_at(until, index).await {
                 Ok(Ok(Ok(index))) => return self.wait_for(index, until).await,
                 Ok(Ok(Err(_)) | Err(_)) if !self.is_draining() => {
@@ -143,7 +143,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// sends its commit index to the caller at once. If the queue is full, a round is due anyway.
     fn request_commit_index(&self) {
         let (read, _) = oneshot::channel();
-        drop(self.read_index.try_send(read));
+        drop(self.requests.read_index.try_send(read));
     }
 
     async fn wait_for(&self, index: u64, until: InstantOf<TypeConfig<E>>) -> Result<(), ReadError> {

@@ -81,7 +81,7 @@ const REPLY_AWAITED: Duration = Duration::from_millis(50);
 const ASK_ALL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The sender of a read index, for a read that waits for it.
-pub(in crate::node) type PendingRead = oneshot::Sender<Result<u64, NotLeader>>;
+pub(super) type PendingRead = oneshot::Sender<Result<u64, NotLeader>>;
 
 /// The voters that have confirmed the last round. The next one asks them first, and usually needs
 /// no others.
@@ -188,7 +188,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// reads began. `None` if they are not enough.
     fn read_index_with(&self, others: &[NodeId], vote: Vote) -> Option<u64> {
         let mut promised = self.log.promised();
-        promised.committed = promised.committed.max(self.commit_index.newest_sent());
+        promised.committed = promised.committed.max(self.requests.commit_index.newest_sent());
         let metrics = self.raft.server_metrics();
         let metrics = metrics.borrow_watched();
         let membership = &metrics.membership_config;
@@ -202,13 +202,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// A read index for reads of another member, which had this vote after they began. If that vote
     /// is not enough, the request joins the rounds of this node's own reads.
-    pub(in crate::node) async fn read_index_for_peer(
+    pub(super) async fn read_index_for_peer(
         &self,
         from: NodeId,
         vote: Vote,
     ) -> Result<u64, NotLeader> {
         // The member must apply the log up to the read index, so it needs the commit index now.
-        self.commit_index.release(from);
+        self.requests.commit_index.release(from);
         if let Some(index) = self.read_index_with(&[from], vote) {
             return Ok(index);
         }
@@ -216,7 +216,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Err(NotLeader { leader: self.leader() });
         }
         let (read, index) = oneshot::channel();
-        if self.read_index.try_send(read).is_err() {
+        if self.requests.read_index.try_send(read).is_err() {
             return Err(NotLeader { leader: None });
         }
         index.await.unwrap_or(Err(NotLeader { leader: None }))
@@ -249,7 +249,7 @@ fn confirmed_index(
 /// Runs ReadIndex rounds, one after the other, until the node is dropped. Each serves all reads
 /// that are queued when it begins. Premise 1: a read that arrives during a round waits for the next
 /// one, because the current round may have begun before a write that the read must contain.
-pub(in crate::node) async fn run_rounds<E: Environment, T: Transport>(
+pub(super) async fn run_rounds<E: Environment, T: Transport>(
     node: Weak<Node<E, T>>,
     mut queue: mpsc::Receiver<PendingRead>,
 ) {

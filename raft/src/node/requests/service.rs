@@ -117,8 +117,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// Applies the rule of [`admission`](crate::node::integrity::admission) to a request, and excludes this node if
-    /// the request contradicts its committed entries.
+    /// Applies the rule of [`admission`](crate::node::integrity::admission) to a request, and
+    /// excludes this node if the request contradicts its committed entries.
     async fn check_admission(&self, request: &PeerRequest<E>) -> Result<(), Refusal> {
         let contradiction = match request {
             PeerRequest::Append(rpc, ..) => {
@@ -177,10 +177,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.check_admission(&request).await?;
         Ok(match request {
             // The Raft core may be waiting for the disk, and would queue all appends meanwhile.
-            PeerRequest::Append(..) if self.disk.hangs() => {
+            PeerRequest::Append(..) if self.health.disk().hangs() => {
                 return Err(Refusal::Stopped("the disk does not complete writes".to_owned()));
             }
-            PeerRequest::Append(rpc, ..) if self.disk.log_is_full() && !rpc.entries.is_empty() => {
+            PeerRequest::Append(rpc, ..)
+                if self.health.disk().log_is_full() && !rpc.entries.is_empty() =>
+            {
                 return Err(Refusal::disk_full(self.name()));
             }
             PeerRequest::Append(rpc, quorum_age_ms, reply_time) => {

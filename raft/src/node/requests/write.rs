@@ -45,13 +45,13 @@ const SUBMITTED_MAX: usize = 1024;
 const LEADER_RETRY: Duration = Duration::from_millis(20);
 
 /// A write in the queue to the Raft core.
-pub(in crate::node) struct Submitted<E: Environment> {
+pub(super) struct Submitted<E: Environment> {
     entry: EntryData,
     responder: OneshotResponder<TypeConfig<E>, ClientWriteResult<TypeConfig<E>>>,
 }
 
 /// The results of a batch, one for each write, in order.
-pub(in crate::node) type Results = Vec<Result<Reply, WriteError>>;
+pub(super) type Results = Vec<Result<Reply, WriteError>>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Writes a command and waits for its outcome. Retries during an election until the deadline.
@@ -236,7 +236,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let (responder, outcome) = OneshotResponder::new_pair();
         let submitted = Submitted { entry: self.stamp(proposed, deadline).await?, responder };
-        if self.submit.try_send(submitted).is_err() {
+        if self.requests.submit.try_send(submitted).is_err() {
             return Err(WriteError::Overloaded);
         }
         match TypeConfig::<E>::timeout(deadline, outcome).await {
@@ -250,11 +250,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Proposes a batch on this node, with the current log time, in one message to the Raft core.
-    pub(in crate::node) async fn propose_many(
-        &self,
-        all: &[Proposed],
-        deadline: Duration,
-    ) -> Results {
+    pub(super) async fn propose_many(&self, all: &[Proposed], deadline: Duration) -> Results {
         // A single write goes through the queue, which batches it with others.
         if let [one] = all {
             return vec![self.propose(one, deadline).await];
@@ -374,7 +370,7 @@ fn core_stopped<E: Environment>(error: &Fatal<TypeConfig<E>>) -> WriteError {
 /// Passes queued writes to the Raft core in batches, until the node is dropped. The core handles
 /// consecutive writes in its queue as one. Without batches, the first write would wake it, and each
 /// would cost one iteration of its loop.
-pub(in crate::node) async fn run_submitter<E: Environment>(
+pub(super) async fn run_submitter<E: Environment>(
     raft: Raft<TypeConfig<E>, StateMachine<E>>,
     mut queue: mpsc::Receiver<Submitted<E>>,
 ) {

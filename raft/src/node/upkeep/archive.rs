@@ -1,11 +1,7 @@
 //! The log as the source of an archive. The writer of the archive reads applied entries like a
 //! lagging follower, so no write waits for it.
 
-use std::{
-    io,
-    sync::{PoisonError, atomic::Ordering},
-    time::Duration,
-};
+use std::{io, sync::atomic::Ordering, time::Duration};
 
 use futures_util::future::BoxFuture;
 use openraft::{EntryPayload, RaftLogReader};
@@ -22,7 +18,7 @@ const SEGMENT_BYTES: usize = 4 << 20;
 /// The bytes that an entry counts for besides its command.
 const ENTRY_BYTES: usize = 16;
 /// The longest time for which a purge of erased data waits for the archive.
-pub(in crate::node) const PURGE_WAIT_MAX: Duration = Duration::from_secs(30);
+pub(super) const PURGE_WAIT_MAX: Duration = Duration::from_secs(30);
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The applied entries from an index on, or the first `SEGMENT_BYTES` of them, with the
@@ -68,18 +64,22 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Records the progress of the archive, or `None` without one. The log keeps the entries that
     /// the archive needs, within its limit of bytes.
     pub fn record_archive(&self, progress: Option<Progress>) {
-        *self.archive.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+        *self.upkeep.archive.lock() = progress;
     }
 
     /// Records whether this member is unable to write the archive. If so, it leaves the leadership
     /// to a voter that is able, and as well suited otherwise.
     pub fn record_archive_fault(&self, has_fault: bool) {
-        self.has_archive_fault.store(has_fault, Ordering::Relaxed);
+        self.upkeep.has_archive_fault.store(has_fault, Ordering::Relaxed);
+    }
+
+    pub(in crate::node) fn has_archive_fault(&self) -> bool {
+        self.upkeep.has_archive_fault.load(Ordering::Relaxed)
     }
 
     /// The progress that was recorded last.
     pub fn archive(&self) -> Option<Progress> {
-        *self.archive.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.upkeep.archive.lock()
     }
 
     /// The progress that the leader has reported in the last survey.
@@ -89,7 +89,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// The highest index up to which the archive lets the log be purged.
-    pub(in crate::node) fn archived_index(&self) -> u64 {
+    pub(super) fn archived_index(&self) -> u64 {
         self.archive().map_or(u64::MAX, |progress| progress.next.saturating_sub(1))
     }
 }

@@ -3,12 +3,9 @@
 //!
 //! The checks peek at the state, because a read view makes the next entries copy what they change.
 
-use std::{
-    sync::{PoisonError, Weak},
-    time::Duration,
-};
+use std::{sync::Weak, time::Duration};
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     model::{Command, Currency, Policy},
     state::State,
@@ -16,7 +13,7 @@ use pygmy_storage::{
 
 use crate::{
     environment::Environment,
-    node::Node,
+    node::{Node, after},
     peer::Transport,
     proposal::{Proposed, WriteError},
     state_machine::StateMachine,
@@ -27,7 +24,7 @@ use crate::{
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// The most entries of one purge. It blocks the log writer for a few milliseconds; a purge of a
 /// million entries would block it for 250 ms.
-pub(in crate::node) const PURGE_ENTRIES_MAX: u64 = 20_000;
+pub(super) const PURGE_ENTRIES_MAX: u64 = 20_000;
 /// The time after which an unfinished snapshot is requested again: there may have been no disk
 /// space for it.
 const SNAPSHOT_RETRY: Duration = Duration::from_secs(60);
@@ -40,24 +37,22 @@ const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 const KEYS_REMOVED_EARLY: &str = "idempotency keys are removed before key_retention_hours, because \
     more than key_limit are in use; raise key_limit with `pygmy policy set`";
 
+/// The index at which a snapshot was last requested, and when.
+type Requested<E> = Option<(u64, InstantOf<TypeConfig<E>>)>;
+
 /// Runs until the node is dropped or its Raft core has stopped.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    let mut keys_logged = false;
-    loop {
-        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
-        let Some(node) = node.upgrade() else { return };
-        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
-        }
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let (mut keys_logged, mut requested, mut restocked) = (false, None, None);
+    while let Some(node) = after(&node, CHECK_INTERVAL).await {
         node.drive_checkpoint().await;
-        node.drive_snapshot().await;
+        node.drive_snapshot(&mut requested).await;
         node.drive_purge();
         node.forget_source().await;
         if node.is_leader() {
             node.set_initial_policy().await;
             node.leave_joint_consensus().await;
             node.tick().await;
-            node.restock().await;
+            node.restock(&mut restocked).await;
             node.check_key_retention(&mut keys_logged);
         }
     }
@@ -83,7 +78,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Builds a snapshot after enough new entries, by number or by bytes, and purges the log up to
     /// some distance below it. openraft's own policy is off, because it can purge entries that are
     /// not applied yet.
-    async fn drive_snapshot(&self) {
+    async fn drive_snapshot(&self, requested: &mut Requested<E>) {
         let status = self.status();
         let applied = status.applied_index.unwrap_or(0);
         let snapshot = status.snapshot_index.unwrap_or(0);
@@ -91,7 +86,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if self.history_damage().is_some() {
             return;
         }
-        if self.snapshot_is_due(applied, snapshot) {
+        if self.snapshot_is_due(applied, snapshot, requested) {
             if let Err(error) = self.raft.trigger().snapshot().await {
                 tracing::warn!(%error, "the Raft core stopped before a snapshot");
             }
@@ -106,7 +101,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         lagging.retain(|_, acknowledged| *acknowledged < Some(applied));
         let upto = covered
             .saturating_sub(self.settings.keep_log_entries)
-            .min(self.scrub.transfers.needed_after(&lagging).unwrap_or(u64::MAX))
+            .min(self.upkeep.scrub.transfers.needed_after(&lagging).unwrap_or(u64::MAX))
             .min(self.archived_index())
             .max(self.log.index_before(limit / 4).min(covered));
         let purged = status.purged_index.unwrap_or(0);
@@ -123,9 +118,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Whether a snapshot is due. If so, records the request.
-    fn snapshot_is_due(&self, applied: u64, snapshot: u64) -> bool {
+    fn snapshot_is_due(&self, applied: u64, snapshot: u64, last: &mut Requested<E>) -> bool {
         let now = TypeConfig::<E>::now();
-        let mut last = self.snapshot_requested.lock().unwrap_or_else(PoisonError::into_inner);
         let requested = match *last {
             Some((index, at)) if now - at < SNAPSHOT_RETRY => index.max(snapshot),
             _ => snapshot,
@@ -133,7 +127,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         // While it is unknown which replica is right, a member that returns should get the log or
         // an earlier snapshot, and decide. The limit of bytes has the last word.
         let due = (applied.saturating_sub(requested) >= self.settings.snapshot_entries
-            && !self.comparison.is_disputed())
+            && !self.has_diverged())
             || (applied > requested
                 && self.log.bytes_after(requested) >= self.settings.log_limit_bytes / 2);
         if due {
@@ -206,18 +200,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Restocks sold-out items at the interval of the policy.
-    async fn restock(&self) {
+    async fn restock(&self, last: &mut Option<InstantOf<TypeConfig<E>>>) {
         let interval_ms = self.read_views.peek(|state| state.policy().restock_interval_ms);
         let Some(interval_ms) = interval_ms.flatten() else { return };
         let now = TypeConfig::<E>::now();
-        {
-            let mut last = self.restocked.lock().unwrap_or_else(PoisonError::into_inner);
-            let restocked_at = *last.get_or_insert(now);
-            if now - restocked_at < Duration::from_millis(interval_ms) {
-                return;
-            }
-            *last = Some(now);
+        let restocked_at = *last.get_or_insert(now);
+        if now - restocked_at < Duration::from_millis(interval_ms) {
+            return;
         }
+        *last = Some(now);
         let view = self.view();
         if !view.state.has_sold_out() || view.state.maintenance() {
             return;

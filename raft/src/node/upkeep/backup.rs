@@ -11,13 +11,12 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{Error, Result, disk::Volume, packed::Pin, persist::store, query::View};
 use tokio::sync::watch;
 
 use crate::{
     environment::Environment, node::Node, peer::Transport, state_machine::SNAPSHOT_THROTTLE,
-    types::TypeConfig,
+    types::spawn,
 };
 
 /// The most bytes of one chunk.
@@ -145,7 +144,7 @@ fn start_export<E: Environment>(
         };
         progress.send_modify(|progress| progress.end = Some(end));
     };
-    drop(TypeConfig::<E>::spawn(task));
+    spawn::<E>(task);
     exported
 }
 

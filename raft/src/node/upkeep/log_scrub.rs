@@ -34,7 +34,7 @@ const REPAIR_AWAITED: Duration = Duration::from_secs(10);
 const REPAIR_POLL: Duration = Duration::from_millis(50);
 
 /// Runs until the node is dropped or stops.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     join(scrub(&node), report(&node)).await;
 }
 
@@ -43,7 +43,7 @@ async fn scrub<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option<
     // The start has read the whole log.
     let mut due = next_pass::<E>(TypeConfig::<E>::now());
     loop {
-        let is_damaged = next_tick(weak).await?.scrub.log_damage().is_some();
+        let is_damaged = next_tick(weak).await?.has_log_damage();
         let began = TypeConfig::<E>::now();
         if is_damaged && backoff.is_due() {
             match repair(weak).await {
@@ -83,7 +83,7 @@ async fn check<E: Environment, T: Transport>(
     if let (Err(error), Some(node)) = (&checked, weak.upgrade())
         && error.is_damage()
     {
-        node.scrub.log_damage().get_or_insert_with(|| error.to_string());
+        node.upkeep.scrub.log_damage().get_or_insert_with(|| error.to_string());
         node.report_log();
     }
     Ok(checked?)
@@ -100,7 +100,7 @@ async fn repair<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Result
     log.rewrite_metadata().await.map_err(|_| StepError::Stopped)?;
     compact_log(weak, index).await?;
     check(weak, SNAPSHOT_THROTTLE).await?;
-    *upgrade(weak)?.scrub.log_damage() = None;
+    *upgrade(weak)?.upkeep.scrub.log_damage() = None;
     Ok(())
 }
 
@@ -121,16 +121,20 @@ impl<E: Environment, T: Transport> Node<E, T> {
         })
     }
 
+    pub(in crate::node) fn has_log_damage(&self) -> bool {
+        self.upkeep.scrub.log_damage().is_some()
+    }
+
     /// Lets a repair end before a shutdown, because the node could not start again without it.
     pub(in crate::node) async fn await_log_repair(&self) {
         let until = TypeConfig::<E>::now() + REPAIR_AWAITED;
-        while self.scrub.log_damage().is_some() && TypeConfig::<E>::now() < until {
+        while self.has_log_damage() && TypeConfig::<E>::now() < until {
             TypeConfig::<E>::sleep(REPAIR_POLL).await;
         }
     }
 
     fn report_log(&self) {
-        let Some(damage) = self.scrub.log_damage().clone() else { return };
+        let Some(damage) = self.upkeep.scrub.log_damage().clone() else { return };
         self.warnings.note(format!(
             "the log of {0} is damaged ({damage}); {0} replaces it by a snapshot, which needs free \
              disk space and an intact state. Do not stop {0} while this warning lasts, and check \

@@ -6,11 +6,12 @@
 //! the command is in the state, so a member that was offline learns it from a snapshot, too.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
 use openraft::type_config::TypeConfigExt;
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_storage::{
     Error,
     disk::{self, Volume, codec},
@@ -28,7 +29,7 @@ use crate::{
     node::Node,
     peer::Transport,
     state_machine::{SNAPSHOT_THROTTLE, StateMachine},
-    types::TypeConfig,
+    types::{TypeConfig, spawn},
 };
 
 const MARKER: &str = "purged";
@@ -51,14 +52,14 @@ struct Progress {
 
 impl Purge {
     /// Reads the marker. A damaged one counts as missing, so the purge is repeated.
-    pub(in crate::node) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
+    pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
         let marker = disk::read_file(volume, MARKER)?;
         let finished = marker.and_then(|bytes| codec::unseal(&bytes, "the purge marker").ok());
         Ok(Self(Mutex::new(Progress { finished, step: None })))
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(in crate::node) fn finished(&self) -> Option<u64> {
@@ -95,7 +96,7 @@ impl Step {
 
 /// Why a step did not end.
 #[derive(Debug, thiserror::Error)]
-pub(in crate::node) enum StepError {
+pub(super) enum StepError {
     #[error("the node is shutting down")]
     Stopped,
     #[error("the disk has too little free space")]
@@ -108,15 +109,15 @@ pub(in crate::node) enum StepError {
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Starts a purge if the state has a newer one than the marker, and none is running.
-    pub(in crate::node) fn drive_purge(self: &Arc<Self>) {
+    pub(super) fn drive_purge(self: &Arc<Self>) {
         let head = self.read_views.head().ok();
         let Some(index) = head.and_then(|head| head.apply_state.state().purge_index()) else {
             return;
         };
-        let mut progress = self.purge.progress();
+        let mut progress = self.upkeep.purge.progress();
         if progress.step.is_none() && progress.finished < Some(index) {
             progress.step = Some(Step::Snapshot.text().to_owned());
-            drop(TypeConfig::<E>::spawn(run(Arc::downgrade(self), index)));
+            spawn::<E>(run(Arc::downgrade(self), index));
         }
     }
 }
@@ -127,7 +128,7 @@ async fn run<E: Environment, T: Transport>(weak: Weak<Node<E, T>>, index: u64) -
     for step in Step::ALL {
         let mut pause = RETRY_PAUSES.0;
         loop {
-            running(&weak)?.purge.progress().step = Some(step.text().to_owned());
+            running(&weak)?.upkeep.purge.progress().step = Some(step.text().to_owned());
             let result = match step {
                 Step::Snapshot => replace_snapshot(&weak, index).await,
                 Step::State => rewrite_state(&weak).await,
@@ -142,7 +143,7 @@ async fn run<E: Environment, T: Transport>(weak: Weak<Node<E, T>>, index: u64) -
             pause = (pause * 2).min(RETRY_PAUSES.1);
         }
     }
-    *running(&weak)?.purge.progress() = Progress { finished: Some(index), step: None };
+    *running(&weak)?.upkeep.purge.progress() = Progress { finished: Some(index), step: None };
     tracing::info!(index, "purged erased data");
     Some(())
 }
@@ -159,14 +160,14 @@ async fn postpone<E: Environment, T: Transport>(
         let node = running(weak)?;
         let name = node.name();
         node.warnings.note(format!("erased data may still be in the files of {name}; {reason}"));
-        node.purge.progress().step = Some(reason.clone());
+        node.upkeep.purge.progress().step = Some(reason.clone());
         drop(node);
         TypeConfig::<E>::sleep(Duration::from_secs(1)).await;
     }
     Some(())
 }
 
-pub(in crate::node) fn upgrade<E: Environment, T: Transport>(
+pub(super) fn upgrade<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
 ) -> Result<Arc<Node<E, T>>, StepError> {
     running(weak).ok_or(StepError::Stopped)
@@ -174,7 +175,7 @@ pub(in crate::node) fn upgrade<E: Environment, T: Transport>(
 
 /// Leaves only snapshots that contain the purge. Waits for a build even if an installed snapshot is
 /// new enough, because a running build may be from before the purge.
-pub(in crate::node) async fn replace_snapshot<E: Environment, T: Transport>(
+pub(super) async fn replace_snapshot<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
     index: u64,
 ) -> Result<(), StepError> {
@@ -227,7 +228,7 @@ async fn rewrite_state<E: Environment, T: Transport>(
 
 /// Purges the log up to an index that the snapshot and the checkpoint contain, and replaces its
 /// files. A member that lags further gets the snapshot, and an archive begins with a new base.
-pub(in crate::node) async fn compact_log<E: Environment, T: Transport>(
+pub(super) async fn compact_log<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
     index: u64,
 ) -> Result<(), StepError> {

@@ -7,7 +7,7 @@
 use std::{
     io::{self, Read},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -18,6 +18,7 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_storage::{
     Error,
     disk::{Key, Volume},
@@ -43,14 +44,14 @@ const INTERVAL_MIN: Duration = Duration::from_secs(60);
 const CHUNKS_PER_PAUSE: usize = 16;
 const BYTES_PER_PAUSE: usize = 1 << 20;
 /// The first and the longest pause between two rebuilds of a snapshot, or of the history.
-pub(in crate::node) const REBUILD_PAUSES: (Duration, Duration) =
+pub(super) const REBUILD_PAUSES: (Duration, Duration) =
     (Duration::from_secs(1), Duration::from_secs(60));
 /// How long a damaged leader waits for its successor. It confirms no write during a rebuild.
 const SUCCESSOR_AWAITED: Duration = Duration::from_secs(5);
 
 /// The state of a node's checks.
-pub(in crate::node) struct Scrub<E: Environment> {
-    pub(in crate::node) transfers: Arc<SnapshotTransfers<E>>,
+pub(super) struct Scrub<E: Environment> {
+    pub(super) transfers: Arc<SnapshotTransfers<E>>,
     /// The fault of the snapshot, until a check finds an intact one.
     snapshot_fault: Mutex<Option<String>>,
     /// The damage of the log, until it is repaired.
@@ -60,35 +61,31 @@ pub(in crate::node) struct Scrub<E: Environment> {
 }
 
 impl<E: Environment> Scrub<E> {
-    pub(in crate::node) fn new(transfers: Arc<SnapshotTransfers<E>>) -> Self {
+    pub(super) fn new(transfers: Arc<SnapshotTransfers<E>>) -> Self {
         let (snapshot_fault, log_damage, lacks_source) = Default::default();
         Self { transfers, snapshot_fault, log_damage, lacks_source }
     }
 
-    pub(in crate::node) fn log_damage(&self) -> MutexGuard<'_, Option<String>> {
-        self.log_damage.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn snapshot_fault(&self) -> MutexGuard<'_, Option<String>> {
-        self.snapshot_fault.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn log_damage(&self) -> MutexGuard<'_, Option<String>> {
+        self.log_damage.lock()
     }
 }
 
 /// Runs until the node is dropped or stops. A long pass delays neither the other nor the warnings.
-pub(in crate::node) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     join4(scrub_snapshot(&node), scrub_history(&node), repair_history(&node), report(&node)).await;
 }
 
 /// The node, unless it is dropped or stops.
-pub(in crate::node) fn running<E: Environment, T: Transport>(
+pub(super) fn running<E: Environment, T: Transport>(
     node: &Weak<Node<E, T>>,
 ) -> Option<Arc<Node<E, T>>> {
     let node = node.upgrade()?;
     let is_stopped = node.raft.metrics().borrow_watched().running_state.is_err();
-    (!is_stopped && !node.draining.load(Ordering::Acquire)).then_some(node)
+    (!is_stopped && !node.standing.is_stopping()).then_some(node)
 }
 
-pub(in crate::node) async fn next_tick<E: Environment, T: Transport>(
+pub(super) async fn next_tick<E: Environment, T: Transport>(
     node: &Weak<Node<E, T>>,
 ) -> Option<Arc<Node<E, T>>> {
     TypeConfig::<E>::sleep(TICK).await;
@@ -96,7 +93,7 @@ pub(in crate::node) async fn next_tick<E: Environment, T: Transport>(
 }
 
 /// When the next pass is due, after one that began at this time.
-pub(in crate::node) fn next_pass<E: Environment>(
+pub(super) fn next_pass<E: Environment>(
     began: InstantOf<TypeConfig<E>>,
 ) -> InstantOf<TypeConfig<E>> {
     let now = TypeConfig::<E>::now();
@@ -110,8 +107,8 @@ async fn scrub_snapshot<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
         let node = next_tick(weak).await?;
         let began = TypeConfig::<E>::now();
         // Transfers cannot shorten the pause between two rebuilds.
-        let is_suspect =
-            node.scrub.transfers.take_suspicion() && node.scrub.snapshot_fault().is_none();
+        let is_suspect = node.upkeep.scrub.transfers.take_suspicion()
+            && node.upkeep.scrub.snapshot_fault.lock().is_none();
         if began < due && !is_suspect {
             continue;
         }
@@ -147,15 +144,15 @@ async fn check_snapshot<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
         node.warnings.note(format!("cannot check the snapshot of {}: {error}", node.name()));
         None
     });
-    node.scrub.transfers.set_damaged(fault.is_some());
+    node.upkeep.scrub.transfers.set_damaged(fault.is_some());
     let is_intact = fault.is_none();
-    *node.scrub.snapshot_fault() = fault;
+    *node.upkeep.scrub.snapshot_fault.lock() = fault;
     node.report_snapshot();
     Some(is_intact)
 }
 
 /// Builds a snapshot from the state. Returns whether an intact one exists afterwards.
-pub(in crate::node) async fn rebuild_snapshot<E: Environment, T: Transport>(
+pub(super) async fn rebuild_snapshot<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
 ) -> Option<bool> {
     let node = running(weak)?;
@@ -302,6 +299,7 @@ async fn repair_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
         match rebuilt.await.ok()? {
             Ok(end) => {
                 running(weak)?
+                    .upkeep
                     .scrub
                     .lacks_source
                     .store(end == Rebuild::NoSource, Ordering::Relaxed);
@@ -334,7 +332,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     fn report_snapshot(&self) {
-        let Some(fault) = self.scrub.snapshot_fault().clone() else { return };
+        let Some(fault) = self.upkeep.scrub.snapshot_fault.lock().clone() else { return };
         if self.history_damage().is_none() {
             self.warnings.note(format!(
                 "the snapshot of {0} is unusable ({fault}); {0} rebuilds it from its state, which \
@@ -346,12 +344,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Whether neither the snapshot nor the log can rebuild the state.
     fn has_no_source(&self) -> bool {
-        self.scrub.snapshot_fault().is_some() && self.log.purged_index().is_some()
+        self.upkeep.scrub.snapshot_fault.lock().is_some() && self.log.purged_index().is_some()
     }
 
     fn report_history(&self, damage: &str) {
         let name = self.name();
-        let remedy = match self.has_no_source() || self.scrub.lacks_source.load(Ordering::Relaxed) {
+        let remedy = match self.has_no_source()
+            || self.upkeep.scrub.lacks_source.load(Ordering::Relaxed)
+        {
             true => format!(
                 "its snapshot or its log is unusable, too, and it may not start again. If other \
                  members have the data, stop {name}, move its directory away and start it with \
@@ -367,7 +367,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     fn report_transfers(&self) {
-        for (id, error) in self.scrub.transfers.failing() {
+        for (id, error) in self.upkeep.scrub.transfers.failing() {
             let member = self.members().into_iter().find(|(other, ..)| *other == id);
             if let Some((_, member, _)) = member.filter(|_| self.is_leader()) {
                 self.warnings.note(format!(

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::type_config::TypeConfigExt;
 
 use crate::{environment::Environment, node::Node, peer::Transport, types::TypeConfig};
 
@@ -53,7 +53,7 @@ async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     loop {
         {
             let Some(node) = node.upgrade() else { return };
-            if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            if node.is_stopping() {
                 return;
             }
             let read_views = node.read_views.clone();
