@@ -9,7 +9,7 @@ mod snapshot_builder;
 
 use std::{
     io,
-    sync::{Arc, Mutex, PoisonError, atomic::AtomicU64},
+    sync::{Arc, atomic::AtomicU64},
     time::Duration,
 };
 
@@ -19,6 +19,7 @@ use openraft::{
     storage::{ApplyResponder, EntryResponder, RaftStateMachine},
     type_config::TypeConfigExt,
 };
+use parking_lot::Mutex;
 use pygmy_storage::{
     Error,
     disk::{Level, Volume},
@@ -235,7 +236,7 @@ impl<E: Environment> StateMachine<E> {
         loop {
             let (store, name) = (self.store.clone(), name.clone());
             let import = move || {
-                let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut store = store.lock();
                 let head = store.import_snapshot(&name, &mut throttle).and_then(Head::new);
                 (head, throttle)
             };
@@ -338,7 +339,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         let accept = move || {
             let file = snapshot.into_volume(&volume)?;
             let mut throttle = E::throttle(INSTALL_THROTTLE);
-            let store = store.lock().unwrap_or_else(PoisonError::into_inner);
+            let store = store.lock();
             let accepted = store.accept_snapshot(&file, &mut throttle);
             accepted.map(|name| (name, throttle))
         };

@@ -8,12 +8,13 @@
 
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
+use parking_lot::Mutex;
 use quick_cache::{Weighter, sync::Cache as Entries};
 use tokio::{sync::Notify, time::Instant};
 
@@ -126,11 +127,6 @@ impl Cache {
         }
     }
 
-    fn changes(&self) -> MutexGuard<'_, Changes> {
-        // No code panics while it holds the lock, and each state of the fields is safe.
-        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The reply under a key, unless it is known to be stale.
     pub(super) fn get(&self, key: &str) -> Option<Arc<Entry>> {
         self.get_at(key, 0)
@@ -142,7 +138,7 @@ impl Cache {
         let entry = entries.get(key)?;
         let now = Instant::now();
         let (is_followed, is_valid, is_known) = {
-            let mut changes = self.changes();
+            let mut changes = self.changes.lock();
             changes.read_at = Some(now);
             let is_valid =
                 changes.epoch == entry.read.epoch && changes.allow(entry.scope, entry.index);
@@ -162,7 +158,7 @@ impl Cache {
 
     /// Starts a read whose reply may be stored. Must be called before the request is sent.
     pub(super) fn start_read(&self) -> ReadStart {
-        let mut changes = self.changes();
+        let mut changes = self.changes.lock();
         changes.read_at = Some(Instant::now());
         if !changes.is_followed {
             self.used.notify_one();
@@ -172,12 +168,13 @@ impl Cache {
 
     /// Whether a read took place within [`IDLE_AFTER`], so that the change feed must be followed.
     pub(super) fn is_used(&self) -> bool {
-        self.entries.is_some() && self.changes().read_at.is_some_and(|at| at.elapsed() < IDLE_AFTER)
+        self.entries.is_some()
+            && self.changes.lock().read_at.is_some_and(|at| at.elapsed() < IDLE_AFTER)
     }
 
     /// Whether replies are served and stored.
     pub(super) fn is_followed(&self) -> bool {
-        self.changes().is_followed
+        self.changes.lock().is_followed
     }
 
     /// Waits for a read.
@@ -194,7 +191,7 @@ impl Cache {
             return;
         }
         let is_valid = {
-            let changes = self.changes();
+            let changes = self.changes.lock();
             changes.epoch == entry.read.epoch && changes.allow(entry.scope, entry.index)
         };
         if is_valid {
@@ -204,7 +201,7 @@ impl Cache {
 
     /// Invalidates the replies that depend on an item: it changed at a log index.
     pub(super) fn item_changed(&self, item: u64, index: u64) {
-        let mut changes = self.changes();
+        let mut changes = self.changes.lock();
         changes.newest_item = changes.newest_item.max(index);
         if index <= changes.floor {
             return;
@@ -219,7 +216,7 @@ impl Cache {
 
     /// Invalidates all replies below a log index: any item may have changed up to it.
     pub(super) fn all_changed(&self, index: u64) {
-        let mut changes = self.changes();
+        let mut changes = self.changes.lock();
         changes.newest_item = changes.newest_item.max(index);
         changes.floor = changes.floor.max(index);
         let floor = changes.floor;
@@ -228,7 +225,7 @@ impl Cache {
 
     /// Notes that every change up to a log index is known, for the cluster of an epoch.
     pub(super) fn note_known(&self, epoch: u64, index: u64) {
-        let mut changes = self.changes();
+        let mut changes = self.changes.lock();
         if changes.epoch == epoch {
             changes.known_up_to = changes.known_up_to.max(index);
         }
@@ -236,19 +233,19 @@ impl Cache {
 
     /// The log index up to which every change is known.
     pub(super) fn known_up_to(&self) -> u64 {
-        self.changes().known_up_to
+        self.changes.lock().known_up_to
     }
 
     /// Serves and stores replies from now on: the change feed of the cluster of an epoch is up to
     /// date.
     pub(super) fn resume(&self, epoch: u64) {
-        let mut changes = self.changes();
+        let mut changes = self.changes.lock();
         changes.is_followed |= changes.epoch == epoch;
     }
 
     /// Serves and stores no replies until [`Self::resume`]: the change feed is down.
     pub(super) fn suspend(&self) {
-        self.changes().is_followed = false;
+        self.changes.lock().is_followed = false;
     }
 
     /// Suspends the cache for lack of reads, and clears it: the next replica whose change feed is
@@ -263,7 +260,7 @@ impl Cache {
     /// Drops all replies and changes, and the replies to reads in flight.
     pub(super) fn reset(&self) {
         {
-            let mut changes = self.changes();
+            let mut changes = self.changes.lock();
             let (epoch, read_at) = (changes.epoch + 1, changes.read_at);
             *changes = Changes { epoch, read_at, ..Changes::default() };
         }
@@ -274,7 +271,7 @@ impl Cache {
 
     /// The cluster that the indexes belong to: [`Cache::reset`] increments it.
     pub(super) fn epoch(&self) -> u64 {
-        self.changes().epoch
+        self.changes.lock().epoch
     }
 
     /// Removes the replies under these keys.
@@ -465,7 +462,7 @@ mod tests {
         for item in 0..=changed_max {
             cache.item_changed(item, 100 + item);
         }
-        assert!(cache.changes().items.len() <= CHANGED_ITEMS_MAX);
+        assert!(cache.changes.lock().items.len() <= CHANGED_ITEMS_MAX);
         put(&cache, "0", Scope::Item(0), 99 + changed_max - 1);
         assert!(!has(&cache, "0"));
         let none = Cache::new(0, 1_000, TTL);

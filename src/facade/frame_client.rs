@@ -3,7 +3,7 @@
 use std::{
     pin::pin,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -15,6 +15,7 @@ use http::{
 };
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use pygmy_client::api::header;
 use pygmy_http::{endpoints::paths, frames, header_value, is_write};
 use pygmy_raft::network::link::{Answer, Link, Writes};
@@ -76,8 +77,7 @@ impl FrameClient {
     /// The open connection, or `Some(None)` if the member does not support frames. `None` if
     /// neither is known.
     fn current(&self) -> Option<Option<Arc<Link>>> {
-        // No code panics while it holds the lock.
-        match &*self.state.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*self.state.lock() {
             State::Connected(link) if link.is_open() => Some(Some(Arc::clone(link))),
             State::Unsupported(since) if since.elapsed() < UNSUPPORTED_TTL => Some(None),
             State::Unknown | State::Connected(_) | State::Unsupported(_) => None,
@@ -85,7 +85,7 @@ impl FrameClient {
     }
 
     fn set(&self, state: State) {
-        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = state;
+        *self.state.lock() = state;
     }
 
     /// Closes the connection if it is dead, so that the next request opens a new one. The timeout

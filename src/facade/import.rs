@@ -5,7 +5,7 @@
 
 use std::{
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     task::{Context, Poll, ready},
     time::Duration,
 };
@@ -15,6 +15,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use hyper::body::{Frame, SizeHint};
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::{
     problem::{ApiError, Code},
@@ -112,8 +113,7 @@ impl Upload {
     }
 
     fn state(&self) -> MutexGuard<'_, UploadState> {
-        // The state is valid at every step.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Drops the client's body, so that the server discards the rest. The connection to a paused

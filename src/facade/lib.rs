@@ -36,7 +36,7 @@ mod write;
 
 use std::{
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -49,6 +49,7 @@ use axum::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, Uri, header::ALLOW, request::Parts};
+use parking_lot::Mutex;
 use pygmy_client::api::{WriteOutcome, header};
 use pygmy_http::{
     app::{Answer, App},
@@ -145,7 +146,7 @@ impl Facade {
     /// Ends the background tasks. Must be called after the last request.
     pub fn shutdown(&self) {
         self.begin_shutdown();
-        let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tasks = self.tasks.lock();
         for task in tasks.drain(..) {
             task.abort();
         }

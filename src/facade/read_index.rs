@@ -7,19 +7,18 @@
 //! 2. the change feed has delivered every change up to that index, and
 //! 3. none of these changes concerns the item.
 //!
-//! The proof for the read index is in `raft/src/node/requests/read_index.rs`. This module keeps its first
-//! premise: the round begins after the reads that it serves. So [`run`] takes the reads from the
-//! queue before it requests the index, and an index from any other reply is never used for them.
+//! The proof for the read index is in `raft/src/node/requests/read_index.rs`. This module keeps its
+//! first premise: the round begins after the reads that it serves. So [`run`] takes the reads from
+//! the queue before it requests the index, and an index from any other reply is never used for
+//! them.
 //!
 //! An index below one that the change feed had delivered before the request belongs to another log:
 //! a cluster that was restored from a backup at the same addresses.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use http::StatusCode;
+use parking_lot::Mutex;
 use pygmy_client::api::header;
 use pygmy_http::endpoints::paths;
 use tokio::{
@@ -62,14 +61,13 @@ impl ReadIndex {
     }
 
     fn is_bypassed(&self) -> bool {
-        // No code panics while it holds the lock.
-        let until = *self.bypassed_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let until = *self.bypassed_until.lock();
         until.is_some_and(|until| Instant::now() < until)
     }
 
     fn bypass(&self) {
         let until = Some(Instant::now() + BYPASS);
-        *self.bypassed_until.lock().unwrap_or_else(PoisonError::into_inner) = until;
+        *self.bypassed_until.lock() = until;
     }
 }
 

@@ -5,12 +5,13 @@
 
 use std::{
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use pygmy_raft::environment::Tokio;
 use tokio::time::Instant;
 
@@ -73,19 +74,14 @@ impl Replica {
         })
     }
 
-    fn record(&self) -> MutexGuard<'_, HealthRecord> {
-        // No code panics while it holds the lock, and the record is valid at every step.
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Whether it is neither suspect nor unavailable.
     pub(super) fn is_healthy(&self) -> bool {
-        matches!(self.record().health, Health::Healthy(_))
+        matches!(self.record.lock().health, Health::Healthy(_))
     }
 
     /// Whether it is known to fail, and not merely suspect.
     pub(super) fn is_unavailable(&self) -> bool {
-        matches!(self.record().health, Health::Unavailable(_))
+        matches!(self.record.lock().health, Health::Unavailable(_))
     }
 
     /// Whether its last poll got no reply. A drained member is unavailable, and not silent.
@@ -110,7 +106,7 @@ impl Replica {
     /// Notes a reply, which clears a suspicion. An unavailable replica needs a health check: the
     /// reply may belong to a request from before the failure.
     pub(super) fn note_success(&self) {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         if record.health == Health::Suspect {
             record.health = Health::Healthy(Instant::now());
         }
@@ -118,7 +114,7 @@ impl Replica {
 
     /// Notes a failure that the replica itself may have caused.
     pub(super) fn note_failure(&self, failure: Failure, backoff: Backoff) {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         match (failure, record.health) {
             (Failure::Ambiguous, Health::Healthy(_)) => record.health = Health::Suspect,
             (Failure::Ambiguous, Health::Suspect | Health::Unavailable(_)) => {}
@@ -133,7 +129,7 @@ impl Replica {
 
     /// Whether a health check is due. If so, the caller runs it and reports its result.
     pub(super) fn start_check(&self) -> bool {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         let due = match record.health {
             Health::Healthy(_) => false,
             Health::Suspect => true,
@@ -146,7 +142,7 @@ impl Replica {
 
     /// When the next health check is due, if one is.
     pub(super) fn next_check_at(&self) -> Option<Instant> {
-        let record = self.record();
+        let record = self.record.lock();
         match record.health {
             Health::Healthy(_) => None,
             _ if record.is_checking => None,
@@ -157,7 +153,7 @@ impl Replica {
 
     /// The health check found it ready.
     pub(super) fn check_succeeded(&self) {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         record.is_checking = false;
         if matches!(record.health, Health::Healthy(_)) {
             return;
@@ -167,7 +163,7 @@ impl Replica {
 
     /// The health check failed.
     pub(super) fn check_failed(&self, backoff: Backoff) {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         record.is_checking = false;
         Self::set_unavailable(&mut record, backoff);
     }
@@ -195,7 +191,7 @@ impl Replica {
     /// Its health, if a log line about it is due. For a replica that flaps there is one line of
     /// each kind a minute, and the last one is true.
     fn unlogged_health(&self, repeats: &Repeats) -> Option<Health> {
-        let mut record = self.record();
+        let mut record = self.record.lock();
         let is_unavailable = matches!(record.health, Health::Unavailable(_));
         if is_unavailable == record.is_logged_unavailable {
             return None;
@@ -270,11 +266,11 @@ mod tests {
         assert!(replica.next_check_at().unwrap() - Instant::now() <= BACKOFF.min);
         replica.check_succeeded();
         replica.note_failure(Failure::Unavailable, BACKOFF);
-        assert_eq!(replica.record().failures, 2);
+        assert_eq!(replica.record.lock().failures, 2);
         replica.check_succeeded();
         tokio::time::advance(FAILURES_RESET_AFTER * 2).await;
         replica.note_failure(Failure::Unavailable, BACKOFF);
-        assert_eq!(replica.record().failures, 1);
+        assert_eq!(replica.record.lock().failures, 1);
     }
 
     #[tokio::test(start_paused = true)]

@@ -10,7 +10,7 @@ mod unwritten;
 
 use std::{
     net::SocketAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicUsize},
+    sync::{Arc, atomic::AtomicUsize},
     time::Duration,
 };
 
@@ -27,9 +27,8 @@ use http::{
 use http_body_util::{BodyExt, Limited};
 use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
-
+use parking_lot::Mutex;
 use pygmy_raft::network::link::{self, Limits, Writes};
-
 use tokio::{sync::watch, task::JoinSet};
 
 pub use self::codec::{decode_reply, decode_request, encode_reply, encode_request};
@@ -121,7 +120,7 @@ impl Frames {
     /// remaining connections after `within`. Must be called after the listener is closed.
     pub async fn end(self, within: Duration) {
         self.0.stopping.send_replace(true);
-        let mut connections = std::mem::take(&mut *self.0.connections());
+        let mut connections = std::mem::take(&mut *self.0.connections.lock());
         let ended = async { while connections.join_next().await.is_some() {} };
         if tokio::time::timeout(within, ended).await.is_err() {
             tracing::warn!(
@@ -129,13 +128,6 @@ impl Frames {
                 "closing connections for frames with pending requests"
             );
         }
-    }
-}
-
-impl Shared {
-    fn connections(&self) -> MutexGuard<'_, JoinSet<()>> {
-        // No code panics while it holds the lock.
-        self.connections.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -153,7 +145,7 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
             return identity;
         }
     }
-    let mut connections = frames.connections();
+    let mut connections = frames.connections.lock();
     while connections.try_join_next().is_some() {}
     if connections.len() >= CONNECTIONS_MAX {
         let detail = "This node has reached its limit of connections for frames. Use HTTP.";

@@ -6,7 +6,7 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -16,6 +16,7 @@ use axum::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, StatusCode, header::VIA};
+use parking_lot::Mutex;
 use pygmy_client::api::header;
 use serde_json::json;
 use tokio::{sync::watch, time::Instant};
@@ -86,7 +87,7 @@ impl Lifecycle {
 
     /// Whether a load balancer polls `/readyz`, and needs time to detect that it fails.
     pub fn is_polled(&self) -> bool {
-        let polls = self.0.polls();
+        let polls = self.0.polls.lock();
         polls.len() >= POLLS_MIN && polls.iter().all(|at| at.elapsed() < POLLED_WITHIN)
     }
 }
@@ -101,11 +102,6 @@ impl Answer for Lifecycle {
 }
 
 impl Shared {
-    fn polls(&self) -> MutexGuard<'_, VecDeque<Instant>> {
-        // No code panics while it holds the lock.
-        self.polls.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The app, unless `/readyz` fails because of the phase.
     fn ready(&self, request: &Request) -> Result<&App, ApiError> {
         // Clients can exclude this check, as documented. The app has the other checks.
@@ -118,7 +114,7 @@ impl Shared {
     }
 
     fn note_poll(&self, response: &Response) {
-        let mut polls = self.polls();
+        let mut polls = self.polls.lock();
         let spaced = polls.back().is_none_or(|last| last.elapsed() >= POLL_SPACING);
         if spaced && response.status() == StatusCode::OK {
             polls.push_back(Instant::now());

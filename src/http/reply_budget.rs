@@ -11,7 +11,7 @@ use std::{
     io,
     pin::Pin,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
     task::{Context, Poll},
@@ -26,6 +26,7 @@ use futures_util::FutureExt;
 use http::Version;
 use http_body_util::BodyExt;
 use hyper::body::{Frame, SizeHint};
+use parking_lot::Mutex;
 use pygmy_client::api::WriteOutcome;
 use tokio::time::Instant;
 
@@ -72,11 +73,6 @@ impl Pages {
 }
 
 impl Unread {
-    fn pages(&self) -> MutexGuard<'_, Pages> {
-        // No code panics while it holds the lock.
-        self.pages.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Counts bytes until the last of them is dropped.
     fn count(self: &Arc<Self>, bytes: Bytes) -> Bytes {
         self.bytes.fetch_add(bytes.len(), Ordering::Relaxed);
@@ -86,7 +82,7 @@ impl Unread {
     /// Drops stalled pages until fewer bytes than these are unread. Returns whether they are.
     fn make_room(&self, budget: usize) -> bool {
         while self.bytes.load(Ordering::Relaxed) >= budget {
-            match self.pages().rests.first_entry() {
+            match self.pages.lock().rests.first_entry() {
                 Some(page) if page.key().0.elapsed() >= STALLED_AFTER => drop(page.remove()),
                 _ => return false,
             }
@@ -124,7 +120,7 @@ impl ReplyBudget {
             return refusal(false).into_response();
         };
         let bytes = collected.to_bytes();
-        let (left, id) = (bytes.len(), self.0.pages().insert(bytes));
+        let (left, id) = (bytes.len(), self.0.pages.lock().insert(bytes));
         Response::from_parts(head, Body::new(PageBody { id, left, unread: Arc::clone(&self.0) }))
     }
 }
@@ -148,7 +144,7 @@ impl HttpBody for PageBody {
         if *left == 0 {
             return Poll::Ready(None);
         }
-        let mut pages = unread.pages();
+        let mut pages = unread.pages.lock();
         let Some(mut rest) = pages.rests.remove(id) else {
             return Poll::Ready(Some(Err(io::Error::other("the client has read too slowly"))));
         };
@@ -171,7 +167,7 @@ impl HttpBody for PageBody {
 
 impl Drop for PageBody {
     fn drop(&mut self) {
-        self.unread.pages().rests.remove(&self.id);
+        self.unread.pages.lock().rests.remove(&self.id);
     }
 }
 

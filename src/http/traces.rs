@@ -4,7 +4,7 @@
 //! it with its own span, so a facade passes it on like any other header, also in frames.
 
 use std::{
-    sync::{Mutex, OnceLock, PoisonError},
+    sync::OnceLock,
     time::{Duration, Instant, SystemTime},
 };
 
@@ -23,6 +23,7 @@ use opentelemetry_sdk::{
     propagation::TraceContextPropagator,
     trace::{SdkTracer, SdkTracerProvider, SpanData},
 };
+use parking_lot::Mutex;
 use pygmy_client::api::header;
 
 /// The shortest time between two log lines about failed exports.
@@ -96,7 +97,7 @@ struct Logged(SpanExporter, Mutex<Option<Instant>>);
 impl opentelemetry_sdk::trace::SpanExporter for Logged {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         self.0.export(batch).await.inspect_err(|error| {
-            let mut logged = self.1.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut logged = self.1.lock();
             if logged.is_none_or(|at| at.elapsed() >= FAILURE_LOG_INTERVAL) {
                 *logged = Some(Instant::now());
                 tracing::warn!(target: "pygmy::traces", %error, "cannot export traces");

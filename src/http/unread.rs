@@ -7,7 +7,7 @@
 
 use std::{
     pin::Pin,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     task::{Context, Poll},
     time::Duration,
 };
@@ -23,6 +23,7 @@ use http::{
 };
 use http_body_util::BodyExt;
 use hyper::body::{Frame, SizeHint};
+use parking_lot::Mutex;
 
 /// The most bytes of a body that are discarded.
 const BYTES_MAX: usize = 64 << 20;
@@ -65,7 +66,7 @@ impl Unread {
 
     /// Discards the rest of the body, or else lets the reply close the connection.
     pub(crate) async fn discard(self, response: &mut Response) {
-        let rest = self.rest.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let rest = self.rest.lock().take();
         let Some((body, is_started)) = rest else { return };
         let is_sent = is_started || !self.expects_continue;
         if !is_sent || !discard(body).await {
@@ -128,8 +129,7 @@ impl Drop for TrackedBody {
     fn drop(&mut self) {
         if !self.is_ended && !self.body.is_end_stream() {
             let body = std::mem::take(&mut self.body);
-            // No code panics while it holds the lock.
-            let mut unread = self.unread.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut unread = self.unread.lock();
             *unread = Some((body, self.is_started));
         }
     }

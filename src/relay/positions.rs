@@ -5,10 +5,11 @@ use std::{
     fs::{self, File, TryLockError},
     io::{ErrorKind, Write},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 use anyhow::{anyhow, bail};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::partial_file::{Partial, cannot};
@@ -63,11 +64,11 @@ impl Positions {
     }
 
     pub(crate) fn get(&self, receiver: &str) -> Option<Position> {
-        self.current().get(receiver).cloned()
+        self.current.lock().get(receiver).cloned()
     }
 
     pub(crate) fn set(&self, receiver: &str, position: Position) {
-        self.current().insert(receiver.to_owned(), position);
+        self.current.lock().insert(receiver.to_owned(), position);
     }
 
     /// Replaces and syncs the file, unless nothing has changed since the last call.
@@ -77,8 +78,8 @@ impl Positions {
     }
 
     fn write(&self) -> anyhow::Result<()> {
-        let mut saved = self.saved.lock().unwrap_or_else(PoisonError::into_inner);
-        let current = self.current().clone();
+        let mut saved = self.saved.lock();
+        let current = self.current.lock().clone();
         if saved.as_ref() != Some(&current) {
             let mut partial = Partial::create(&self.file, "list of positions")?;
             // Root may set a position for a service.
@@ -91,9 +92,5 @@ impl Positions {
             *saved = Some(current);
         }
         Ok(())
-    }
-
-    fn current(&self) -> MutexGuard<'_, ByReceiver> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

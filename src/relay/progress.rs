@@ -4,11 +4,9 @@
 //! for it, and a receiver that reaches a mark has all changes up to that time. Without new marks,
 //! as when the store is out of reach, the lag rises too.
 
-use std::{
-    collections::VecDeque,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::VecDeque;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 /// With this many marks, every second one is dropped, which can only overstate the lag.
@@ -83,7 +81,7 @@ impl Progress {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -4,7 +4,7 @@
 //! from other requests. It stays counted until its request is answered, for the values parsed from
 //! it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use axum::{
     body::{Body, Bytes, HttpBody},
@@ -12,6 +12,7 @@ use axum::{
 };
 use http::{header::CONTENT_ENCODING, request::Parts};
 use http_body_util::BodyExt;
+use parking_lot::Mutex;
 use pygmy_http::{
     audit::LoggedBody,
     chunks::Chunks,
@@ -44,7 +45,7 @@ impl BodyShare {
     }
 
     fn grow_to(&self, api: &Api, body_bytes: usize) -> Result<(), ApiError> {
-        let mut held = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.0.lock();
         let counted = FREE_BYTES + held.as_ref().map_or(0, OwnedSemaphorePermit::num_permits);
         let more = acquire(api, body_bytes.saturating_sub(counted))?;
         match &mut *held {

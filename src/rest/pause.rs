@@ -6,11 +6,12 @@
 use std::{
     future::poll_fn,
     pin::pin,
-    sync::{Mutex, MutexGuard, Once, PoisonError},
+    sync::Once,
     task::Poll,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_http::problem::{ApiError, Code};
 
 /// The shortest pause that counts. Facades and clients wait longer before they give up.
@@ -33,8 +34,7 @@ static TICKS: Mutex<Ticks> = Mutex::new(Ticks { last: None, resumed: None });
 
 /// The ticks, after one more. A caller that runs first after a pause detects it itself.
 fn tick() -> MutexGuard<'static, Ticks> {
-    // No code panics while it holds the lock.
-    let (mut ticks, now) = (TICKS.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+    let (mut ticks, now) = (TICKS.lock(), Instant::now());
     if ticks.last.replace(now).is_some_and(|last| now - last >= PAUSE_MIN) {
         ticks.resumed = Some(now);
     }

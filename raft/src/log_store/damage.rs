@@ -32,7 +32,7 @@ impl<E: Environment> LogStore<E> {
 
     /// Whether each of these entries is in memory, or intact on the disk. Blocks on the disk.
     pub(crate) fn can_read(&self, Range { mut start, end }: Range<u64>) -> bool {
-        let end = end.min(self.shared.cache().first_index());
+        let end = end.min(self.shared.cache.lock().first_index());
         while start < end {
             match format::read(&*self.shared.engine, start, end, READ_BYTES_MAX) {
                 Ok(entries) if !entries.is_empty() => start += entries.len() as u64,
@@ -46,7 +46,7 @@ impl<E: Environment> LogStore<E> {
     pub(crate) async fn rewrite_metadata(&self) -> io::Result<()> {
         {
             // Under the lock, so that no newer value is queued before these.
-            let mut cache = self.shared.cache();
+            let mut cache = self.shared.cache.lock();
             cache.committed_written = None;
             let done = || oneshot::channel().0;
             let vote = cache.vote.map(|vote| Op::Vote { vote, done: done() });

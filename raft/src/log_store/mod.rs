@@ -19,7 +19,7 @@ use std::{
     marker::PhantomData,
     ops::{Bound, RangeBounds},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -30,6 +30,7 @@ use openraft::{
     storage::{IOFlushed, LogState, RaftLogStorage},
     type_config::TypeConfigExt,
 };
+use parking_lot::Mutex;
 use pygmy_storage::{
     Error, Result,
     disk::{Batch, Engine},
@@ -80,13 +81,6 @@ struct Shared<E: Environment> {
     /// Held during a compaction.
     compacting: Mutex<()>,
     _environment: PhantomData<fn() -> E>,
-}
-
-impl<E: Environment> Shared<E> {
-    fn cache(&self) -> MutexGuard<'_, Cache> {
-        // No code panics while holding the lock.
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// Counters of the log since the node started, for metrics.
@@ -152,29 +146,29 @@ impl<E: Environment> LogStore<E> {
 
     /// The index of the last purged entry, if any was.
     pub fn purged_index(&self) -> Option<u64> {
-        self.shared.cache().purged.map(|id| id.index)
+        self.shared.cache.lock().purged.map(|id| id.index)
     }
 
     /// The index of the last entry.
     pub fn last_index(&self) -> Option<u64> {
-        self.shared.cache().last_log_id().map(|id| id.index)
+        self.shared.cache.lock().last_log_id().map(|id| id.index)
     }
 
     /// The index of the last entry that is synced. After a purge, that of the last purged entry.
     pub fn written_index(&self) -> Option<u64> {
-        self.shared.cache().written_index()
+        self.shared.cache.lock().written_index()
     }
 
     /// The current [`Promised`] state.
     pub fn promised(&self) -> Promised {
-        let cache = self.shared.cache();
+        let cache = self.shared.cache.lock();
         let Cache { vote, vote_is_new, committed, membership, .. } = *cache;
         Promised { vote, vote_is_new, committed, membership }
     }
 
     /// Whether this log has never been part of a cluster.
     pub fn is_pristine(&self) -> bool {
-        let cache = self.shared.cache();
+        let cache = self.shared.cache.lock();
         cache.vote.is_none() && cache.last_log_id().is_none()
     }
 
@@ -184,7 +178,7 @@ impl<E: Environment> LogStore<E> {
     ///
     /// Errors: [`Error::Corrupt`]. A node that lost its vote must not take part.
     pub fn check_vote(&self, has_applied: bool) -> Result<()> {
-        let cache = self.shared.cache();
+        let cache = self.shared.cache.lock();
         let voted = cache.vote.map(|vote| vote.leader_id.term);
         let entries = cache.last_log_id().map_or(0, |id| id.leader_id.term);
         match voted {
@@ -202,7 +196,7 @@ impl<E: Environment> LogStore<E> {
     /// The log's counters.
     pub fn stats(&self) -> LogStats {
         let disk_bytes = self.shared.engine.disk_bytes();
-        LogStats { disk_bytes, ..self.shared.cache().stats }
+        LogStats { disk_bytes, ..self.shared.cache.lock().stats }
     }
 
     /// How long ago the sync of a recent entry began and ended.
@@ -212,12 +206,12 @@ impl<E: Environment> LogStore<E> {
 
     /// The approximate bytes of the entries after an index.
     pub fn bytes_after(&self, index: u64) -> u64 {
-        self.shared.cache().sizes.bytes_after(index)
+        self.shared.cache.lock().sizes.bytes_after(index)
     }
 
     /// The lowest index after which there are at most this many bytes of entries, approximately.
     pub fn index_before(&self, bytes: u64) -> u64 {
-        self.shared.cache().sizes.index_before(bytes)
+        self.shared.cache.lock().sizes.index_before(bytes)
     }
 
     /// The number of the write that the disk has not completed, if there is one.
@@ -228,7 +222,7 @@ impl<E: Environment> LogStore<E> {
 
     /// Whether the disk hangs: more than 64 MiB of entries are not written yet.
     pub fn writer_lags(&self) -> bool {
-        self.shared.cache().writer_lags()
+        self.shared.cache.lock().writer_lags()
     }
 
     /// Allocates disk space for this many bytes. Blocks on the disk.
@@ -240,7 +234,7 @@ impl<E: Environment> LogStore<E> {
 
     /// Removes the bytes of purged and truncated entries from the files. Blocks on the disk.
     pub(crate) fn compact(&self, throttle: &mut dyn FnMut()) -> Result<()> {
-        let _only = self.shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
+        let _only = self.shared.compacting.lock();
         self.shared.engine.compact(throttle)
     }
 
@@ -333,7 +327,7 @@ impl<E: Environment> LogStore<E> {
     async fn read(&self, start: u64, end: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
         loop {
             let (start, until) = {
-                let cache = self.shared.cache();
+                let cache = self.shared.cache.lock();
                 let start = start.max(cache.begin());
                 let end = end.min(cache.next_index());
                 if start >= end {
@@ -349,7 +343,7 @@ impl<E: Environment> LogStore<E> {
             let engine = self.shared.engine.clone();
             let read = move || format::read(&*engine, start, until, bytes_max);
             let mut entries = E::offload(read).await?;
-            let cache = self.shared.cache();
+            let cache = self.shared.cache.lock();
             if cache.begin() > start {
                 continue; // Purged since then: the range begins later now.
             }
@@ -393,7 +387,7 @@ impl<E: Environment> RaftLogReader<TypeConfig<E>> for LogStore<E> {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
-        Ok(self.shared.cache().vote)
+        Ok(self.shared.cache.lock().vote)
     }
 }
 
@@ -401,7 +395,7 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig<E>>> {
-        let cache = self.shared.cache();
+        let cache = self.shared.cache.lock();
         Ok(LogState { last_purged_log_id: cache.purged, last_log_id: cache.last_log_id() })
     }
 
@@ -413,7 +407,7 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
         // Recorded before the vote is sent to any node, so that `promised` never returns the one
         // before it.
         {
-            let mut cache = self.shared.cache();
+            let mut cache = self.shared.cache.lock();
             cache.vote = Some(*vote);
             cache.vote_is_new = true;
         }
@@ -426,12 +420,12 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
         // Written together with the next operation, and not synced by itself: after a crash
         // `node::integrity::recovery` waits until a lost commit index is known again. Waking the
         // writer for it would double the number of its batches.
-        self.shared.cache().committed = committed;
+        self.shared.cache.lock().committed = committed;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
-        let cache = self.shared.cache();
+        let cache = self.shared.cache.lock();
         // After a power cut this can be ahead of the log, which may have lost its end.
         Ok(cache.committed.min(cache.last_log_id()))
     }
@@ -442,12 +436,12 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<_> = entries.into_iter().collect();
-        self.shared.cache().append(&entries)?;
+        self.shared.cache.lock().append(&entries)?;
         self.submit(Op::Append { entries, callback })
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> io::Result<()> {
-        self.shared.cache().truncate(last_log_id);
+        self.shared.cache.lock().truncate(last_log_id);
         let next = last_log_id.map_or(0, |id| id.index + 1);
         let (done, waiting) = oneshot::channel();
         self.submit(Op::Truncate { next, done })?;
@@ -455,7 +449,7 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
     }
 
     async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
-        self.shared.cache().purge(log_id);
+        self.shared.cache.lock().purge(log_id);
         let (done, waiting) = oneshot::channel();
         self.submit(Op::Purge { upto: log_id, done })?;
         finished(waiting).await

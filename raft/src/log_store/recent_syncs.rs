@@ -1,12 +1,9 @@
 //! The times of the most recent syncs of the log, for traces.
 
-use std::{
-    collections::VecDeque,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::VecDeque, time::Duration};
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
+use parking_lot::Mutex;
 
 use crate::{environment::Environment, types::TypeConfig};
 
@@ -28,14 +25,14 @@ impl<E: Environment> RecentSyncs<E> {
 
     /// Records a sync of the entries before `next` that has just ended.
     pub(super) fn record(&self, next: u64, began: InstantOf<TypeConfig<E>>) {
-        let mut syncs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut syncs = self.0.lock();
         syncs.truncate(SYNCS_MAX - 1);
         syncs.push_front(Synced { next, times: [began, TypeConfig::<E>::now()] });
     }
 
     /// How long ago the sync of an entry began and ended.
     pub(super) fn find(&self, index: u64) -> Option<[Duration; 2]> {
-        let syncs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let syncs = self.0.lock();
         let before = syncs.iter().position(|sync| sync.next <= index)?;
         let now = TypeConfig::<E>::now();
         Some(syncs[before.checked_sub(1)?].times.map(|time| now - time))

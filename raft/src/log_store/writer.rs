@@ -108,7 +108,7 @@ pub(super) async fn run<E: Environment>(
         } else {
             taken
         };
-        let committed = shared.cache().unwritten_committed();
+        let committed = shared.cache.lock().unwritten_committed();
         let write = move || {
             let mut commit = GroupCommit::new(&*engine, &shared_by_write.fails_when_full, records);
             let result = commit.write(taken, committed);
@@ -122,7 +122,7 @@ pub(super) async fn run<E: Environment>(
         match result {
             Ok(()) => {
                 {
-                    let mut cache = shared.cache();
+                    let mut cache = shared.cache.lock();
                     if synced {
                         cache.stats.syncs += 1;
                         cache.stats.sync_time += TypeConfig::<E>::now() - began;
@@ -158,7 +158,7 @@ async fn next_ops<E: Environment>(
     shared: &Shared<E>,
     ops: &mut mpsc::UnboundedReceiver<Vec<Op<E>>>,
 ) -> Option<Vec<Op<E>>> {
-    let mut taken = if shared.cache().is_settled() {
+    let mut taken = if shared.cache.lock().is_settled() {
         ops.recv().await?
     } else {
         match TypeConfig::<E>::timeout(COMMITTED_WAIT, ops.recv()).await {

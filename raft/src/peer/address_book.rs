@@ -4,11 +4,9 @@
 //! it started a replication stream. And if a majority has moved, the members must reach each other
 //! before they can elect a leader that records the new addresses.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use parking_lot::Mutex;
 
 use super::{CallError, Transport};
 use crate::{credentials::CallHeader, member::NodeId};
@@ -44,12 +42,12 @@ impl<T> AddressBook<T> {
     /// Records the address that a member has announced.
     pub(crate) fn announce(&self, id: NodeId, address: &str) {
         let entry = Entry { address: address.into(), announced_for: ANNOUNCED_REFRESHES };
-        self.entries().insert(id, entry);
+        self.entries.lock().insert(id, entry);
     }
 
     /// Takes the addresses of the membership, except where a recent announcement overrides them.
     pub(crate) fn refresh(&self, membership: impl IntoIterator<Item = (NodeId, String)>) {
-        let mut entries = self.entries();
+        let mut entries = self.entries.lock();
         let mut before = std::mem::take(&mut *entries);
         for (id, address) in membership {
             let entry = match before.remove(&id).filter(|entry| entry.announced_for > 0) {
@@ -62,11 +60,7 @@ impl<T> AddressBook<T> {
 
     /// The current address of a member.
     pub(crate) fn address(&self, id: NodeId) -> Option<Arc<str>> {
-        self.entries().get(&id).map(|entry| entry.address.clone())
-    }
-
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<NodeId, Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+        self.entries.lock().get(&id).map(|entry| entry.address.clone())
     }
 }
 

@@ -15,7 +15,7 @@
 use std::{
     collections::BTreeMap,
     pin::pin,
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 
@@ -25,6 +25,7 @@ use futures_util::{
     stream,
 };
 use openraft::{raft::AppendEntriesRequest, type_config::TypeConfigExt};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::{
@@ -50,7 +51,7 @@ struct Shared {
 impl SentCommitIndex {
     /// Releases the delayed append to a member, because a read there waits for the commit index.
     pub(crate) fn release(&self, member: NodeId) {
-        let releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        let releases = self.0.releases.lock();
         if let Some(release) = releases.get(&member).and_then(Weak::upgrade) {
             release.notify_waiters();
         }
@@ -58,7 +59,7 @@ impl SentCommitIndex {
 
     /// The signal of [`release`](Self::release) for a member.
     pub(super) fn release_signal(&self, member: NodeId) -> Arc<Notify> {
-        let mut releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut releases = self.0.releases.lock();
         releases.retain(|_, release| release.strong_count() > 0);
         let release = releases.get(&member).and_then(Weak::upgrade).unwrap_or_default();
         releases.insert(member, Arc::downgrade(&release));
@@ -67,13 +68,13 @@ impl SentCommitIndex {
 
     /// Records a commit index. Called before it is sent.
     pub(super) fn record_sent(&self, committed: Option<LogId>) {
-        let mut newest = self.0.committed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.0.committed.lock();
         *newest = committed.max(*newest);
     }
 
     /// The newest entry that other members may know to be committed, from this node.
     pub(crate) fn newest_sent(&self) -> Option<LogId> {
-        *self.0.committed.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.0.committed.lock()
     }
 }
 

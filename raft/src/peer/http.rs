@@ -9,16 +9,13 @@ mod resolver;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    io::ErrorKind,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use axum::http::{
     StatusCode,
     header::{CONNECTION, UPGRADE},
 };
+use parking_lot::Mutex;
 use pygmy_storage::disk::codec;
 use tokio::{net::TcpStream, time::Instant};
 
@@ -130,7 +127,7 @@ impl Connection {
     /// Handles a call that timed out. Closes the connection if it has been silent for
     /// [`SILENCE_MAX`].
     fn timed_out(&self, sent: Instant) {
-        let mut unanswered = self.unanswered.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unanswered = self.unanswered.lock();
         let since = *unanswered.get_or_insert(sent);
         if since.elapsed() >= SILENCE_MAX {
             self.link.close_if_silent_since(since);
@@ -218,7 +215,7 @@ impl HttpTransport {
 
     /// The slot of a route. A new one evicts the unused ones, such as those of removed members.
     fn slot(&self, address: &str, target: NodeId, lane: Lane) -> Slot {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.links.lock();
         let is_wanted = |route: &Route| (route.1, route.2, &*route.0) == (target, lane, address);
         if let Some((_, slot)) = links.iter().find(|(route, _)| is_wanted(route)) {
             return slot.clone();

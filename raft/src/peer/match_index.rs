@@ -13,12 +13,10 @@
 //! ends before its durable index has lost entries. It stops, and the others refuse it in elections:
 //! it could help a candidate to win that lacks them, too.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use parking_lot::Mutex;
 
 use crate::{
     environment::Environment,
@@ -58,20 +56,12 @@ pub(super) struct SentAppend {
 }
 
 impl MatchIndexes {
-    fn positions(&self) -> MutexGuard<'_, BTreeMap<NodeId, Position>> {
-        self.positions.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn durable_indexes(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {
-        self.durable.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records the durable index of a member. A lower one than before has no effect.
     pub(crate) fn record_durable(&self, member: NodeId, index: Option<u64>) {
         if let Some(index) = index
             && !sabotage::active(sabotage::IGNORE_LOST_ENTRIES)
         {
-            let mut durable = self.durable_indexes();
+            let mut durable = self.durable.lock();
             let known = durable.entry(member).or_default();
             *known = index.max(*known);
         }
@@ -79,12 +69,12 @@ impl MatchIndexes {
 
     /// The highest durable index that a member is known to have had.
     pub(crate) fn durable(&self, member: NodeId) -> Option<u64> {
-        self.durable_indexes().get(&member).copied()
+        self.durable.lock().get(&member).copied()
     }
 
     /// The durable indexes of some members.
     pub(crate) fn durable_of(&self, members: impl Iterator<Item = NodeId>) -> Vec<(NodeId, u64)> {
-        let durable = self.durable_indexes();
+        let durable = self.durable.lock();
         members.filter_map(|id| Some((id, *durable.get(&id)?))).collect()
     }
 
@@ -99,7 +89,7 @@ impl MatchIndexes {
         member: NodeId,
         rpc: &AppendEntriesRequest<TypeConfig<E>>,
     ) -> SentAppend {
-        let known = self.positions().get(&member).copied();
+        let known = self.positions.lock().get(&member).copied();
         let before = known.filter(|position| position.vote == rpc.vote).and_then(|p| p.upto);
         let (vote, prev) = (rpc.vote, rpc.prev_log_id);
         let last = rpc.entries.last().map(|entry| entry.log_id).or(prev);
@@ -122,7 +112,7 @@ impl MatchIndexes {
             && sent.prev.is_some()
             && sent.prev <= sent.before
             && !sabotage::active(sabotage::IGNORE_LOST_ENTRIES);
-        let mut positions = self.positions();
+        let mut positions = self.positions.lock();
         let new = Position { vote: sent.vote, upto: None, is_lost: false };
         let position = positions.entry(sent.member).or_insert(new);
         if position.vote != sent.vote {
@@ -147,7 +137,7 @@ impl MatchIndexes {
 
     /// Whether a member has lost entries that it acknowledged to the leader with this vote.
     pub(crate) fn is_lost(&self, member: NodeId, vote: &Vote) -> bool {
-        self.positions().get(&member).is_some_and(|p| p.is_lost && p.vote == *vote)
+        self.positions.lock().get(&member).is_some_and(|p| p.is_lost && p.vote == *vote)
     }
 }
 

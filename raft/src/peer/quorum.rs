@@ -10,11 +10,11 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
+use parking_lot::Mutex;
 
 use crate::{
     environment::{Environment, millis},
@@ -60,7 +60,7 @@ impl<E: Environment> QuorumContact<E> {
     /// Sets the last acknowledgement; `None` while the cluster's feature level is below
     /// [`HEARTBEAT_AGES`].
     pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
-        *self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
+        *self.acknowledged.lock() = acknowledged;
     }
 
     /// Records that a member has accepted the vote of an append that was sent at this time.
@@ -70,7 +70,7 @@ impl<E: Environment> QuorumContact<E> {
         vote: Vote,
         sent_at: InstantOf<TypeConfig<E>>,
     ) {
-        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut accepted = self.accepted.lock();
         if accepted.0 < Some(vote) {
             *accepted = (Some(vote), BTreeMap::new());
         }
@@ -86,7 +86,7 @@ impl<E: Environment> QuorumContact<E> {
         vote: Vote,
         voters: &[BTreeSet<NodeId>],
     ) -> Option<InstantOf<TypeConfig<E>>> {
-        let accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let accepted = self.accepted.lock();
         let times = (accepted.0 == Some(vote)).then_some(&accepted.1)?;
         let leader = vote.leader_id.node_id;
         let has_quorum =
@@ -95,7 +95,7 @@ impl<E: Environment> QuorumContact<E> {
     }
 
     pub(crate) fn set_silence(&self, silence: Duration) {
-        *self.silence.lock().unwrap_or_else(PoisonError::into_inner) = silence;
+        *self.silence.lock() = silence;
     }
 
     /// Waits before a leader without a quorum repeats an append that had no reply. The append may
@@ -103,7 +103,7 @@ impl<E: Environment> QuorumContact<E> {
     /// pauses the heartbeats.
     pub(super) async fn keep_silent(&self) {
         let began = TypeConfig::<E>::now();
-        let end = || began + *self.silence.lock().unwrap_or_else(PoisonError::into_inner);
+        let end = || began + *self.silence.lock();
         while TypeConfig::<E>::now() < end() {
             TypeConfig::<E>::sleep(SILENCE_STEP).await;
         }
@@ -117,7 +117,7 @@ impl<E: Environment> QuorumContact<E> {
         follower: NodeId,
         time: Option<ReplyTime>,
     ) -> Option<ReplyTime> {
-        let mut times = self.reply_times.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut times = self.reply_times.lock();
         match time {
             Some(time) => times.insert(follower, time),
             None => times.remove(&follower),
@@ -126,7 +126,7 @@ impl<E: Environment> QuorumContact<E> {
 
     /// Milliseconds since a quorum acknowledged the leader, as this follower may count them.
     pub(super) fn age_for(&self, follower: NodeId) -> Option<u64> {
-        let contact = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let contact = self.acknowledged.lock();
         let QuorumAck { leader, voters, sent_at } = contact.as_ref()?;
         // By accepting the heartbeat, the follower completes the quorum itself.
         if is_quorum(voters, |id| id == *leader || id == follower) {

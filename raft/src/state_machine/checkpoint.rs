@@ -1,10 +1,6 @@
 //! Decides when a checkpoint is due, and writes it while further entries are applied.
 
-use std::{
-    io,
-    sync::{Arc, PoisonError},
-    time::Duration,
-};
+use std::{io, sync::Arc, time::Duration};
 
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{
@@ -143,7 +139,7 @@ impl<E: Environment> StateMachine<E> {
                 None => Ok(()),
             };
             let write = move || {
-                let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut store = store.lock();
                 let mut throttle = E::throttle(CHECKPOINT_THROTTLE);
                 match store.checkpoint(&state, &dirty, &mut throttle) {
                     Ok(packed) => Ok(CheckpointResult::Done(packed)),

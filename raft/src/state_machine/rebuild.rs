@@ -4,10 +4,7 @@
 //! an older one. No further entry is applied meanwhile, but the member still votes and
 //! acknowledges. The damaged database is deleted last.
 
-use std::{
-    io, mem,
-    sync::{Arc, PoisonError},
-};
+use std::{io, mem, sync::Arc};
 
 use futures_util::future::BoxFuture;
 use openraft::type_config::TypeConfigExt;
@@ -54,7 +51,7 @@ impl<E: Environment> StateMachine<E> {
         // An interrupted install has left a newer snapshot, and only a start can continue there.
         let last = if self.is_starting { u64::MAX } else { next };
         let rebuild = move || {
-            let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut store = store.lock();
             let view = store.rebuild(|from| {
                 (next..=last).contains(&from)
                     || (first..next).contains(&from) && end >= next && log.can_read(from..next)

@@ -3,10 +3,7 @@
 //! It takes the place of an ordinary checkpoint: entries are applied in the meantime, and the next
 //! checkpoint writes their changes into the new database.
 
-use std::{
-    io,
-    sync::{Arc, PoisonError},
-};
+use std::{io, sync::Arc};
 
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::packed::{History, Packed};
@@ -39,7 +36,7 @@ impl<E: Environment> StateMachine<E> {
         self.running = Some(RunningCheckpoint { from, covers, is_rewrite: true, ended });
         let (store, log) = (self.store.clone(), self.log.clone());
         let rewrite = move || -> io::Result<CheckpointResult> {
-            let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut store = store.lock();
             let (result, reply) = match store.copy(&view, &mut E::throttle(CHECKPOINT_THROTTLE)) {
                 Ok(copy) => {
                     let (history, packed) = store.switch_to(copy)?;

@@ -2,12 +2,9 @@
 //!
 //! A background task reads the counters that exist for Prometheus, so requests pay nothing for it.
 
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -57,7 +54,7 @@ impl<const N: usize> History<N> {
                 let current = read().map(|counts| (Instant::now(), counts));
                 if let Some(((began, before), (now, after))) = previous.zip(current) {
                     let counts = std::array::from_fn(|i| after[i].saturating_sub(before[i]));
-                    let mut samples = samples.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut samples = samples.lock();
                     if samples.len() == SAMPLES_MAX {
                         samples.pop_front();
                     }
@@ -72,7 +69,7 @@ impl<const N: usize> History<N> {
 
     /// The samples, oldest first.
     pub fn samples(&self) -> Vec<Sample<N>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+        self.0.lock().iter().cloned().collect()
     }
 }
 

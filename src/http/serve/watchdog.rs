@@ -3,12 +3,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::Limits;
@@ -77,11 +78,6 @@ impl Activity {
             blocked_streams: Mutex::default(),
             streams: AtomicU64::new(0),
         })
-    }
-
-    fn blocked_streams(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
-        // No code panics while it holds the lock.
-        self.blocked_streams.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn now_ms(&self) -> u64 {
@@ -168,7 +164,7 @@ impl Activity {
             return Verdict::Abort("the client does not read its reply");
         }
         if self.active.load(Ordering::Relaxed) > 0 {
-            let streams = self.blocked_streams();
+            let streams = self.blocked_streams.lock();
             let is_blocked = streams.values().any(|since| since.elapsed() > limits.write_timeout);
             return if is_blocked { Verdict::Close } else { Verdict::Keep };
         }
@@ -214,14 +210,14 @@ impl ActiveRequest {
     /// Notes that a chunk of the reply is ready for the client.
     pub(super) fn chunk_ready(&self) {
         if let Some(stream) = self.stream {
-            self.activity.blocked_streams().insert(stream, Instant::now());
+            self.activity.blocked_streams.lock().insert(stream, Instant::now());
         }
     }
 
     /// Notes that the client can receive the next chunk.
     pub(super) fn chunk_taken(&self) {
         if let Some(stream) = self.stream {
-            self.activity.blocked_streams().remove(&stream);
+            self.activity.blocked_streams.lock().remove(&stream);
         }
     }
 }

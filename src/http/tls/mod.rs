@@ -9,11 +9,12 @@ use std::{
     error::Error,
     fmt,
     sync::{
-        Arc, Mutex, PoisonError, RwLock, Weak,
+        Arc, Weak,
         atomic::{AtomicU64, Ordering},
     },
 };
 
+use parking_lot::{Mutex, RwLock};
 use pygmy_client::tls::{explain, is_plain_reply};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, network::http::PeerTls};
 use rustls::{ClientConfig, ServerConfig};
@@ -27,7 +28,7 @@ pub(crate) static FAILED_HANDSHAKES: AtomicU64 = AtomicU64::new(0);
 
 /// The certificates that this process uses now.
 pub(crate) fn in_use() -> Vec<Arc<Loaded>> {
-    let open = OPEN.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let open = OPEN.lock().clone();
     open.iter().filter_map(Weak::upgrade).map(|tls| tls.current()).collect()
 }
 
@@ -46,18 +47,18 @@ impl Tls {
         let loaded = RwLock::new(Arc::new(files::load(files)?));
         let (is_optional, failures) = (files.is_optional, LogThrottle::default());
         let tls = Arc::new(Self { loaded, is_optional, failures });
-        let mut open = OPEN.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = OPEN.lock();
         open.retain(|other| other.strong_count() > 0);
         open.push(Arc::downgrade(&tls));
         Ok(Some(tls))
     }
 
     pub fn current(&self) -> Arc<Loaded> {
-        Arc::clone(&self.loaded.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.loaded.read())
     }
 
     pub fn replace(&self, loaded: Loaded) {
-        *self.loaded.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(loaded);
+        *self.loaded.write() = Arc::new(loaded);
     }
 
     pub fn server(&self) -> Arc<ServerConfig> {

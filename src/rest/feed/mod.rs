@@ -13,17 +13,12 @@ mod events;
 mod gzip;
 mod window;
 
-use std::{
-    collections::BTreeMap,
-    io,
-    pin::pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, io, pin::pin, sync::Arc, time::Duration};
 
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream;
+use parking_lot::Mutex;
 use pygmy_client::api::PAGE_LIMIT_MAX;
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::model::LogIndex;
@@ -85,13 +80,6 @@ struct Channel {
     window: Mutex<Window>,
     /// Wakes the subscribers. The value is the number of comments so far.
     wake: watch::Sender<u64>,
-}
-
-impl Channel {
-    fn window(&self) -> MutexGuard<'_, Window> {
-        // No code panics while it holds the lock.
-        self.window.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Feeds {
@@ -170,15 +158,10 @@ impl Feeds {
         }
     }
 
-    fn channels(&self) -> MutexGuard<'_, BTreeMap<FeedOptions, Arc<Channel>>> {
-        // No code panics while it holds the lock.
-        self.channels.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the channel for these options. Creates it and starts its task for the first
     /// subscriber.
     fn join(self: &Arc<Self>, options: FeedOptions) -> (Arc<Channel>, watch::Receiver<u64>) {
-        let mut channels = self.channels();
+        let mut channels = self.channels.lock();
         let channel = channels.entry(options).or_insert_with(|| {
             let newest = self.node.view().index();
             let window = Mutex::new(Window::new(newest));
@@ -208,7 +191,7 @@ impl Feeds {
                 () = &mut cut_off => return self.end(options, &channel, End::Draining),
                 () = sleep_until(last_sent + self.comment_interval) => {}
                 () = channel.wake.closed() => {
-                    let mut channels = self.channels();
+                    let mut channels = self.channels.lock();
                     // A new subscriber may have joined since.
                     if channel.wake.receiver_count() == 0 {
                         channels.remove(&options);
@@ -229,7 +212,7 @@ impl Feeds {
             };
             position = segment.last;
             let has_events = !segment.chunk.bytes.is_empty();
-            channel.window().push(segment);
+            channel.window.lock().push(segment);
             if has_events || last_sent.elapsed() >= self.comment_interval {
                 last_sent = Instant::now();
                 channel.wake.send_modify(|comments| *comments += u64::from(!has_events));
@@ -279,8 +262,8 @@ impl Feeds {
     }
 
     fn end(&self, options: FeedOptions, channel: &Channel, end: End) {
-        self.channels().remove(&options);
-        channel.window().end(end);
+        self.channels.lock().remove(&options);
+        channel.window.lock().end(end);
         channel.wake.send_modify(|_| {});
     }
 }
@@ -355,7 +338,7 @@ impl Subscriber {
             }
             let comments = *self.wake.borrow_and_update();
             let is_comment_due = std::mem::replace(&mut self.comments, comments) != comments;
-            let next = self.channel.window().next_after(self.position);
+            let next = self.channel.window.lock().next_after(self.position);
             match next {
                 Next::Chunk(chunk, last) => {
                     self.stage = Stage::Live;

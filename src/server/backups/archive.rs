@@ -6,11 +6,12 @@
 use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
 use anyhow::ensure;
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_raft::{
     archive::{Position, Progress},
     member::ClusterId,
@@ -162,7 +163,7 @@ impl<'a> Writer<'a> {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     fn is_current(&self) -> bool {

@@ -1,11 +1,8 @@
 //! Warnings that last while their task waits or works, and the pauses between its attempts.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
+use parking_lot::{Mutex, MutexGuard};
 use pygmy_raft::production::Node;
 
 /// Shorter than the time for which the status shows a warning.
@@ -17,7 +14,7 @@ pub(super) struct Conditions(Mutex<BTreeMap<&'static str, String>>);
 
 impl Conditions {
     fn all(&self) -> MutexGuard<'_, BTreeMap<&'static str, String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Replaces the warning of a step, or ends it.

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     io::Read,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        Arc, Weak,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -17,6 +17,7 @@ use openraft::{
     raft::SnapshotResponse,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
+use parking_lot::{Mutex, MutexGuard};
 
 use super::PeerNetwork;
 use crate::{
@@ -103,7 +104,7 @@ impl<E: Environment> SnapshotTransfers<E> {
     /// snapshot after the other. `lagging` has the members that are up and behind, each with the
     /// index that it has acknowledged; the others are forgotten after their transfer.
     pub(crate) fn needed_after(&self, lagging: &BTreeMap<NodeId, Option<u64>>) -> Option<u64> {
-        let mut receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut receivers = self.receivers.lock();
         receivers.retain(|id, r| r.transfer.strong_count() > 0 || lagging.contains_key(id));
         let acknowledged = |id| lagging.get(id).copied().flatten().unwrap_or(0);
         receivers.iter().map(|(id, receiver)| receiver.index.max(acknowledged(id))).min()
@@ -113,13 +114,13 @@ impl<E: Environment> SnapshotTransfers<E> {
     fn begin(&self, target: NodeId, index: u64) -> Arc<()> {
         let transfer = Arc::new(());
         let receiver = Receiver { index, transfer: Arc::downgrade(&transfer) };
-        self.receivers.lock().unwrap_or_else(PoisonError::into_inner).insert(target, receiver);
+        self.receivers.lock().insert(target, receiver);
         transfer
     }
 
     fn failures(&self) -> MutexGuard<'_, BTreeMap<NodeId, Failures<E>>> {
         let now = TypeConfig::<E>::now();
-        let mut failures = self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failures = self.failures.lock();
         failures.retain(|_, failed| now - failed.active.min(now) < FAILURES_KEPT);
         failures
     }

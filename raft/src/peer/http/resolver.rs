@@ -9,10 +9,11 @@ use std::{
     collections::HashMap,
     fmt, io,
     net::{IpAddr, SocketAddr, ToSocketAddrs},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tokio::{sync::watch, time::Instant};
 
 /// The longest wait for the first addresses of a name. glibc waits 5 s for each silent name server
@@ -109,7 +110,7 @@ impl Resolver {
     /// Describes the lookup that connections to `host:port` are waiting for, if there is one.
     pub(super) fn pending(&self, address: &str) -> Option<String> {
         let (host, _) = split(address)?;
-        let names = self.names();
+        let names = self.names.lock();
         let name = names.get(&host.to_ascii_lowercase())?;
         let state = name.state.borrow();
         (state.is_in_flight && state.addresses.is_empty())
@@ -120,7 +121,7 @@ impl Resolver {
     fn refresh(&self, host: &str) -> Result<watch::Receiver<State>, &'static str> {
         let host = host.to_ascii_lowercase();
         let is_idle = |name: &Name| !name.state.borrow().is_in_flight;
-        let mut names = self.names();
+        let mut names = self.names.lock();
         match names.get(&host) {
             Some(name) if !is_idle(name) || name.started.elapsed() < REFRESH_INTERVAL => {
                 return Ok(name.state.subscribe());
@@ -152,11 +153,6 @@ impl Resolver {
         if let Err(error) = started {
             finish(host, state, Err(error), Duration::ZERO);
         }
-    }
-
-    fn names(&self) -> MutexGuard<'_, HashMap<String, Name>> {
-        // No code panics while holding the lock.
-        self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -225,7 +221,7 @@ pub(super) mod tests {
     {
         let (answer, answers) = mpsc::channel();
         let answers = Mutex::new(answers);
-        let lookup = move |_: &str| answers.lock().unwrap().recv().map_err(io::Error::other)?;
+        let lookup = move |_: &str| answers.lock().recv().map_err(io::Error::other)?;
         (Resolver::with_lookup(lookup), answer)
     }
 
@@ -235,7 +231,7 @@ pub(super) mod tests {
 
     /// Waits for the end of the lookup in flight, and lets the next one start.
     async fn settle(resolver: &Resolver, host: &str) {
-        let mut state = resolver.names()[host].state.subscribe();
+        let mut state = resolver.names.lock()[host].state.subscribe();
         state.wait_for(|state| !state.is_in_flight).await.unwrap();
         tokio::time::advance(REFRESH_INTERVAL).await;
     }
@@ -284,6 +280,6 @@ pub(super) mod tests {
         for number in 0..NAMES_MAX + 10 {
             assert_eq!(resolver.resolve(&format!("node{number}")).await.unwrap(), at(1));
         }
-        assert_eq!(resolver.names().len(), NAMES_MAX);
+        assert_eq!(resolver.names.lock().len(), NAMES_MAX);
     }
 }
