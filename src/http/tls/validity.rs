@@ -2,14 +2,12 @@
 //!
 //! It is read from the operator's own files, for messages. rustls verifies those of the other side.
 
+use der::{Decode, Tag, Tagged, asn1::AnyRef};
 use jiff::{SignedDuration, Timestamp};
 
 /// The longest time of warnings before the expiry. A certificate with a short life gets them in
 /// its last quarter, because automatic renewals are usually due a third before the end.
 const WARNING_MAX: SignedDuration = SignedDuration::from_hours(30 * 24);
-
-const TAG_VERSION: u8 = 0xa0;
-const TAG_UTC_TIME: u8 = 0x17;
 
 /// The first and the last instant at which a certificate is valid.
 #[derive(Debug, Clone, Copy)]
@@ -20,15 +18,13 @@ pub struct Validity {
 
 impl Validity {
     /// Reads it from a certificate in DER.
-    pub fn of(mut der: &[u8]) -> Option<Self> {
-        let (_, mut certificate) = take(&mut der)?;
-        let (_, mut fields) = take(&mut certificate)?;
-        // An optional version, the serial number, the algorithm and the issuer come first.
-        for _ in 0..3 + usize::from(fields.first() == Some(&TAG_VERSION)) {
-            take(&mut fields)?;
-        }
-        let (_, mut times) = take(&mut fields)?;
-        Some(Self { from: take_time(&mut times)?, until: take_time(&mut times)? })
+    pub fn of(der: &[u8]) -> Option<Self> {
+        let certificate = Vec::<AnyRef>::from_der(der).ok()?;
+        let fields: Vec<AnyRef> = certificate.first()?.decode_as().ok()?;
+        // The sequences before it are the algorithm and the issuer.
+        let validity = fields.iter().filter(|field| field.tag() == Tag::Sequence).nth(2)?;
+        let times: Vec<AnyRef> = validity.decode_as().ok()?;
+        Some(Self { from: time(times.first()?)?, until: time(times.get(1)?)? })
     }
 
     pub fn check(self, now: Timestamp) -> Result<(), String> {
@@ -45,26 +41,12 @@ impl Validity {
     }
 }
 
-/// Takes one DER element: its tag and its content.
-fn take<'a>(input: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
-    let (&tag, &first) = (input.split_off_first()?, input.split_off_first()?);
-    let length = match first {
-        0..=0x7f => usize::from(first),
-        0x81..=0x83 => {
-            let bytes = input.split_off(..usize::from(first - 0x80))?;
-            bytes.iter().fold(0, |length, byte| (length << 8) | usize::from(*byte))
-        }
-        _ => return None,
-    };
-    Some((tag, input.split_off(..length)?))
-}
-
-fn take_time(input: &mut &[u8]) -> Option<Timestamp> {
-    let (tag, text) = take(input)?;
-    let text = str::from_utf8(text).ok()?;
-    let century = match tag {
-        TAG_UTC_TIME if text < "50" => "20",
-        TAG_UTC_TIME => "19",
+/// The types of `der` refuse years before 1970.
+fn time(field: &AnyRef) -> Option<Timestamp> {
+    let text = str::from_utf8(field.value()).ok()?;
+    let century = match field.tag() {
+        Tag::UtcTime if text < "50" => "20",
+        Tag::UtcTime => "19",
         _ => "",
     };
     let text = format!("{century}{text}");
