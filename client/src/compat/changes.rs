@@ -7,6 +7,7 @@ use crate::{
     request::{ListChanges, Parts},
 };
 
+#[doc(hidden)]
 impl Client {
     /// A page of changes.
     pub async fn changes(&self, query: &ChangeQuery) -> Result<ChangePage, ClientError> {

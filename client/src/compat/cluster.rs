@@ -16,6 +16,7 @@ use crate::{
     },
 };
 
+#[doc(hidden)]
 impl Client {
     /// The members of the cluster, as the replying node knows them.
     pub async fn cluster(&self) -> Result<Cluster, ClientError> {

@@ -10,6 +10,7 @@ use crate::{
     api::{Import, WriteOutcome},
 };
 
+#[doc(hidden)]
 impl Client {
     /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
     /// may have been imported. Another import of the same file with the same key continues, and

@@ -13,6 +13,7 @@ use crate::{
     },
 };
 
+#[doc(hidden)]
 impl Client {
     /// A page of items.
     ///

@@ -1,5 +1,6 @@
 //! The released functions of [`Client`] for single endpoints. Each is a short form of
 //! [`Client::execute`], or of a function for files. A new endpoint gets only a request type.
+//! The documentation hides them, except those of the legacy API, which has no request types.
 
 mod changes;
 mod cluster;

@@ -9,6 +9,7 @@ use crate::{
     request::{self, GetOrder, ListOrders, PlaceOrder, PlaceOrders, Request},
 };
 
+#[doc(hidden)]
 impl Client {
     /// Places an order. All attempts share one generated idempotency key.
     pub async fn place_order(&self, order: &NewOrder) -> Result<Order, ClientError> {

@@ -9,6 +9,7 @@ use crate::{
     request::{Confirm, Extend, GetReservation, ListReservations, Release, Request, Reserve},
 };
 
+#[doc(hidden)]
 impl Client {
     /// Reserves units until the reservation is confirmed, released or expired.
     ///

@@ -6,6 +6,7 @@ use crate::{
     request::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };
 
+#[doc(hidden)]
 impl Client {
     /// The name and the scopes of this client's token.
     pub async fn identity(&self) -> Result<Identity, ClientError> {
