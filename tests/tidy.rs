@@ -12,8 +12,9 @@ use std::{
 use self::imports::Modules;
 
 /// The crates of the workspace, by directory.
-const CRATES: [&str; 15] = [
+const CRATES: [&str; 16] = [
     "",
+    "base",
     "bench",
     "client",
     "raft",
@@ -200,22 +201,23 @@ fn dependencies_point_one_way() {
         names.iter().map(|name| (*name).to_owned()).collect()
     };
     assert_eq!(own("storage"), set(&[]));
-    assert_eq!(own("raft"), set(&["pygmy-storage"]));
+    assert_eq!(own("base"), set(&[]));
+    assert_eq!(own("raft"), set(&["pygmy-base", "pygmy-storage"]));
     assert_eq!(own("client"), set(&[]));
     assert_eq!(own("bench"), set(&["pygmy-client"]));
     assert_eq!(own("src/table"), set(&["pygmy-client"]));
-    let shared = ["pygmy-client", "pygmy-raft", "pygmy-storage"];
+    let shared = ["pygmy-client", "pygmy-storage"];
     let above = |more: &[&str]| set(&[&shared, more].concat());
-    assert_eq!(own("src/http"), above(&[]));
-    assert_eq!(own("src/rest"), above(&["pygmy-http", "pygmy-table"]));
+    assert_eq!(own("src/http"), above(&["pygmy-base"]));
+    assert_eq!(own("src/rest"), above(&["pygmy-http", "pygmy-raft", "pygmy-table"]));
     // Only its tests use a node.
-    assert_eq!(own("src/facade"), above(&["pygmy-http", "pygmy-rest"]));
+    assert_eq!(own("src/facade"), above(&["pygmy-base", "pygmy-http", "pygmy-rest"]));
     let is_test = |file: &str| file.starts_with("src/facade/tests/");
     let found =
         forbidden_uses(&["pygmy_rest"], |file| !file.starts_with("src/facade/") || is_test(file));
     expect_none(&found, "the facade does not use the handlers of a node");
     let servers = ["pygmy-bench", "pygmy-facade", "pygmy-http", "pygmy-rest", "pygmy-table"];
-    assert_eq!(own(""), above(&[&servers[..], &["pygmy-harness"]].concat()));
+    assert_eq!(own(""), above(&[&servers[..], &["pygmy-harness", "pygmy-raft"]].concat()));
     assert_eq!(own("tests/harness"), set(&["pygmy-client"]));
     assert_eq!(own("tests/chaos"), set(&["pygmy-bench", "pygmy-client", "pygmy-harness"]));
     assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));

@@ -7,7 +7,6 @@
 
 pub mod archive;
 mod backoff;
-pub mod coalesce;
 mod compat;
 pub mod credentials;
 pub mod disk_state;
@@ -35,3 +34,5 @@ pub mod snapshot_file;
 pub mod state_machine;
 pub mod types;
 mod watermark;
+
+pub use pygmy_base::coalesce;

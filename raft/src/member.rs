@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, fmt};
 
+pub use pygmy_base::role::Role;
 use serde::{Deserialize, Serialize};
 
 /// A Raft node id. It is never reused after its disk is lost: a node that lost its vote is a new
@@ -24,30 +25,6 @@ pub struct Member {
 impl fmt::Display for Member {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{}", self.name, self.peer)
-    }
-}
-
-/// A kind of reads that a member serves. Every member replicates everything.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Role {
-    /// Reads of items.
-    Catalog,
-    /// Reads of orders.
-    Order,
-}
-
-impl Role {
-    /// The name in the configuration and the REST interface.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Catalog => "catalog",
-            Self::Order => "order",
-        }
-    }
-
-    /// The role of a name.
-    pub fn parse(name: &str) -> Option<Self> {
-        [Self::Catalog, Self::Order].into_iter().find(|role| role.as_str() == name)
     }
 }
 

@@ -3,6 +3,8 @@
 //! Without the cargo feature `sabotage` every switch is constantly off, and the code behind it is
 //! compiled away.
 
+pub use pygmy_base::sabotage::{FORGET_LOST_ANSWER, IGNORE_FILE_LIMIT, active};
+
 /// Appends are acknowledged long before they are written.
 pub const ACK_BEFORE_SYNC: &str = "ack_before_sync";
 /// A linearizable read is answered from the state that the replica has, without a read index.
@@ -23,10 +25,6 @@ pub const IGNORE_FAILED_SYNC: &str = "ignore_failed_sync";
 /// The leader accepts writes while the disk is full. A checkpoint or snapshot without disk space
 /// stops the node.
 pub const STOP_WHEN_FULL: &str = "stop_when_full";
-
-/// The limit on open files does not limit the connections. When a connection finds no free file
-/// descriptor, the listener ends, and with it the node.
-pub const IGNORE_FILE_LIMIT: &str = "ignore_file_limit";
 
 /// The leader does not detect that a member has lost acknowledged entries, and sends them again.
 pub const IGNORE_LOST_ENTRIES: &str = "ignore_lost_entries";
@@ -62,10 +60,6 @@ pub(crate) const FOLLOW_CLOCK_JUMPS: &str = "follow_clock_jumps";
 /// openraft confirms read indexes, also by late replies to earlier appends.
 pub(crate) const TRUST_LATE_REPLIES: &str = "trust_late_replies";
 
-/// A facade takes an attempt whose connection has failed for one that was not sent.
-#[doc(hidden)]
-pub const FORGET_LOST_ANSWER: &str = "forget_lost_answer";
-
 /// All switches.
 pub const ALL: [&str; 20] = [
     ACK_BEFORE_SYNC,
@@ -89,23 +83,3 @@ pub const ALL: [&str; 20] = [
     FOLLOW_CLOCK_JUMPS,
     TRUST_LATE_REPLIES,
 ];
-
-/// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.
-#[cfg(feature = "sabotage")]
-pub fn active(name: &str) -> bool {
-    use std::sync::OnceLock;
-    static CHOSEN: OnceLock<Option<String>> = OnceLock::new();
-    let chosen = CHOSEN.get_or_init(|| {
-        let chosen = std::env::var("PYGMY_SABOTAGE").ok()?;
-        tracing::warn!(bug = chosen, "SABOTAGED BUILD: a known bug is active");
-        Some(chosen)
-    });
-    chosen.as_deref() == Some(name)
-}
-
-/// Whether a known bug is active: never, in this build.
-#[cfg(not(feature = "sabotage"))]
-#[inline]
-pub const fn active(_name: &str) -> bool {
-    false
-}

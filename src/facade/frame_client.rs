@@ -16,9 +16,9 @@ use http::{
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
+use pygmy_base::link::{Answer, Link, Writes};
 use pygmy_client::api::header;
 use pygmy_http::{endpoints::paths, frames, header_value, is_write};
-use pygmy_raft::network::link::{Answer, Link, Writes};
 use tokio::time::{Instant, timeout_at};
 
 use crate::{

@@ -97,7 +97,7 @@ pub(super) async fn run(core: Arc<Core>, mut pending: PendingReads) {
     let mut reads = Vec::new();
     while pending.recv_many(&mut reads, ROUND_READS_MAX).await > 0 {
         let more = || pending.try_recv().ok();
-        pygmy_raft::coalesce::coalesce(&mut reads, ROUND_READS_MAX, more).await;
+        pygmy_base::coalesce::coalesce(&mut reads, ROUND_READS_MAX, more).await;
         let index = fetch(&core).await;
         if index.is_none_or(|index| index > core.cache.known_up_to()) {
             core.read_index.bypass();

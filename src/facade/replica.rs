@@ -12,7 +12,6 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use pygmy_raft::environment::Tokio;
 use tokio::time::Instant;
 
 use crate::{
@@ -24,7 +23,7 @@ use crate::{
 const FAILURES_RESET_AFTER: Duration = Duration::from_secs(10);
 
 /// Log lines that are written at most once a minute for each cause.
-pub(super) type Repeats = pygmy_raft::log_throttle::LogThrottle<Tokio>;
+pub(super) type Repeats = pygmy_base::log_throttle::LogThrottle;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Health {

@@ -9,7 +9,7 @@ use std::{
 
 use futures_util::future::BoxFuture;
 use hyper_util::client::legacy::connect::dns::Name;
-use pygmy_raft::network::http::Resolver;
+use pygmy_base::resolver::Resolver;
 use tower::Service;
 
 /// Clones share their cache.

@@ -4,7 +4,7 @@
 //! because reads are retried freely.
 
 use http::Method;
-pub(super) use pygmy_raft::member::Role;
+pub(super) use pygmy_base::role::Role;
 
 use pygmy_http::endpoints::{Effect, Found, Items, Mark, Retry};
 

@@ -9,6 +9,7 @@ use std::{sync::Arc, time::Duration};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{HeaderValue, header::RETRY_AFTER};
+use pygmy_base::sabotage;
 use pygmy_client::{
     api::{Problem, WriteOutcome, header},
     attempts::{Answered, Attempt, WriteAttempts},
@@ -18,7 +19,6 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_headers,
 };
-use pygmy_raft::sabotage;
 use serde::Deserialize;
 use tokio::time::Instant;
 

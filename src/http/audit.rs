@@ -12,8 +12,8 @@ use http::{
     header::{AUTHORIZATION, LOCATION},
     request::Parts,
 };
+use pygmy_base::log_throttle::LogThrottle;
 use pygmy_client::api::Scope;
-use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
 use serde_json::Value;
 
 use crate::{
@@ -33,7 +33,7 @@ const FIELD_CHARS_MAX: usize = 128;
 const FIELDS_MAX: usize = 32;
 
 /// The throttles of refusals without and with a valid token. The first cannot displace the second.
-static REFUSALS: LazyLock<[LogThrottle<Tokio>; 2]> = LazyLock::new(Default::default);
+static REFUSALS: LazyLock<[LogThrottle; 2]> = LazyLock::new(Default::default);
 
 /// Whether a request is logged also if it is allowed. Changes of single items can be as frequent as
 /// orders, so they are logged only if they can name a token.

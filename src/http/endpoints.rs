@@ -6,8 +6,8 @@
 mod lookup;
 mod table;
 
+use pygmy_base::role::Role;
 use pygmy_client::api::Scope;
-use pygmy_raft::member::Role;
 
 pub use self::{
     lookup::{Found, HEALTH, Route, find, operations, route_of, routes},

@@ -28,7 +28,7 @@ use http_body_util::{BodyExt, Limited};
 use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use pygmy_raft::network::link::{self, Limits, Writes};
+use pygmy_base::link::{self, Limits, Writes};
 use tokio::{sync::watch, task::JoinSet};
 
 pub use self::codec::{decode_reply, decode_request, encode_reply, encode_request};
@@ -224,8 +224,8 @@ mod tests {
         routing::{get, post},
     };
     use http::{HeaderMap, HeaderName};
+    use pygmy_base::link::Link;
     use pygmy_client::api::header;
-    use pygmy_raft::network::link::Link;
     use tokio::{
         io::{AsyncReadExt, AsyncWriteExt},
         net::{TcpListener, TcpStream},

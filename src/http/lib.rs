@@ -43,8 +43,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
+use pygmy_base::role::Role;
 use pygmy_client::api::{Scope, WriteOutcome};
-use pygmy_raft::member::Role;
 
 use self::{
     endpoints::{Effect, Endpoint, Mark, Route},

@@ -21,7 +21,7 @@ use std::{
     time::Duration,
 };
 
-use pygmy_raft::sabotage;
+use pygmy_base::sabotage;
 use tokio::{
     net::TcpListener,
     sync::{Semaphore, watch},

@@ -3,13 +3,17 @@
 //! The target of an event is the path of its module, which begins with the name of its crate.
 
 /// The released target of a module, and its target now. A module precedes those that it contains.
-const MOVED: [(&str, &str); 12] = [
+const MOVED: &[(&str, &str)] = &[
     ("pygmy::facade", "pygmy_facade"),
     ("pygmy::http", "pygmy_http"),
     ("pygmy::http::node", "pygmy_rest"),
     ("pygmy::http::node", "pygmy_rest::handlers"),
     ("pygmy::table", "pygmy_table"),
     ("pygmy_raft::network", "pygmy_raft::peer"),
+    ("pygmy_raft::network::link", "pygmy_base::link"),
+    ("pygmy_raft::network::http::resolver", "pygmy_base::resolver"),
+    ("pygmy_raft::peer::link", "pygmy_base::link"),
+    ("pygmy_raft::peer::http::resolver", "pygmy_base::resolver"),
     ("pygmy_raft::node", "pygmy_raft::node::health"),
     ("pygmy_raft::node", "pygmy_raft::node::integrity"),
     ("pygmy_raft::node", "pygmy_raft::node::leadership"),
@@ -23,12 +27,12 @@ pub(super) fn with_moved(filter: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filter
         .split(',')
         .map(|directive| directive.split_at(directive.find(['=', '[']).unwrap_or(directive.len())))
-        .filter(|(target, _)| target.contains("::"))
+        .filter(|(target, _)| target.contains("::") || *target == "pygmy_raft")
         .collect();
     // A target matches as a prefix, and the longest one decides. Of equal ones, the last does.
     directives.sort_by_key(|(target, _)| target.len());
     let copies = directives.into_iter().flat_map(|(target, rest)| {
-        MOVED.into_iter().filter_map(move |(released, now)| {
+        MOVED.iter().filter_map(move |(released, now)| {
             let below = target.strip_prefix(released);
             let below = below.or_else(|| released.starts_with(target).then_some(""))?;
             Some(format!("{now}{below}{rest},"))
@@ -55,6 +59,22 @@ mod tests {
                 enabled!(target: "pygmy_raft::peer::client", Level::DEBUG),
             ]
         })
+    }
+
+    #[test]
+    fn released_filters_reach_base_and_node_parts() {
+        let exact = "pygmy_raft::node::forward=debug,pygmy_raft::peer::http=debug";
+        for (filter, expected) in [("pygmy_raft=debug", true), (exact, true), ("info", false)] {
+            with_default(
+                tracing_subscriber::registry().with(parse_filter(filter).unwrap()),
+                || {
+                    let forward =
+                        enabled!(target: "pygmy_raft::node::requests::forward", Level::DEBUG);
+                    let resolver = enabled!(target: "pygmy_base::resolver", Level::DEBUG);
+                    assert_eq!([forward, resolver], [expected; 2], "{filter}");
+                },
+            );
+        }
     }
 
     #[test]

@@ -5,7 +5,6 @@
 //! calls themselves.
 
 mod backoff;
-mod resolver;
 #[cfg(test)]
 mod tests;
 
@@ -16,11 +15,11 @@ use axum::http::{
     header::{CONNECTION, UPGRADE},
 };
 use parking_lot::Mutex;
+pub use pygmy_base::{resolver::Resolver, tls::PeerTls};
 use pygmy_storage::disk::codec;
 use tokio::{net::TcpStream, time::Instant};
 
 use self::backoff::Failure;
-pub use self::resolver::Resolver;
 use super::{
     CallError, Refusal, Transport,
     link::{Answer, Link, Writes},
@@ -51,18 +50,6 @@ const LARGE_BYTES: usize = 128 << 10;
 const KEEPALIVE: Duration = Duration::from_secs(1);
 /// The number of unanswered probes after which the connection is closed.
 const KEEPALIVE_PROBES: u32 = 3;
-
-/// Mutual TLS of the connections to peers.
-pub trait PeerTls: std::fmt::Debug + Send + Sync {
-    /// The configuration for the next connection; certificates change while a node runs.
-    fn config(&self) -> rustls::ClientConfig;
-
-    /// Whether to connect without TLS after this failure, because the peer has no TLS yet.
-    fn allows_plain_after(&self, error: &(dyn std::error::Error + 'static)) -> bool;
-
-    /// Logs and explains a failure to connect, if TLS is its cause.
-    fn report(&self, address: &str, error: &(dyn std::error::Error + 'static)) -> Option<String>;
-}
 
 /// Sends calls to peers over HTTP. Clones share connections.
 #[derive(Debug, Clone)]

@@ -11,13 +11,13 @@ pub(crate) mod client;
 pub(crate) mod commit_index;
 pub mod http;
 pub mod inquiry;
-pub mod link;
 pub(crate) mod match_index;
 pub(crate) mod quorum;
 pub mod wire;
 
 use std::{future::Future, time::Duration};
 
+pub use pygmy_base::link;
 use pygmy_storage::disk::{Added, Level, codec};
 use serde::{Deserialize, Serialize};
 

@@ -132,7 +132,7 @@ fn resource(path: &str) -> (&str, Option<&str>) {
 
 #[cfg(test)]
 mod tests {
-    use pygmy_raft::member::Role;
+    use pygmy_base::role::Role;
 
     use super::*;
 

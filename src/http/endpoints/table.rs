@@ -4,8 +4,8 @@
 //! the request. A row without scopes is public. An unknown path is treated like the first read or
 //! the first write of its resource.
 
+use pygmy_base::role::Role;
 use pygmy_client::api::Scope::{self, *};
-use pygmy_raft::member::Role;
 
 use super::{
     Effect, Endpoint,

@@ -15,8 +15,8 @@ use std::{
 };
 
 use parking_lot::{Mutex, RwLock};
+use pygmy_base::{log_throttle::LogThrottle, tls::PeerTls};
 use pygmy_client::tls::{explain, is_plain_reply};
-use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, network::http::PeerTls};
 use rustls::{ClientConfig, ServerConfig};
 
 pub use self::files::TlsFiles;
@@ -37,7 +37,7 @@ pub struct Tls {
     loaded: RwLock<Arc<Loaded>>,
     /// Fixed at the start, because a reload closes no connections.
     pub is_optional: bool,
-    failures: LogThrottle<Tokio>,
+    failures: LogThrottle,
 }
 
 impl Tls {

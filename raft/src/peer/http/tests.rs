@@ -11,7 +11,7 @@ use tokio::{
     net::TcpListener,
 };
 
-use super::{backoff::Failure, resolver::tests::scripted, *};
+use super::{backoff::Failure, *};
 use crate::credentials::SecretProof;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -77,7 +77,10 @@ async fn pause_ends_long_before_election_timeout() {
 #[tokio::test]
 async fn slow_lookup_delays_only_first_connection() {
     let (port, count) = listen(UPGRADED).await;
-    let (resolver, answer) = scripted();
+    let (answer, answers) = std::sync::mpsc::channel();
+    let answers = Mutex::new(answers);
+    let resolver =
+        Resolver::with_lookup(move |_| answers.lock().recv().map_err(std::io::Error::other)?);
     let transport = HttpTransport::with_resolver(resolver).unwrap();
     let address = format!("node2.test:{port}");
     let error = transport.call(&address, header(2), Vec::new(), CONNECT_TIMEOUT).await.unwrap_err();

@@ -213,7 +213,7 @@ pub(super) mod tests {
         *,
     };
 
-    pub(in crate::peer::link) const LIMITS: Limits = Limits {
+    pub(in crate::link) const LIMITS: Limits = Limits {
         calls_max: 1024,
         call_bytes_max: 1 << 20,
         answer_bytes_max: 1 << 20,

@@ -65,7 +65,8 @@ impl fmt::Debug for Resolver {
 }
 
 impl Resolver {
-    pub(super) fn with_lookup(
+    #[doc(hidden)]
+    pub fn with_lookup(
         lookup: impl Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync + 'static,
     ) -> Self {
         Self { lookup: Arc::new(lookup), names: Arc::default() }
@@ -88,7 +89,8 @@ impl Resolver {
     }
 
     /// The socket addresses of `host:port`.
-    pub(super) async fn resolve_address(&self, address: &str) -> io::Result<Vec<SocketAddr>> {
+    #[doc(hidden)]
+    pub async fn resolve_address(&self, address: &str) -> io::Result<Vec<SocketAddr>> {
         if let Ok(literal) = address.parse() {
             return Ok(vec![literal]);
         }
@@ -100,7 +102,8 @@ impl Resolver {
 
     /// Waits until a lookup of the name in `host:port` has ended, now or earlier. A call to the
     /// address reports a failure.
-    pub(super) async fn await_first_lookup(&self, address: &str) {
+    #[doc(hidden)]
+    pub async fn await_first_lookup(&self, address: &str) {
         let name = split(address).filter(|_| address.parse::<SocketAddr>().is_err());
         let Some(Ok(mut state)) = name.map(|(host, _)| self.refresh(host)) else { return };
         let ended = state.wait_for(|state| !state.addresses.is_empty() || state.error.is_some());
@@ -108,7 +111,8 @@ impl Resolver {
     }
 
     /// Describes the lookup that connections to `host:port` are waiting for, if there is one.
-    pub(super) fn pending(&self, address: &str) -> Option<String> {
+    #[doc(hidden)]
+    pub fn pending(&self, address: &str) -> Option<String> {
         let (host, _) = split(address)?;
         let names = self.names.lock();
         let name = names.get(&host.to_ascii_lowercase())?;
@@ -209,7 +213,7 @@ impl reqwest::dns::Resolve for Resolver {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use std::sync::mpsc;
 
     use futures_util::FutureExt;
@@ -217,8 +221,7 @@ pub(super) mod tests {
     use super::*;
 
     /// A resolver whose lookups wait for the test to send their results.
-    pub(in crate::peer::http) fn scripted() -> (Resolver, mpsc::Sender<io::Result<Vec<SocketAddr>>>)
-    {
+    fn scripted() -> (Resolver, mpsc::Sender<io::Result<Vec<SocketAddr>>>) {
         let (answer, answers) = mpsc::channel();
         let answers = Mutex::new(answers);
         let lookup = move |_: &str| answers.lock().recv().map_err(io::Error::other)?;

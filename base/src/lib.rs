@@ -1,0 +1,12 @@
+//! Internal to Pygmy: what members and facades share, without consensus and without a store.
+//!
+//! `pygmy-raft` re-exports `coalesce`, `link`, `Resolver`, `Role` and `PeerTls`, which are
+//! released.
+
+pub mod coalesce;
+pub mod link;
+pub mod log_throttle;
+pub mod resolver;
+pub mod role;
+pub mod sabotage;
+pub mod tls;
