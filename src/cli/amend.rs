@@ -6,9 +6,9 @@ use super::{
     CommandError, CommandOutput,
     amounts::{self, TypedAmount},
     args::{Cancel, Conditional, PatchOrder, Refund, Return, Ship, Unship},
+    orders::show_order,
     pending_write::PendingWrite,
     show,
-    write::show_order,
 };
 use crate::{api, client::request};
 

@@ -5,7 +5,11 @@ use pygmy_table::{
     amount::{self, DECIMALS_DEFAULT},
 };
 
-use super::{CommandError, CommandOutput, Exit, args::Journal, read::more, show};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::Journal,
+    show::{self, more},
+};
 use crate::{
     api::{JournalDay, JournalRow},
     client::request::{JournalFilter, ListJournal, ListJournalDays},

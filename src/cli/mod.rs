@@ -18,6 +18,7 @@ mod cluster_settings;
 mod erase;
 mod files;
 mod import_report;
+mod items;
 mod join;
 mod journal;
 mod layout;
@@ -27,12 +28,13 @@ mod machines;
 mod members;
 mod named_items;
 mod order_history;
+mod orders;
 mod pending_write;
 mod policy;
 mod printable;
 mod purge;
-mod read;
 mod relay;
+mod reservations;
 mod restore;
 mod restore_prices;
 mod rolling_restart;
@@ -45,7 +47,6 @@ mod tokens;
 mod verify;
 mod wait;
 mod watch;
-mod write;
 
 use std::{
     io::{self, BufReader, IsTerminal, Write},
@@ -283,15 +284,15 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Facade(args) => serve::facade(args).await,
         Command::Relay(args) => Box::pin(relay::run(args)).await,
         Command::Shop(args) => shop(args.client()?).await,
-        Command::Search(args) => read::search(args).await,
-        Command::Lookup(args) => read::lookup(args).await,
-        Command::Buy(args) => write::buy(args).await,
+        Command::Search(args) => items::search(args).await,
+        Command::Lookup(args) => items::lookup(args).await,
+        Command::Buy(args) => orders::buy(args).await,
         Command::OrderBatch(args) => batch::order_batch(args).await,
-        Command::Items(args) => read::items(args).await,
-        Command::Item(args) => read::item(args).await,
-        Command::Topics(args) => read::topics(args).await,
-        Command::Orders(args) => read::orders(args).await,
-        Command::Order(args) => read::order(args).await,
+        Command::Items(args) => items::items(args).await,
+        Command::Item(args) => items::item(args).await,
+        Command::Topics(args) => items::topics(args).await,
+        Command::Orders(args) => orders::orders(args).await,
+        Command::Order(args) => orders::order(args).await,
         Command::Cancel(args) => amend::cancel(args).await,
         Command::Ship(args) => amend::ship(args).await,
         Command::Unship(args) => amend::unship(args).await,
@@ -301,22 +302,22 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::PatchOrder(args) => amend::patch_order(args).await,
         Command::EraseCustomer(args) => erase::customer(args).await,
         Command::EraseOrder(args) => erase::order(args).await,
-        Command::Reserve(args) => write::reserve(args).await,
-        Command::ReplaceLines(args) => write::replace_lines(args).await,
-        Command::Extend(args) => write::extend(args).await,
-        Command::Confirm(args) => write::confirm(args).await,
-        Command::Release(args) => write::release(args).await,
+        Command::Reserve(args) => reservations::reserve(args).await,
+        Command::ReplaceLines(args) => reservations::replace_lines(args).await,
+        Command::Extend(args) => reservations::extend(args).await,
+        Command::Confirm(args) => reservations::confirm(args).await,
+        Command::Release(args) => reservations::release(args).await,
         Command::Prepare(args) => pending_write::prepare(args).await,
-        Command::Reservation(args) => read::reservation(args).await,
-        Command::Reservations(args) => read::reservations(args).await,
-        Command::Ledger(args) => read::ledger(args).await,
+        Command::Reservation(args) => reservations::reservation(args).await,
+        Command::Reservations(args) => reservations::reservations(args).await,
+        Command::Ledger(args) => items::ledger(args).await,
         Command::Changes(args) => changes::changes(args).await,
-        Command::PutItem(args) => write::put_item(args).await,
-        Command::Stock(args) => write::stock(args).await,
-        Command::CreateItem(args) => write::create_item(args).await,
-        Command::PatchItem(args) => write::patch_item(args).await,
-        Command::DeleteItem(args) => write::delete_item(args).await,
-        Command::Prices(args) => read::prices(args).await,
+        Command::PutItem(args) => items::put_item(args).await,
+        Command::Stock(args) => items::stock(args).await,
+        Command::CreateItem(args) => items::create_item(args).await,
+        Command::PatchItem(args) => items::patch_item(args).await,
+        Command::DeleteItem(args) => items::delete_item(args).await,
+        Command::Prices(args) => items::prices(args).await,
         Command::RestorePrices(args) => restore_prices::restore(args).await,
         Command::Policy(args) => match args.command {
             PolicyCommand::Show(args) => policy::show(args).await,

@@ -298,6 +298,10 @@ pub(super) fn ledger(rows: &[LedgerRow]) -> String {
     table(&headings, rows.iter().map(row))
 }
 
+pub(super) fn more(cursor: Option<&str>) -> Option<String> {
+    cursor.map(|cursor| format!("There are more rows: continue with --cursor {cursor}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,0 +1,254 @@
+//! Subcommands for items and their stock.
+
+use pygmy_table::{HasOptionalFields, amount};
+
+use super::{
+    CommandError, CommandOutput, Exit, amounts,
+    args::{
+        CreateItem, DeleteItem, Item, ItemName, Items, Ledger, Page, PatchItem, PutItem, ReadItem,
+        Reading, Search, Stock,
+    },
+    named_items,
+    pending_write::PendingWrite,
+    show::{self, more},
+};
+use crate::{
+    api::{self, Consistency, ItemDetailsPage},
+    client::{ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request},
+};
+
+pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
+    let Page { limit, cursor } = args.page;
+    let query = ItemQuery {
+        topic: args.topic,
+        q: args.q,
+        in_stock: args.in_stock.then_some(true),
+        sort: Some(args.sort).filter(|sort| sort != "id"),
+        limit: Some(limit.into()),
+        cursor,
+    };
+    let mut filter = ItemFilter::from(query);
+    (filter.sku, filter.available_below) = (args.sku, args.available_below);
+    filter.active = args.active;
+    let client = args.reading.remote.client()?;
+    let page = client.items_details(&filter).await?;
+    if args.reading.json {
+        return Ok(CommandOutput::json(&page, Exit::Ok));
+    }
+    let note = more(page.next_cursor.as_deref());
+    let text = show::items(&page.items, amounts::decimals(&client).await?);
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
+}
+
+pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
+    let Item { items: mut names, sku: skus, reading } = args;
+    names.extend(skus.into_iter().map(ItemName::Sku));
+    let client = reading.remote.client()?;
+    let page = match names[..] {
+        [ItemName::Number(number)] => {
+            ItemDetailsPage::new(vec![client.item_details(number).await?], None)
+        }
+        _ => named_items::read(&client, &names).await?,
+    };
+    let mut output = match (reading.json, names.len(), page.items.first()) {
+        (true, 2.., _) => CommandOutput::json(&page, Exit::Ok),
+        (_, _, None) => CommandOutput::ok(""),
+        (true, _, Some(item)) => CommandOutput::json(item, Exit::Ok),
+        (false, ..) => {
+            CommandOutput::ok(show::whole_items(&page.items, amounts::decimals(&client).await?))
+        }
+    };
+    names.retain(|name| named_items::number_in(&page, name).is_none());
+    if !names.is_empty() {
+        (output.note, output.exit) = (Some(named_items::missing(&names)), Exit::No);
+    }
+    Ok(output)
+}
+
+pub(super) async fn search(args: Search) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
+    if args.reading.json {
+        // The reply of the legacy API, which has one item for each title.
+        let items = client.search(&args.topic).await?;
+        let exit = if items.is_empty() { Exit::No } else { Exit::Ok };
+        return Ok(CommandOutput::json(&SearchReply { items }, exit));
+    }
+    // Like the legacy API, this needs no leader.
+    let client = client.with_consistency(Consistency::Session);
+    let mut items = client.items_of_topic(&args.topic).await?;
+    let mut note = None;
+    if items.is_empty() {
+        let query = ItemQuery { q: Some(args.topic.clone()), ..ItemQuery::default() };
+        let page = match client.items_details(&ItemFilter::from(query)).await {
+            // A topic can have more words than a search.
+            Err(ClientError::Refused(problem)) if problem.status == 400 => {
+                ItemDetailsPage::default()
+            }
+            page => page?,
+        };
+        note =
+            page.next_cursor.map(|_| "There are more titles; `pygmy items --q` lists all.".into());
+        items = page.items;
+    }
+    if items.is_empty() {
+        let note =
+            format!("There are no titles under {:?}; `pygmy topics` lists all topics.", args.topic);
+        return Ok(CommandOutput { text: String::new(), note: Some(note), exit: Exit::No });
+    }
+    let rows = items.into_iter().map(|item| vec![item.id.to_string(), item.title]);
+    Ok(CommandOutput { text: show::table(&["#item", "title"], rows), note, exit: Exit::Ok })
+}
+
+pub(super) async fn lookup(args: ReadItem) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
+    let found = match named_items::find(&client, &args.item).await? {
+        Some(number) => client.lookup(number).await?,
+        None => None,
+    };
+    let exit = if found.is_some() { Exit::Ok } else { Exit::No };
+    match found {
+        // As in the legacy API, a missing item is an object without fields.
+        None if args.reading.json => Ok(CommandOutput { text: "{}".into(), note: None, exit }),
+        Some(item) if args.reading.json => Ok(CommandOutput::json(&item, exit)),
+        None => Ok(CommandOutput {
+            text: String::new(),
+            note: Some(named_items::missing(&[args.item])),
+            exit,
+        }),
+        Some(item) => Ok(CommandOutput::ok(show::table(
+            &["#item", "title", "topic", "#cost", "#stock", "time"],
+            [vec![item.item_number, item.title, item.topic, item.cost, item.stock, item.time]],
+        ))),
+    }
+}
+
+pub(super) async fn topics(args: Reading) -> Result<CommandOutput, CommandError> {
+    let topics = args.remote.client()?.topics().await?;
+    if args.json {
+        return Ok(CommandOutput::json(&topics, Exit::Ok));
+    }
+    let rows = topics.topics.into_iter().map(|row| vec![row.topic, row.items.to_string()]);
+    Ok(CommandOutput::ok(show::table(&["topic", "#items"], rows)))
+}
+
+pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, CommandError> {
+    let write = PendingWrite::new(&args.writing)?;
+    let decimals = amounts::decimals(&write.client).await?;
+    let price = args.price.cents(decimals)?;
+    let mut item = api::NewItemBody::new(args.title, args.topic, price).stock(args.stock);
+    item.sku = args.sku;
+    item.replace_optional(args.optional.into());
+    let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
+    Ok(show_item(&item, decimals, args.writing.reading.json))
+}
+
+pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandError> {
+    let write = PendingWrite::new(&args.writing)?;
+    let condition = match args.if_version {
+        Some(version) => Precondition::Version(version),
+        None if args.create => Precondition::Absent,
+        None => Precondition::None,
+    };
+    let decimals = amounts::decimals(&write.client).await?;
+    let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
+    (item.stock, item.sku) = (args.stock, args.sku);
+    item.replace_optional(args.optional.into());
+    let item = write
+        .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
+    Ok(show_item(&item, decimals, args.writing.reading.json))
+}
+
+pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, CommandError> {
+    let write = PendingWrite::new(&args.writing)?;
+    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
+    let has_amount = args.price.is_some() || !args.writing.reading.json;
+    let decimals = amounts::decimals_if(has_amount, &write.client).await?;
+    let mut patch = args.body();
+    patch.price_cents = amounts::cents(args.price.as_ref(), decimals)?;
+    let number = named_items::number(&write.client, &args.item).await?;
+    let item = write
+        .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await)
+        .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
+    Ok(show_item(&item, decimals, args.writing.reading.json))
+}
+
+pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
+    let write = PendingWrite::new(&args.writing)?;
+    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
+    let number = named_items::number(&write.client, &args.item).await?;
+    write
+        .finish(write.client.delete_item_with_key(number, condition, &write.key).await)
+        .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
+    if args.writing.reading.json {
+        return Ok(CommandOutput::json(&serde_json::json!({ "deleted": number }), Exit::Ok));
+    }
+    Ok(CommandOutput::ok(format!("Item {number} is deleted.")))
+}
+
+pub(super) async fn prices(args: ReadItem) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
+    let prices = client.prices_details(named_items::number(&client, &args.item).await?).await?;
+    if args.reading.json {
+        return Ok(CommandOutput::json(&prices, Exit::Ok));
+    }
+    let decimals = amounts::decimals(&client).await?;
+    let cents = |cents| amount::format(cents, decimals);
+    let lowest = prices.lowest_30_days_cents.map_or("not known".into(), cents);
+    let rows = prices.prices.into_iter().map(|price| {
+        let to = price.to.as_deref().map(show::time).unwrap_or_default();
+        vec![cents(price.price_cents), show::time(&price.from), to]
+    });
+    let table = show::table(&["#price", "from", "to"], rows);
+    let mut text = format!("{table}\n");
+    if let Some(before) = prices.lowest_before_reduction_cents {
+        text += &format!("lowest price of the 30 days before the reduction: {}\n", cents(before));
+    }
+    Ok(CommandOutput::ok(format!("{text}lowest price of the last 30 days: {lowest}")))
+}
+
+pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
+    if args.delta.is_some_and(i64::is_negative) && args.reason == "received" {
+        return Err(CommandError::usage(
+            "a negative --delta needs its reason; add --reason damaged or --reason correction",
+        ));
+    }
+    let write = PendingWrite::new(&args.writing)?;
+    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
+    let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
+    let change = api::ChangeStock {
+        delta: args.delta,
+        set: args.set,
+        reason: args.reason,
+        reference: args.reference,
+    };
+    let item = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
+        ItemName::Number(number) => {
+            let changed = write.client.change_stock_details(number, &change, condition, &write.key);
+            write.finish(changed.await)?
+        }
+        ItemName::Sku(sku) => {
+            write.execute_if(args.if_version, request::ChangeStockOfSku::new(&sku, &change)).await?
+        }
+    };
+    Ok(show_item(&item, decimals, args.writing.reading.json))
+}
+
+pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> {
+    let Page { limit, cursor } = args.page;
+    let query = LedgerQuery { limit: Some(limit.into()), cursor };
+    let client = args.reading.remote.client()?;
+    let page = client.ledger(named_items::number(&client, &args.item).await?, &query).await?;
+    if args.reading.json {
+        return Ok(CommandOutput::json(&page, Exit::Ok));
+    }
+    let note = more(page.next_cursor.as_deref());
+    Ok(CommandOutput { text: show::ledger(&page.rows), note, exit: Exit::Ok })
+}
+
+fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput {
+    if json {
+        CommandOutput::json(item, Exit::Ok)
+    } else {
+        CommandOutput::ok(show::items(std::slice::from_ref(item), decimals))
+    }
+}
