@@ -11,7 +11,7 @@ pub mod facade {
 pub mod shop {
     //! The interactive shop of `pygmy shop`.
 
-    pub use crate::cli::shop::{Input, Pipe, Shop, Terminal};
+    pub use crate::cli::local::shop::{Input, Pipe, Shop, Terminal};
 }
 
 pub mod http {

@@ -3,14 +3,16 @@
 use pygmy_table::{HasOptionalFields, amount};
 
 use super::{
-    CommandError, CommandOutput, Exit, amounts,
+    CommandError, CommandOutput, Exit,
     args::{
         CreateItem, DeleteItem, Item, ItemName, Items, Ledger, Page, PatchItem, PutItem, ReadItem,
         Reading, Search, Stock,
     },
-    named_items,
-    pending_write::PendingWrite,
-    show::{self, more},
+    prepare::{named_items, pending_write::PendingWrite},
+    text::{
+        amounts,
+        show::{self, more},
+    },
 };
 use crate::{
     api::{self, Consistency, ItemDetailsPage},

@@ -4,49 +4,17 @@
 //! writes to the standard streams itself only to show progress, a menu or a stream. No function
 //! here exits the process, and no error leads to [`Exit::Ok`].
 
-mod amend;
-mod amounts;
 mod args;
-mod backup;
-mod backup_source;
-mod batch;
-mod bench;
-mod certs;
-mod changes;
-mod charges;
-mod cluster_settings;
-mod erase;
+mod check;
+mod cluster;
 mod files;
-mod import_report;
 mod items;
-mod join;
-mod journal;
-mod layout;
-mod load;
-mod local;
-mod machines;
-mod members;
-mod named_items;
-mod order_history;
+pub(crate) mod local;
 mod orders;
-mod pending_write;
-mod policy;
-mod printable;
-mod purge;
-mod relay;
+mod personal_data;
+mod prepare;
 mod reservations;
-mod restore;
-mod restore_prices;
-mod rolling_restart;
-mod serve;
-pub(crate) mod shop;
-mod show;
-mod sorter;
-mod source_reads;
-mod tokens;
-mod verify;
-mod wait;
-mod watch;
+mod text;
 
 use std::{
     io::{self, BufReader, IsTerminal, Write},
@@ -63,13 +31,22 @@ use tokio::{
 };
 
 pub use self::args::Cli;
-use self::args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand};
+use self::{
+    args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand},
+    check::{backup, bench, restore, verify, wait},
+    cluster::{
+        certs, cluster_settings, join, machines, members, policy, relay, rolling_restart, serve,
+        tokens, watch,
+    },
+    files::{changes, load, order_history, restore_prices},
+    local::shop::{Pipe, Shop, Terminal},
+    orders::{amend, batch, journal},
+    personal_data::{erase, purge},
+    prepare::pending_write,
+    text::printable::printable,
+};
 use crate::{
     api::{MemberAction, WriteOutcome},
-    cli::{
-        printable::printable,
-        shop::{Pipe, Shop, Terminal},
-    },
     client::{ClientError, request::RequestError},
     config::ConfigError,
     partial_file::{FileError, cannot},

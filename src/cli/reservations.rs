@@ -6,10 +6,9 @@ use super::{
         Conditional, Confirm, Extend, Page, ReadNumber, Release, ReplaceLines, Reservations,
         Reserve,
     },
-    charges,
     orders::{finish_single, show_new_order},
-    pending_write::PendingWrite,
-    show::{self, more},
+    prepare::{charges, pending_write::PendingWrite},
+    text::show::{self, more},
 };
 use crate::{
     api,

@@ -4,6 +4,7 @@
 
 /// The released target of a module, and its target now. A module precedes those that it contains.
 const MOVED: &[(&str, &str)] = &[
+    ("pygmy::cli", "pygmy::cli::cluster"),
     ("pygmy::facade", "pygmy_facade"),
     ("pygmy::http", "pygmy_http"),
     ("pygmy::http::node", "pygmy_rest"),

@@ -11,8 +11,10 @@ use super::{
     item_name::{ITEM_HELP, ItemName},
     values::{parse_entry, parse_entry_change, parse_local_time},
 };
-use crate::api::{AMOUNT_MAX, PatchItemBody};
-use crate::cli::amounts::TypedAmount;
+use crate::{
+    api::{AMOUNT_MAX, PatchItemBody},
+    cli::text::amounts::TypedAmount,
+};
 
 /// Reasons for stock changes.
 const REASONS: [&str; 5] = ["received", "count", "damaged", "returned", "correction"];

@@ -7,7 +7,7 @@ use super::{
     orders::Conditional,
     values::parse_entry_change,
 };
-use crate::{api::LineUnits, cli::amounts::TypedAmount};
+use crate::{api::LineUnits, cli::text::amounts::TypedAmount};
 
 // Lines and --only need each other, so that a script's empty list cannot cancel the whole order.
 #[derive(Debug, Args)]

@@ -10,8 +10,10 @@ use super::{
     item_name::{ItemName, LINES_HELP, parse_line},
     values::{parse_entry, parse_local_time},
 };
-use crate::api::{NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
-use crate::cli::amounts::TypedAmount;
+use crate::{
+    api::{NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT},
+    cli::text::amounts::TypedAmount,
+};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Buy {

@@ -4,6 +4,7 @@
 mod process;
 mod process_table;
 mod profile;
+pub(crate) mod shop;
 
 use std::{fs, time::Duration};
 
@@ -18,7 +19,10 @@ use self::{
 use super::{
     CommandError, CommandOutput,
     args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Up, Wait},
-    load, members, no, print, wait,
+    check::wait,
+    cluster::members,
+    files::load,
+    no, print,
 };
 use crate::{
     client::{Client, Timeouts},

@@ -1,0 +1,72 @@
+//! `pygmy token`: creates, lists and revokes access tokens.
+
+use pygmy_http::access::SECRET_PREFIX;
+use pygmy_raft::credentials::SecretProof;
+
+use super::serve;
+use crate::{
+    api::CreateToken,
+    cli::{
+        CommandError, CommandOutput, Exit, admin_error,
+        args::{Admin, TokenCommand},
+        text::show,
+    },
+    client::{Bearer, Client},
+    config::NodeConfig,
+};
+
+pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
+    match command {
+        TokenCommand::Create { name, scope, expires_in, mut admin } => {
+            let mut new = CreateToken::new(name, scope);
+            new.ttl_seconds = expires_in;
+            let created = client(&mut admin)?.create_token(&new).await;
+            let created = created.map_err(admin_error)?;
+            if admin.reading.json {
+                return Ok(CommandOutput::json(&created, Exit::Ok));
+            }
+            let note = format!("Created {}. Its secret cannot be shown again.", created.name);
+            Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
+        }
+        TokenCommand::List(mut admin) => {
+            let all = client(&mut admin)?.tokens().await?;
+            if admin.reading.json {
+                return Ok(CommandOutput::json(&all, Exit::Ok));
+            }
+            let rows = all.tokens.into_iter().map(|token| {
+                let scopes = token.scopes.iter().chain(&token.narrow_scopes);
+                let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
+                let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
+                vec![token.name, scopes.join(", "), token.created_at, expires]
+            });
+            Ok(CommandOutput::ok(show::table(&["token", "scopes", "created", "expires"], rows)))
+        }
+        TokenCommand::Revoke { name, mut admin } => {
+            client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;
+            Ok(match admin.reading.json {
+                true => CommandOutput::json(&serde_json::json!({ "revoked": name }), Exit::Ok),
+                false => CommandOutput::ok(format!("Revoked {name}.")),
+            })
+        }
+    }
+}
+
+fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError> {
+    let remote = &mut reading.remote;
+    if config.is_none() {
+        return remote.client();
+    }
+    let mut sources = serve::sources(&[]);
+    sources.file = config.take();
+    let config = NodeConfig::load_with_credentials(&sources)?;
+    // PYGMY_URL may name another store, which must not get this secret.
+    if !remote.given.url {
+        let scheme = if config.api.tls.is_some() { "https" } else { "http" };
+        remote.url = format!("{scheme}://{}", config.member().api);
+        remote.given.is_url_set = true;
+    }
+    // The token file may be the one that this command is writing.
+    remote.token = crate::cli::args::TokenSource::default();
+    let proof = SecretProof::new(&config.cluster.name, config.cluster.secret.expose());
+    Ok(remote.client()?.with_token(Bearer::new(&format!("{SECRET_PREFIX}{}", proof.to_hex()))))
+}

@@ -1,0 +1,106 @@
+//! Formats the report of an import.
+
+use serde_json::Value;
+
+use crate::{
+    api::{ImportChange, ImportReport},
+    cli::text::show,
+};
+
+/// The counts, and in a dry run the first rows as they would be stored and the changes.
+pub(super) fn summary(report: &ImportReport) -> String {
+    let ImportReport { rows, created, replaced, unchanged, refused, .. } = report;
+    let would = if report.dry_run { "would be " } else { "" };
+    let mut text = format!(
+        "{rows} rows: {created} {would}created, {replaced} {would}replaced, {unchanged} unchanged, \
+         {refused} {would}refused"
+    );
+    if !report.preview.is_empty() {
+        text += &format!("\n{}", show::preview(&report.preview, report.currency_decimals));
+    }
+    if !report.changes.is_empty() {
+        let rows = report.changes.iter().map(|change| change_row(change, report.currency_decimals));
+        let table = show::table(&["#line", "#item", "sku", "title", "field", "old", "new"], rows);
+        text += &format!("\nChanges of existing items, the largest of prices first:\n{table}");
+    }
+    if report.changes_left_out > 0 {
+        text += &format!("\nand {} more changes", report.changes_left_out);
+    }
+    text
+}
+
+fn change_row(change: &ImportChange, currency_decimals: Option<u8>) -> Vec<String> {
+    let is_price = change.field == "price_cents";
+    let shown = |value: &Value| match (value, value.as_u64()) {
+        (_, Some(cents)) if is_price => show::money(cents, currency_decimals),
+        (Value::String(text), _) => text.clone(),
+        (Value::Null, _) => String::new(),
+        _ => value.to_string(),
+    };
+    vec![
+        change.line.to_string(),
+        change.id.map(|id| id.to_string()).unwrap_or_default(),
+        change.sku.clone().unwrap_or_default(),
+        change.title.clone(),
+        if is_price { "price".to_owned() } else { change.field.clone() },
+        shown(&change.old),
+        shown(&change.new),
+    ]
+}
+
+/// Which columns fed which field.
+fn columns(report: &ImportReport) -> Option<String> {
+    let mut fields: Vec<(&str, Vec<&str>)> = Vec::new();
+    for column in &report.columns {
+        let Some(field) = column.field.as_deref() else { continue };
+        match fields.iter_mut().find(|(other, _)| *other == field) {
+            Some((_, names)) => names.push(&column.name),
+            None => fields.push((field, vec![&column.name])),
+        }
+    }
+    let source = report.source.as_ref().filter(|_| !fields.is_empty())?;
+    let mut text = format!("Source: {source}");
+    for (field, names) in fields {
+        text += &format!("\n  {field} from {}", names.join(", "));
+    }
+    if !report.fields_without_column.is_empty() {
+        text += &format!("\n  no column for {}", report.fields_without_column.join(", "));
+    }
+    Some(text)
+}
+
+/// How the file was read, what was left as it is, and a table of the refused rows.
+pub(super) fn notes(report: &ImportReport) -> Option<String> {
+    let mut notes = Vec::from_iter(columns(report));
+    notes.extend(report.notes.iter().map(|note| with_flags(note)));
+    if report.stock_kept > 0 {
+        notes.push(format!(
+            "The stock of {} items differs from the file and was left as it is. --stock set takes \
+             it from the file.",
+            report.stock_kept
+        ));
+    }
+    if report.repeated > 0 {
+        notes.push(format!(
+            "{} rows are for items that the file has already ({}).",
+            report.repeated,
+            report.repeated_items.join(", ")
+        ));
+    }
+    if !report.problems.is_empty() {
+        let rows = report.problems.iter().map(|problem| {
+            vec![problem.line.to_string(), problem.pointer.clone(), with_flags(&problem.detail)]
+        });
+        notes.push(show::table(&["#line", "field", "problem"], rows));
+    }
+    if report.problems_left_out > 0 {
+        notes.push(format!("and {} more rows", report.problems_left_out));
+    }
+    (!notes.is_empty()).then(|| notes.join("\n"))
+}
+
+/// A message about a file, with flags in place of the parameters that it advises.
+pub(super) fn with_flags(message: &str) -> String {
+    let message = message.replace(" encoding=", " --encoding ");
+    message.replace(" map='", " --map '").replace(" stock=set", " --stock set")
+}

@@ -1,0 +1,126 @@
+//! Subcommands that change an order after its sale.
+
+use pygmy_table::amount::DECIMALS_DEFAULT;
+
+use super::show_order;
+use crate::{
+    api,
+    cli::{
+        CommandError, CommandOutput,
+        args::{Cancel, Conditional, PatchOrder, Refund, Return, Ship, Unship},
+        prepare::pending_write::PendingWrite,
+        text::{
+            amounts::{self, TypedAmount},
+            show,
+        },
+    },
+    client::request,
+};
+
+pub(in crate::cli) async fn patch_order(args: PatchOrder) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let mut patch = api::PatchOrder::default();
+    [patch.label, patch.customer, patch.reference] = [args.label, args.customer, args.reference]
+        .map(|text| text.map(|text| Some(text).filter(|text| !text.is_empty())));
+    patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
+    let order = write.execute_if(if_version, request::PatchOrder::new(args.number, &patch)).await?;
+    Ok(show_order(&order, writing.reading.json))
+}
+
+pub(in crate::cli) async fn ship(args: Ship) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let mut shipment = api::ShipOrder::new(args.units.into_lines());
+    shipment.reference = args.reference;
+    shipment.already_shipped = args.already_shipped;
+    let order = write.execute_if(if_version, request::Ship::new(args.number, &shipment)).await?;
+    Ok(show_order(&order, writing.reading.json))
+}
+
+pub(in crate::cli) async fn unship(args: Unship) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let order =
+        write.execute_if(if_version, request::Unship::new(args.number, args.shipment)).await?;
+    Ok(show_order(&order, writing.reading.json))
+}
+
+pub(in crate::cli) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let mut cancel = api::CancelBody::default();
+    cancel.reason = args.reason;
+    cancel.lines = args.only.then(|| args.units.into_lines().collect());
+    (cancel.refund_cents, cancel.tax_cents) =
+        to_cents(&write, args.number, args.refund.as_ref(), args.tax.as_ref()).await?;
+    let order = write.execute_if(if_version, request::Cancel::new(args.number, &cancel)).await?;
+    let show = if args.only { show_refund } else { show_order };
+    Ok(show(&order, writing.reading.json))
+}
+
+pub(in crate::cli) async fn return_units(args: Return) -> Result<CommandOutput, CommandError> {
+    let mut body = api::ReturnBody::new(args.units.into_lines(), !args.damaged);
+    body.reason = args.reason;
+    record(args.number, body, [args.refund, args.tax], args.writing).await
+}
+
+pub(in crate::cli) async fn refund(args: Refund) -> Result<CommandOutput, CommandError> {
+    let mut body = api::RefundOrder::new(args.item.into_iter().chain(args.line), args.shipping);
+    body.reference = args.reference;
+    // An amount alone is a return without lines, which stores of earlier versions know, too.
+    if body == api::RefundOrder::default() {
+        let mut body = api::ReturnBody::default();
+        body.reason = args.reason;
+        return record(args.number, body, [args.amount, args.tax], args.writing).await;
+    }
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    body.reason = args.reason;
+    (body.refund_cents, body.tax_cents) =
+        to_cents(&write, args.number, args.amount.as_ref(), args.tax.as_ref()).await?;
+    let order = write.execute_if(if_version, request::Refund::new(args.number, &body)).await?;
+    Ok(show_refund(&order, writing.reading.json))
+}
+
+/// Records a return, with or without lines.
+async fn record(
+    number: u64,
+    mut body: api::ReturnBody,
+    [refund, tax]: [Option<TypedAmount>; 2],
+    Conditional { if_version, write: writing }: Conditional,
+) -> Result<CommandOutput, CommandError> {
+    let write = PendingWrite::new(&writing)?;
+    (body.refund_cents, body.tax_cents) =
+        to_cents(&write, number, refund.as_ref(), tax.as_ref()).await?;
+    let order = write.execute_if(if_version, request::Return::new(number, &body)).await?;
+    Ok(show_refund(&order, writing.reading.json))
+}
+
+/// Shows an order, and names the amount to pay for its last refund.
+fn show_refund(order: &api::OrderDetails, json: bool) -> CommandOutput {
+    let mut output = show_order(order, json);
+    // A store of an earlier version sends no ids, and its last return may be a later one.
+    if let Some(own) = order.returns.last().filter(|own| !own.id.is_empty())
+        && !json
+    {
+        let amount = show::money(own.refund_cents, order.currency_decimals);
+        output.text += &format!("\nThis refund: {amount} ({})", own.id);
+    }
+    output
+}
+
+/// Converts a refund and its tax with the decimals of the order. The store may have others now.
+async fn to_cents(
+    write: &PendingWrite,
+    number: u64,
+    refund: Option<&TypedAmount>,
+    tax: Option<&TypedAmount>,
+) -> Result<(Option<u64>, Option<u64>), CommandError> {
+    if refund.is_none() && tax.is_none() {
+        return Ok((None, None));
+    }
+    let order = write.client.execute(request::GetOrder::new(number)).await?;
+    let decimals = order.currency_decimals.unwrap_or(DECIMALS_DEFAULT);
+    Ok((amounts::cents(refund, decimals)?, amounts::cents(tax, decimals)?))
+}

@@ -1,0 +1,315 @@
+//! Formats replies as tables.
+
+use std::collections::BTreeSet;
+
+pub(in crate::cli) use super::layout::table;
+use pygmy_table::amount::{self, DECIMALS_DEFAULT};
+
+use crate::api::{ItemDetails, LedgerRow, Metadata, OrderDetails, PreviewRow, ReservationDetails};
+
+/// An amount of a reply that has the field `currency_decimals`.
+pub(in crate::cli) fn money(cents: u64, currency_decimals: Option<u8>) -> String {
+    amount::format(cents, currency_decimals.unwrap_or(DECIMALS_DEFAULT))
+}
+
+/// A time to the second. The space lets it wrap in a narrow column.
+pub(in crate::cli) fn time(rfc3339: &str) -> String {
+    match rfc3339.split_once('T') {
+        Some((date, time)) => {
+            format!("{date} {}Z", time.split(['.', 'Z']).next().unwrap_or_default())
+        }
+        None => rfc3339.to_owned(),
+    }
+}
+
+/// A table whose rows have cells for `headings` and then for `optional`. An optional column is left
+/// out if no row has a value.
+pub(in crate::cli) fn sparse_table(
+    headings: &[&str],
+    optional: &[&str],
+    rows: impl Iterator<Item = Vec<String>>,
+) -> String {
+    let rows: Vec<_> = rows.collect();
+    let all = [headings, optional].concat();
+    let is_used = |column: &usize| {
+        *column < headings.len() || rows.iter().any(|row| !row[*column].is_empty())
+    };
+    let used: Vec<usize> = (0..all.len()).filter(is_used).collect();
+    let headings: Vec<_> = used.iter().map(|column| all[*column]).collect();
+    let cells = |row: &Vec<String>| used.iter().map(|at| row[*at].clone()).collect::<Vec<_>>();
+    table(&headings, rows.iter().map(cells))
+}
+
+/// A heading, and the cell below it for a row.
+type Column<'a, T> = (&'a str, &'a dyn Fn(&T) -> String);
+
+/// A [`sparse_table`] with these columns.
+fn table_of<T>(rows: &[T], always: &[Column<'_, T>], optional: &[Column<'_, T>]) -> String {
+    let (headings, cells): (Vec<_>, Vec<_>) = [always, optional].concat().into_iter().unzip();
+    let rows = rows.iter().map(|row| cells.iter().map(|cell| cell(row)).collect());
+    sparse_table(&headings[..always.len()], &headings[always.len()..], rows)
+}
+
+/// A number; an empty cell for none or 0.
+fn units(units: impl Into<Option<u64>>) -> String {
+    units.into().filter(|units| *units > 0).map(|units| units.to_string()).unwrap_or_default()
+}
+
+fn switch(is_on: Option<bool>) -> String {
+    is_on.map_or("", |is_on| if is_on { "yes" } else { "no" }).to_owned()
+}
+
+/// A table of items.
+pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
+    let has_committed = items.iter().any(|item| item.committed > Some(0));
+    let always: &[Column<'_, ItemDetails>] = &[
+        ("#item", &|item| item.id.to_string()),
+        ("title", &|item| item.title.clone()),
+        ("topic", &|item| item.topic.clone()),
+        ("#price", &|item| amount::format(item.price_cents, decimals)),
+        ("#available", &|item| item.available.to_string()),
+        ("#version", &|item| item.version.to_string()),
+    ];
+    let optional: &[Column<'_, ItemDetails>] = &[
+        ("sku", &|item| item.sku.clone().unwrap_or_default()),
+        ("#on hand", &|item| if has_committed { item.stock.to_string() } else { String::new() }),
+        ("#committed", &|item| units(item.committed)),
+        ("active", &|item| switch(item.active)),
+        ("track stock", &|item| switch(item.track_stock)),
+        ("requires shipping", &|item| switch(item.requires_shipping)),
+    ];
+    table_of(items, always, optional)
+}
+
+/// A table of items with all their fields.
+pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
+    let has_committed = items.iter().any(|item| item.committed > Some(0));
+    let always: &[Column<'_, ItemDetails>] = &[
+        ("#item", &|item| item.id.to_string()),
+        ("title", &|item| item.title.clone()),
+        ("topic", &|item| item.topic.clone()),
+        ("#price", &|item| amount::format(item.price_cents, decimals)),
+        (if has_committed { "#on hand" } else { "#stock" }, &|item| item.stock.to_string()),
+        ("#reserved", &|item| item.reserved.to_string()),
+        ("#available", &|item| item.available.to_string()),
+        ("#version", &|item| item.version.to_string()),
+        ("created at", &|item| time(&item.created_at)),
+        ("updated at", &|item| time(&item.updated_at)),
+        ("sku", &|item| item.sku.clone().unwrap_or_default()),
+    ];
+    let optional: &[Column<'_, ItemDetails>] = &[
+        ("#committed", &|item| units(item.committed)),
+        ("#backorder limit", &|item| units(item.backorder_limit)),
+        ("#backordered", &|item| units(item.backordered)),
+        ("#customer limit", &|item| units(item.customer_limit)),
+        ("active", &|item| switch(item.active)),
+        ("track stock", &|item| switch(item.track_stock)),
+        ("metadata", &|item| entries(&item.metadata)),
+        ("requires shipping", &|item| switch(item.requires_shipping)),
+    ];
+    table_of(items, always, optional)
+}
+
+/// Metadata as `colour=red`, with an entry on each line.
+fn entries(metadata: &Metadata) -> String {
+    let entries: Vec<_> = metadata.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    entries.join("\n")
+}
+
+/// A table of rows of an import, as they would be stored.
+pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> String {
+    let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
+    let price = |cents| money(cents, currency_decimals);
+    let always: &[Column<'_, PreviewRow>] = &[
+        ("#item", &|row| number(row.id)),
+        ("title", &|row| row.title.clone().unwrap_or_default()),
+        ("topic", &|row| row.topic.clone().unwrap_or_default()),
+        ("#price", &|row| row.price_cents.map(price).unwrap_or_default()),
+        ("#stock", &|row| number(row.stock)),
+        ("sku", &|row| row.sku.clone().unwrap_or_default()),
+    ];
+    let optional: &[Column<'_, PreviewRow>] = &[
+        ("#backorder limit", &|row| number(row.backorder_limit)),
+        ("metadata", &|row| row.metadata.as_ref().map(entries).unwrap_or_default()),
+        ("active", &|row| switch(row.active)),
+        ("track stock", &|row| switch(row.track_stock)),
+        ("#customer limit", &|row| number(row.customer_limit)),
+        ("requires shipping", &|row| switch(row.requires_shipping)),
+    ];
+    table_of(rows, always, optional)
+}
+
+/// Columns of [`orders`] that are left out if no order has a value.
+const OPTIONAL_COLUMNS: [&str; 20] = [
+    "customer",
+    "reference",
+    "#line total",
+    "#discount",
+    "#shipping",
+    "#tax",
+    "currency",
+    "label",
+    "#returned",
+    "#refunded",
+    "#cancel refund",
+    "#line",
+    "sku",
+    "#line tax",
+    "fulfillment",
+    "#waiting",
+    "#shipped",
+    "#to ship",
+    "#cancelled",
+    "already sold",
+];
+
+/// A table of orders, with a row for each line of an order.
+pub(in crate::cli) fn orders(orders: &[OrderDetails]) -> String {
+    let headings =
+        ["#order", "#item", "title", "#quantity", "#price", "#total", "status", "placed at"];
+    sparse_table(&headings, &OPTIONAL_COLUMNS, orders.iter().flat_map(order_rows))
+}
+
+/// A table of one order, and one of its shipments.
+pub(in crate::cli) fn order(order: &OrderDetails) -> String {
+    let lines = orders(std::slice::from_ref(order));
+    let mut shipments: Vec<_> = order.shipments.iter().chain(&order.shipments_taken_back).collect();
+    shipments.sort_by_key(|shipment| shipment.index);
+    if shipments.is_empty() {
+        return lines;
+    }
+    let rows = shipments.iter().flat_map(|shipment| {
+        shipment.lines.iter().map(move |line| {
+            vec![
+                time(&shipment.shipped_at),
+                line.item.to_string(),
+                line.quantity.to_string(),
+                shipment.reference.clone().unwrap_or_default(),
+                shipment.index.to_string(),
+                shipment.taken_back_at.as_deref().map(time).unwrap_or_default(),
+            ]
+        })
+    });
+    let shipments = sparse_table(
+        &["shipped at", "#item", "#quantity"],
+        &["reference", "#shipment", "taken back at"],
+        rows,
+    );
+    format!("{lines}\n{shipments}")
+}
+
+/// The rows of an order, with values for the [`OPTIONAL_COLUMNS`], too.
+fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
+    // Only a position can name a line whose item is in another one, too.
+    let items: BTreeSet<_> = order.lines.iter().map(|line| line.item).collect();
+    let needs_positions = items.len() < order.lines.len();
+    order.lines.iter().enumerate().map(move |(place, line)| {
+        // Fields of the order appear only in its first row.
+        let first = |text: String| if place == 0 { text } else { String::new() };
+        let cents = |cents| money(cents, order.currency_decimals);
+        let amount = |amount: Option<u64>| amount.map(cents).unwrap_or_default();
+        vec![
+            first(order.id.to_string()),
+            line.item.to_string(),
+            line.title.clone(),
+            line.quantity.to_string(),
+            cents(line.unit_price_cents),
+            first(cents(order.total_cents)),
+            first(order.status.clone()),
+            first(time(&order.placed_at)),
+            first(order.customer.clone().unwrap_or_default()),
+            first(order.reference.clone().unwrap_or_default()),
+            amount(line.total_cents),
+            first(amount(order.discount_cents)),
+            first(amount(order.shipping_cents)),
+            first(amount(order.tax_cents)),
+            first(order.currency.clone().unwrap_or_default()),
+            first(order.label.clone().unwrap_or_default()),
+            units(line.returned),
+            first(amount(order.refunded_cents)),
+            first(amount(order.cancel_refund_cents)),
+            if needs_positions { place.to_string() } else { String::new() },
+            line.sku.clone().unwrap_or_default(),
+            amount(line.tax_cents),
+            first(order.fulfillment.clone().unwrap_or_default()),
+            units(line.backordered),
+            units(line.shipped),
+            units(line.to_ship),
+            units(line.cancelled),
+            first(switch(order.already_sold.then_some(true))),
+        ]
+    })
+}
+
+/// A table of reservations, with a row for each line of a reservation.
+pub(in crate::cli) fn reservations(reservations: &[ReservationDetails]) -> String {
+    let rows = reservations.iter().flat_map(|reservation| {
+        reservation.lines.iter().enumerate().map(|(place, line)| {
+            let first = |text: String| if place == 0 { text } else { String::new() };
+            let cents = |cents| money(cents, reservation.currency_decimals);
+            vec![
+                first(reservation.id.to_string()),
+                line.item.to_string(),
+                line.title.clone(),
+                line.quantity.to_string(),
+                cents(line.unit_price_cents),
+                first(cents(reservation.total_cents)),
+                first(reservation.status.clone()),
+                first(reservation.order.map(|id| id.to_string()).unwrap_or_default()),
+                first(reservation.customer.clone().unwrap_or_default()),
+                first(time(&reservation.expires_at)),
+                first(reservation.reference.clone().unwrap_or_default()),
+                units(line.backordered),
+                units(line.short),
+            ]
+        })
+    });
+    sparse_table(
+        &[
+            "#reservation",
+            "#item",
+            "title",
+            "#quantity",
+            "#price",
+            "#total",
+            "status",
+            "#order",
+            "customer",
+            "expires at",
+        ],
+        &["reference", "#waiting", "#short"],
+        rows,
+    )
+}
+
+/// A table of the stock changes of an item.
+pub(in crate::cli) fn ledger(rows: &[LedgerRow]) -> String {
+    let row = |row: &LedgerRow| {
+        vec![
+            row.index.to_string(),
+            time(&row.at),
+            format!("{:+}", row.delta),
+            row.reason.clone(),
+            row.order.map(|id| id.to_string()).unwrap_or_default(),
+            row.reference.clone().unwrap_or_default(),
+        ]
+    };
+    let headings = ["#index", "at", "#units", "reason", "#order", "reference"];
+    table(&headings, rows.iter().map(row))
+}
+
+pub(in crate::cli) fn more(cursor: Option<&str>) -> Option<String> {
+    cursor.map(|cursor| format!("There are more rows: continue with --cursor {cursor}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_shown_to_the_second() {
+        assert_eq!(time("2026-12-23T12:53:49.578Z"), "2026-12-23 12:53:49Z");
+        assert_eq!(time("2026-12-23T12:53:49Z"), "2026-12-23 12:53:49Z");
+        assert_eq!(time("now"), "now");
+    }
+}
