@@ -21,7 +21,7 @@ const DEFAULT_DIRECTORY: &str = "pygmy-cluster";
 
 macro_rules! built_in {
     ($($path:literal),+) => {
-        [$((concat!("config/", $path), include_str!(concat!("../../../config/", $path)))),+]
+        [$((concat!("config/", $path), include_str!(concat!("../../../../config/", $path)))),+]
     };
 }
 

@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn clock_before_release_corrects_no_times() {
-        let changelog = include_str!("../../../../CHANGELOG.md");
+        let changelog = include_str!("../../../../../CHANGELOG.md");
         let released =
             changelog.lines().find_map(|line| line.strip_prefix("## [")?.split(" - ").nth(1));
         assert!(time(RELEASED_MS).starts_with(released.unwrap()), "RELEASED_MS: {released:?}");
