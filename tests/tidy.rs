@@ -293,6 +293,46 @@ fn released_storage_paths_are_unused() {
     expect_none(&found, "storage/src/released.rs is for other programs; name the layer");
 }
 
+/// Behind a glob, a new `pub` would become a promise unnoticed.
+#[test]
+fn exports_are_named() {
+    let mut found = Vec::new();
+    for (file, text) in sources().iter().filter(|(file, _)| !file.contains("tests")) {
+        let exports = text.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next());
+        // That module is a list of names itself.
+        let globs = exports.filter(|export| export.contains('*') && *export != "released::*");
+        found.extend(globs.map(|glob| format!("{file}: {glob}")));
+    }
+    expect_none(&found, "name each exported item");
+}
+
+/// It compares names, so it misses a new item with the name of a released one.
+#[test]
+fn new_internals_are_private_or_hidden() {
+    let sources = sources();
+    let split = |c: char| !c.is_alphanumeric() && c != '_';
+    let lists = sources.iter().filter(|(file, _)| file.starts_with("tests/released-client/"));
+    let released: BTreeSet<_> = lists.flat_map(|(_, text)| text.split(split)).collect();
+    let is_internal = |file: &str| {
+        let is_hidden = ["raft/src/inline.rs", "raft/src/production.rs"].contains(&file);
+        !is_hidden && (file.starts_with("raft/src/") || file.starts_with("storage/src/"))
+    };
+    let kinds = ["async", "const", "enum", "fn", "mod", "static", "struct", "trait", "type"];
+    let mut found = Vec::new();
+    for (file, text) in sources.iter().filter(|(file, _)| is_internal(file)) {
+        for ((_, above), (number, line)) in code(text).zip(code(text).skip(1)) {
+            if let Some(item) = line.trim().strip_prefix("pub ")
+                && let Some(name) = item.split(split).find(|word| !kinds.contains(word))
+                && !released.contains(name)
+                && above.trim() != "#[doc(hidden)]"
+            {
+                found.push(format!("{file}:{number}: {name}"));
+            }
+        }
+    }
+    expect_none(&found, "make it private, or put #[doc(hidden)] directly above it");
+}
+
 #[test]
 fn handlers_are_above_their_crate() {
     let above =

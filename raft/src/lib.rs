@@ -4,6 +4,8 @@
 //! node run on tokio and in a deterministic simulation. From the bottom up: [`log_store`] and
 //! [`state_machine`] adapt `pygmy-storage` to openraft, `peer` carries calls between members,
 //! [`node`] is one member, and [`network`] passes the calls of the others to it.
+//!
+//! Items that this documentation hides and no release has shown are internal, and may change.
 
 pub mod archive;
 mod backoff;

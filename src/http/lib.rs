@@ -12,7 +12,6 @@ pub mod audit;
 pub mod chunks;
 pub mod echo;
 pub mod endpoints;
-pub mod event_stream;
 pub mod frames;
 pub mod gzip;
 pub mod header_value;
@@ -45,6 +44,7 @@ use axum::{
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
 use pygmy_base::role::Role;
 use pygmy_client::api::{Scope, WriteOutcome};
+pub use pygmy_client::event_stream;
 
 use self::{
     endpoints::{Effect, Endpoint, Mark, Route},

@@ -3,6 +3,8 @@
 //! Pure and synchronous: no async runtime, no Raft, no HTTP, no clock, no randomness, no
 //! environment. The modules are layers, and each uses only those before it: [`disk`], [`model`],
 //! [`packed`], [`state`], [`apply`], [`query`], [`persist`].
+//!
+//! Items that this documentation hides and no release has shown are internal, and may change.
 
 pub mod apply;
 pub mod disk;

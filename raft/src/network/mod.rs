@@ -5,4 +5,7 @@
 
 pub mod listener;
 
-pub use crate::peer::*;
+pub use crate::peer::{
+    CallError, OldVersion, PeerNetwork, PeerNetworkFactory, Refusal, Transport, http, inquiry,
+    link, wire,
+};

@@ -18,11 +18,11 @@ mod volume;
 pub use self::{
     codec::{Packer, Record},
     disk_space::Space,
-    engine::*,
-    error::*,
-    filter::*,
-    key::*,
+    engine::{Batch, Engine, MemoryEngine, Pair, Scan, SledEngine, VALUE_BYTES_MAX, WalEngine},
+    error::{Error, Result},
+    filter::Filter,
+    key::{KEY_BYTES, Key},
     level::{Added, Level, Since},
-    volume::*,
+    volume::{DirVolume, MemoryVolume, NewFile, Scratch, Volume, read_file, write_file},
 };
-pub(crate) use self::{damage::*, throttle::*};
+pub(crate) use self::{damage::*, engine::*, throttle::*};

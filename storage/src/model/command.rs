@@ -14,8 +14,21 @@ mod unique;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::searched::*;
-pub use self::{changes::*, claim::*, earlier::*, items::*, outcome::*, past_orders::*, unique::*};
+pub use self::{
+    changes::{ChangeOrder, LineName, OrderChange, ReplaceLines, ReservationChange},
+    claim::{KeyClaim, KeyHash},
+    earlier::{AmendOrder, CancelOrder, ReturnUnits},
+    items::{
+        AbsentFields, ChangeStock, CreateItem, DeleteItem, ImportStock, ItemFlags, PatchItem,
+        Precondition, PutItem, PutItems, PutItemsRow, StockChange,
+    },
+    outcome::{
+        Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
+    },
+    past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
+    unique::ReferenceSearch,
+};
+pub(crate) use self::{items::*, searched::*};
 use super::{
     Charges, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, PersonalFields, Policy,
     RegistryChange, ReservationId, StockPolicy, TokenChange,

@@ -31,9 +31,44 @@ mod state_hash;
 mod tokens;
 mod used_fields;
 
+pub(crate) use self::{
+    amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
+    idempotency::*, imported::*, lines::*, order_numbers::*, refunds::*, state_hash::*,
+};
 pub use self::{
-    amendments::*, catalog::*, changes::*, charges::*, command::*, currency::*, filter_keys::*,
-    fulfillment::*, full_order::*, idempotency::*, ids::*, imported::*, lines::*, metadata::*,
-    money::*, order_numbers::*, orders::*, personal_fields::*, policy::*, prices::*, refunds::*,
-    registry::*, rejection::*, reservations::*, state_hash::*, tokens::*, used_fields::*,
+    amendments::{Amendment, RefundSubject, Return},
+    catalog::{Item, LedgerRow, StockReason, UsedItemFields},
+    changes::{Change, ChangeAction, ChangeKind, ChangePage, Changes, Event},
+    charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
+    command::{
+        AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
+        CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem, DeleteItem,
+        Erase, ErasedOrder, ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags,
+        KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine,
+        PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
+        PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
+        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockChange,
+    },
+    currency::Currency,
+    filter_keys::{customer_key, item_key, reference_key},
+    fulfillment::{Fulfillment, LineProgress, OpenLine, RETURNS_MAX, SHIPMENTS_MAX, Shipment},
+    full_order::{FullOrder, Revision},
+    idempotency::KeyRecord,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    imported::Imported,
+    lines::{LineSku, OrderLine},
+    metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
+    money::{EntryKind, Money, RefundAmounts},
+    order_numbers::SKIPPED_NUMBER_MAX,
+    orders::{Cancellation, Order, OrderStatus},
+    personal_fields::PersonalFields,
+    policy::{Policy, StockPolicy},
+    prices::{LOWEST_WINDOW_MS, PriceHistory, PricePeriod, PriceSpan, Prices},
+    refunds::{Sold, SoldLine},
+    registry::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
+    rejection::{RefusedLine, Rejection, TOKENS_MAX, TokenRefusal, WrongState},
+    reservations::{MissingUnits, Reservation, ReservationStatus},
+    state_hash::StateHash,
+    tokens::{Token, TokenChange, TokenHash, Tokens},
+    used_fields::UsedFields,
 };

@@ -8,5 +8,10 @@ mod history_scan;
 mod sequence;
 mod undo_log;
 
-pub(crate) use self::undo_log::*;
-pub use self::{chunk_index::*, history::*, history_scan::*, sequence::*};
+pub(crate) use self::{chunk_index::*, history::*, history_scan::*, sequence::*, undo_log::*};
+pub use self::{
+    chunk_index::{ChunkIndex, ImportedSpan, Indexed, Summaries, Summary},
+    history::{History, Pin},
+    history_scan::CHUNKS_READ_MAX,
+    sequence::{CHUNK_ROWS, Chunk, Packed, Sequence, SharedChunk},
+};

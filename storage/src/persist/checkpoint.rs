@@ -12,8 +12,9 @@ use std::{ops::Range, sync::Arc};
 
 use serde::Serialize;
 
+pub(crate) use self::load::*;
 use self::rewrite::Rewrite;
-pub use self::{dirty::*, load::*};
+pub use self::{dirty::DirtyPages, load::load};
 use super::{PAGE_KINDS, encode_page, page_of};
 use crate::{
     Error, Result,

@@ -10,4 +10,5 @@ pub mod snapshot;
 pub mod store;
 pub mod verify;
 
-pub use self::{carry_over::*, correction::*, pages::*};
+pub(crate) use self::pages::*;
+pub use self::{carry_over::CarryOver, correction::Correction, pages::page_of};

@@ -14,7 +14,12 @@ pub mod search;
 use std::sync::Arc;
 
 pub(crate) use self::orders::*;
-pub use self::{ledger::*, order_listing::*, past_orders::*, reservations::*};
+pub use self::{
+    ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
+    order_listing::{OrderFilter, OrderListing, OrderPage},
+    past_orders::Searches,
+    reservations::ReservationFilter,
+};
 use crate::{
     Result,
     disk::Key,

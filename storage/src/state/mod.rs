@@ -24,10 +24,15 @@ mod table;
 use std::sync::{Arc, Weak};
 
 pub(crate) use self::{
-    amendment_set::*, changed_items::*, cluster::*, customer_counts::*, holds::*, id_runs::*,
-    keys::*, meta::*, table::*,
+    amendment_set::*, catalog::*, changed_items::*, changes::*, check::*, cluster::*,
+    customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, orders::*, table::*,
 };
-pub use self::{catalog::*, changes::*, check::*, orders::*};
+pub use self::{
+    catalog::{ItemPage, RECENT_LEDGER},
+    changes::RECENT_CHANGES,
+    check::Check,
+    orders::{OrderLocation, RECENT_CANCELLATIONS, RECENT_ORDERS},
+};
 pub use crate::packed::Packed;
 use crate::{
     disk::Key,
