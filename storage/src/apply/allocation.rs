@@ -13,13 +13,14 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
         let order =
             state.orders.amendments().oldest_waiting(item.id).expect("waiting units have an order");
         let mut amendment = state.orders.amendment_of(order);
-        for line in amendment.open.iter_mut().filter(|line| line.item == item.id) {
+        let id = item.id;
+        for line in amendment.open.iter_mut().filter(|line| line.item == id) {
             let units = line.waiting.min(item.waiting - item.owed);
             line.waiting -= units;
-            item.waiting -= units;
+            item.close(0, units);
             if amendment.commits && !line.skips_shipment {
                 line.allocated += units;
-                item.allocated += units;
+                item.allocate(units);
             }
         }
         amendment.open.retain(OpenLine::is_open);
@@ -55,7 +56,7 @@ pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
 /// Sells units that have left the shelf already: unsold ones, then those of the newest orders, and
 /// then unbooked ones.
 pub(super) fn hand_over(state: &mut State, item: &mut Item, units: u64) {
-    withdraw(state, item, units.saturating_sub(item.stock).min(item.allocated));
+    withdraw(state, item, units.saturating_sub(item.unsold()).min(item.allocated));
     let terms = SaleTerms { commits: false, is_queued: false, spares_reserved: false, withheld: 0 };
-    item.unbooked += item.sell(units, terms);
+    item.sell_taken(units, terms);
 }

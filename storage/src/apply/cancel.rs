@@ -109,8 +109,7 @@ fn free(
         if sale.is_tracked(at)
             && let Some(item) = restocked.item(state, sale.sold.lines[at].item, units)?
         {
-            item.allocated -= allocated;
-            item.waiting -= waiting;
+            item.close(allocated, waiting);
             item.take_back(units).ok_or(Rejection::Overflow)?;
         }
     }

@@ -17,7 +17,7 @@ use crate::{
 
 /// Marks an item whose counters have changed, if its reservations lack units or have lacked some.
 pub(super) fn mark(state: &mut State, item: &Item) {
-    let is_short = item.reserved > item.stock || state.holds.waiting_units(item.id) > 0;
+    let is_short = item.reserved > item.unsold() || state.holds.waiting_units(item.id) > 0;
     if is_short && state.level() >= WAITING_HOLDS {
         state.holds.mark_unshared(item.id);
     }
@@ -43,7 +43,7 @@ fn share(state: &mut State, items: BTreeSet<ItemId>, is_loss: fn(&Item) -> bool)
     let mut changed: BTreeMap<ReservationId, Vec<MissingUnits>> = BTreeMap::new();
     for id in items {
         let Some(item) = state.item(id) else { continue };
-        let (lacking, is_loss) = (item.reserved.saturating_sub(item.stock), is_loss(item));
+        let (lacking, is_loss) = (item.reserved.saturating_sub(item.unsold()), is_loss(item));
         let known = state.holds.waiting_units(id);
         let rows = match lacking > known {
             true => withdraw(&state.holds, id, lacking - known, is_loss),

@@ -59,7 +59,7 @@ pub(super) fn update_counts(
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
 pub(super) fn update_item(state: &mut State, mut item: Item, event: Event) -> Arc<Item> {
     serve_waiting(state, &mut item);
-    item.unbooked = item.unbooked.min(item.owed - item.waiting);
+    item.limit_unbooked(item.owed - item.waiting);
     hold_allocation::mark(state, &item);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();

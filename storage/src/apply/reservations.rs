@@ -164,7 +164,7 @@ fn free_lines(state: &mut State, lines: &[OrderLine], event: Event) {
 /// Frees reserved units: for waiting reservations first, and then for waiting orders.
 pub(super) fn free_units(state: &mut State, id: ItemId, units: u64, event: Event) {
     // The item exists, because an item with reserved units cannot be deleted.
-    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.stock)
+    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
     else {
         return update_counts(state, id, event, |item| release_units(item, units));
     };

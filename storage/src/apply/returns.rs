@@ -108,7 +108,7 @@ fn move_units(
             missing.push(id);
             continue;
         };
-        item.waiting -= given_up;
+        item.close(0, given_up);
         match restock {
             true => item.take_back(units).ok_or(Rejection::Overflow)?,
             false => item.write_off_sold(units).ok_or_else(|| refuse(item.delivered()))?,

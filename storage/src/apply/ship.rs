@@ -73,12 +73,11 @@ pub(super) fn ship(
     changing.store();
     for (&id, &(allocated, waiting)) in &items {
         if waiting == 0 {
-            update_counts(changing.state, id, Event::Shipped, |item| item.allocated -= allocated);
+            update_counts(changing.state, id, Event::Shipped, |item| item.close(allocated, 0));
             continue;
         }
         let mut item = Item::clone(changing.state.item(id).expect("it owes units"));
-        item.allocated -= allocated;
-        item.waiting -= waiting;
+        item.close(allocated, waiting);
         item.take_back(waiting).expect("waiting units are sold");
         hand_over(changing.state, &mut item, waiting);
         update_item(changing.state, item, Event::Shipped);

@@ -64,12 +64,12 @@ impl StockMove {
         let Self { delta, shortage, reason, reference, is_total } = self;
         let units = delta.unsigned_abs();
         let is_count = shortage == Shortage::Owed;
-        let reserved = if is_count { std::mem::take(&mut item.reserved) } else { 0 };
+        let reserved = if is_count { item.take_reserved() } else { 0 };
         if delta >= 0 {
             item.receive(units).ok_or(Rejection::Overflow)?;
         } else {
             // Unsold units are missing first.
-            let sold = if is_count { units.saturating_sub(item.stock) } else { 0 };
+            let sold = if is_count { units.saturating_sub(item.unsold()) } else { 0 };
             item.write_off(units - sold).ok_or(Rejection::StockTooLow {
                 item: item.id,
                 stock: item.on_hand(),
@@ -80,7 +80,7 @@ impl StockMove {
             item.write_off(sold).expect("they are in the stock now");
         }
         if is_total {
-            item.unbooked = 0;
+            item.limit_unbooked(0);
         }
         if is_count {
             item.reserve_counted(reserved);

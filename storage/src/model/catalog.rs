@@ -89,6 +89,11 @@ impl Item {
         self.stock.saturating_add(self.allocated)
     }
 
+    /// The units on hand that no order has. The field's name is older than allocations.
+    pub(crate) fn unsold(&self) -> u64 {
+        self.stock
+    }
+
     /// Sold units that have not left the shelf, or have not arrived on it.
     pub fn committed(&self) -> u64 {
         self.allocated.saturating_add(self.owed)
@@ -179,6 +184,27 @@ impl Item {
         owed
     }
 
+    /// Sells units that the customer has already. Those beyond the stock are unbooked.
+    pub(crate) fn sell_taken(&mut self, units: u64, terms: SaleTerms) {
+        self.unbooked += self.sell(units, terms);
+    }
+
+    /// Ends the unbooked units beyond these, because an arrival or a count explains them.
+    pub(crate) fn limit_unbooked(&mut self, units: u64) {
+        self.unbooked = self.unbooked.min(units);
+    }
+
+    /// Keeps sold units that have arrived on the shelf, until they are shipped.
+    pub(crate) fn allocate(&mut self, units: u64) {
+        self.allocated += units;
+    }
+
+    /// Ends the allocation and the wait of units in an open line.
+    pub(crate) fn close(&mut self, allocated: u64, waiting: u64) {
+        self.allocated -= allocated;
+        self.waiting -= waiting;
+    }
+
     /// Takes allocated units back into the stock. They are owed again.
     pub(crate) fn unallocate(&mut self, units: u64) {
         self.allocated -= units;
@@ -221,6 +247,11 @@ impl Item {
         }
         self.reserved += units;
         Some(())
+    }
+
+    /// Sets the reserved units aside, for a count.
+    pub(crate) fn take_reserved(&mut self) -> u64 {
+        std::mem::take(&mut self.reserved)
     }
 
     /// Reserves units again that were set aside while the stock was counted. Those that are missing

@@ -158,7 +158,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
             format!("item {id}: received + owed is not stock + sold + written off: {item:?}")
         });
         let [received, sold, written_off, stock, owed] =
-            [item.received, item.sold, item.written_off, item.stock, item.owed].map(i128::from);
+            [item.received, item.sold, item.written_off, item.unsold(), item.owed].map(i128::from);
         let stored = [received, sold, written_off, stock - owed];
         let counted = [tally.received, tally.sold, tally.written_off, tally.left];
         findings.expect(stored == counted, || {
@@ -250,7 +250,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
             format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)
         });
         let (lacking, waiting) =
-            (item.reserved.saturating_sub(item.stock), state.holds.waiting_units(*id));
+            (item.reserved.saturating_sub(item.unsold()), state.holds.waiting_units(*id));
         findings.expect(lacking == waiting || state.level() < WAITING_HOLDS, || {
             format!("item {id} lacks {lacking} reserved units, its reservations wait for {waiting}")
         });
