@@ -217,7 +217,10 @@ fn dependencies_point_one_way() {
         forbidden_uses(&["pygmy_rest"], |file| !file.starts_with("src/facade/") || is_test(file));
     expect_none(&found, "the facade does not use the handlers of a node");
     let servers = ["pygmy-bench", "pygmy-facade", "pygmy-http", "pygmy-rest", "pygmy-table"];
-    assert_eq!(own(""), above(&[&servers[..], &["pygmy-harness", "pygmy-raft"]].concat()));
+    assert_eq!(
+        own(""),
+        above(&[&servers[..], &["pygmy-base", "pygmy-harness", "pygmy-raft"]].concat())
+    );
     assert_eq!(own("tests/harness"), set(&["pygmy-client"]));
     assert_eq!(own("tests/chaos"), set(&["pygmy-bench", "pygmy-client", "pygmy-harness"]));
     assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));

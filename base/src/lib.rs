@@ -9,4 +9,5 @@ pub mod log_throttle;
 pub mod resolver;
 pub mod role;
 pub mod sabotage;
+pub mod task;
 pub mod tls;

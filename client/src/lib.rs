@@ -62,6 +62,7 @@ mod unsettled;
 
 use std::{
     collections::BTreeMap,
+    pin::Pin,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -251,7 +252,21 @@ impl Client {
         headers
     }
 
-    async fn send(&self, mut call: Call, resumed: Option<&Pending>) -> Result<Reply, RequestError> {
+    /// Boxed, so that its code is generated here and not in each program.
+    #[inline(never)]
+    fn send<'a>(
+        &'a self,
+        call: Call,
+        resumed: Option<&'a Pending>,
+    ) -> Pin<Box<dyn Future<Output = Result<Reply, RequestError>> + Send + Sync + 'a>> {
+        Box::pin(self.check_and_send(call, resumed))
+    }
+
+    async fn check_and_send(
+        &self,
+        mut call: Call,
+        resumed: Option<&Pending>,
+    ) -> Result<Reply, RequestError> {
         if call.key.as_deref().is_some_and(|key| !is_key(key)) {
             let write = call.key.as_deref().map(|key| (key, WriteOutcome::NotApplied));
             return Err(RequestError::new(ClientError::Key, &[], write));

@@ -103,7 +103,7 @@ impl Environment for Tokio {
     type Runtime = openraft_rt_tokio::TokioRuntime;
 
     async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-        match tokio::task::spawn_blocking(work).await {
+        match pygmy_base::task::spawn_blocking(work).await {
             Ok(value) => value,
             Err(error) => match error.try_into_panic() {
                 Ok(panic) => resume_unwind(panic),
@@ -160,8 +160,12 @@ impl Environment for Tokio {
 
 /// Runs work on a new thread, or on this one if the process can start no more.
 fn on_own_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
-    let mut work = Some(work);
-    let mut run = || work.take().expect("it runs once")();
+    let (mut work, mut result) = (Some(work), None);
+    run_on_own_thread(&mut || result = work.take().map(|work| work()));
+    result.expect("it has run once")
+}
+
+fn run_on_own_thread(mut run: &mut (dyn FnMut() + Send)) {
     let joined = std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().spawn_scoped(scope, &mut run);
         thread.map(std::thread::ScopedJoinHandle::join)

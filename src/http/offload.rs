@@ -5,6 +5,7 @@
 
 use std::sync::OnceLock;
 
+use pygmy_base::task::spawn_blocking_on;
 use tokio::{
     runtime::{Builder, Runtime},
     sync::Semaphore,
@@ -51,12 +52,11 @@ impl Threads {
     ) -> Result<T, JoinError> {
         // The thread holds the permit, because it outlasts a cancelled request.
         let permit = self.permits.acquire().await;
-        self.pool()
-            .spawn_blocking(move || {
-                let _permit = permit;
-                work()
-            })
-            .await
+        spawn_blocking_on(self.pool().handle(), move || {
+            let _permit = permit;
+            work()
+        })
+        .await
     }
 }
 

@@ -21,6 +21,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::BoxFuture;
 use pygmy_base::sabotage;
 use tokio::{
     net::TcpListener,
@@ -127,9 +128,34 @@ pub async fn serve_with(
     stop: impl Future<Output = ()> + Send + 'static,
     drain: Duration,
 ) -> Result<()> {
+    accept_boxed(listener, tls, app.into(), limits, Box::pin(stop), drain).await
+}
+
+/// The code of an `async fn` is generated in each crate that awaits it. Behind a box, the whole
+/// HTTP server is generated once, and with the optimization of this crate.
+#[inline(never)]
+fn accept_boxed(
+    listener: TcpListener,
+    tls: Option<Arc<Tls>>,
+    app: App,
+    limits: Limits,
+    stop: BoxFuture<'static, ()>,
+    drain: Duration,
+) -> BoxFuture<'static, Result<()>> {
+    Box::pin(accept(listener, tls, app, limits, stop, drain))
+}
+
+async fn accept(
+    listener: TcpListener,
+    tls: Option<Arc<Tls>>,
+    app: App,
+    limits: Limits,
+    mut stop: BoxFuture<'static, ()>,
+    drain: Duration,
+) -> Result<()> {
     let is_plain = tls.is_none();
     let (stopping, stopped) = watch::channel(false);
-    let server = Arc::new(connection::Server::new(app.into(), limits, tls, stopped));
+    let server = Arc::new(connection::Server::new(app, limits, tls, stopped));
     let permits = Arc::new(Semaphore::new(max_permits(server.limits().max_connections)));
     let refusals = Arc::new(Semaphore::new(max_permits(server.limits().max_refusals)));
     let mut spare = SpareFiles::default();
@@ -137,7 +163,6 @@ pub async fn serve_with(
     let mut connections = JoinSet::new();
     let (mut failures, mut pauses) = (0, 0);
     let mut shortage_logged: Option<Instant> = None;
-    tokio::pin!(stop);
     // A task of its own, because this one also runs whenever a client connects. Dropping the set
     // ends it.
     let mut replenishing = JoinSet::new();

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_raft::node::Freshness;
+use pygmy_raft::{node::Freshness, production};
 use pygmy_storage::model::{Command, LogIndex, Outcome, Registry, RegistryChange, Rejection};
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -56,7 +56,7 @@ pub async fn update<R: Record, T>(
         if new == old {
             return Ok(result);
         }
-        let written = node.write(None, replace(version, &new), remaining()).await;
+        let written = production::write(node, replace(version, &new), remaining()).await;
         match written.map_err(|error| write_error(&error))?.applied.outcome {
             Outcome::Rejected(Rejection::VersionMismatch { .. }) => {}
             Outcome::Rejected(refused) => return Err(not_applied(rejection(&refused))),

@@ -25,6 +25,7 @@ use std::{
 use clap::CommandFactory;
 use clap_complete::Shell;
 use futures_util::future::{BoxFuture, select_all};
+use pygmy_base::task::spawn_blocking;
 use tokio::{
     runtime::Handle,
     signal::unix::{SignalKind, signal},
@@ -361,8 +362,7 @@ async fn shop(client: crate::client::Client) -> Result<CommandOutput, CommandErr
             Shop::new(client, runtime, input, io::stdout()).visit()
         }
     };
-    let ended =
-        tokio::task::spawn_blocking(visit).await.map_err(io::Error::other).and_then(|ended| ended);
+    let ended = spawn_blocking(visit).await.map_err(io::Error::other).and_then(|ended| ended);
     match ended {
         Ok(()) => Ok(CommandOutput::ok("")),
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(CommandOutput::ok("")),

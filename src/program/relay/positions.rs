@@ -10,6 +10,7 @@ use std::{
 
 use anyhow::{anyhow, bail};
 use parking_lot::Mutex;
+use pygmy_base::task::spawn_blocking;
 use serde::{Deserialize, Serialize};
 
 use crate::partial_file::{Partial, cannot};
@@ -74,7 +75,7 @@ impl Positions {
     /// Replaces and syncs the file, unless nothing has changed since the last call.
     pub(crate) async fn save(self: &Arc<Self>) -> anyhow::Result<()> {
         let positions = self.clone();
-        tokio::task::spawn_blocking(move || positions.write()).await?
+        spawn_blocking(move || positions.write()).await?
     }
 
     fn write(&self) -> anyhow::Result<()> {

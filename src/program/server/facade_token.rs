@@ -2,9 +2,9 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use pygmy_base::task::spawn_blocking;
 use pygmy_facade::Facade;
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
-use tokio::task::spawn_blocking;
 
 use crate::client::Bearer;
 

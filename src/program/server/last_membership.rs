@@ -6,6 +6,7 @@
 
 use std::{sync::Weak, time::Duration};
 
+use pygmy_base::task::spawn_blocking;
 use pygmy_raft::production::Node;
 
 use crate::machine::Credentials;
@@ -34,7 +35,7 @@ pub(super) async fn follow(node: Weak<Node>, credentials: Credentials) {
             node.cluster().filter(|_| index > recorded && node.members().len() > 1)
         {
             let (files, text) = (credentials.clone(), format!("{cluster} {index}"));
-            match tokio::task::spawn_blocking(move || files.write(FILE, &text)).await {
+            match spawn_blocking(move || files.write(FILE, &text)).await {
                 Ok(Ok(())) => recorded = index,
                 Ok(Err(error)) => node.warn(format!("the members cannot be recorded: {error}")),
                 Err(_) => return,

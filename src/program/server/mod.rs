@@ -22,6 +22,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
+use pygmy_base::task::{spawn, spawn_blocking};
 use pygmy_http::{
     app::App,
     frames::with_guarded_frames,
@@ -68,11 +69,9 @@ pub async fn on_threads(
     threads: Threads,
     server: impl Future<Output = anyhow::Result<()>> + Send + 'static,
 ) -> anyhow::Result<()> {
-    tokio::task::spawn_blocking(move || {
-        check_threads(threads.count + STORAGE_THREADS, thread::Builder::new)
-    })
-    .await
-    .context("the check of the thread limit was aborted")??;
+    spawn_blocking(move || check_threads(threads.count + STORAGE_THREADS, thread::Builder::new))
+        .await
+        .context("the check of the thread limit was aborted")??;
     let mut builder = Builder::new_multi_thread();
     builder.worker_threads(threads.count).enable_all();
     if threads.batch_scheduling {
@@ -81,7 +80,7 @@ pub async fn on_threads(
     let runtime = builder.build().context("cannot start the worker threads")?;
     let ended = runtime.spawn(server).await;
     // This blocks: it waits for the log writer, which may wait for the disk.
-    tokio::task::spawn_blocking(move || drop(runtime)).await.context("stopping the threads")?;
+    spawn_blocking(move || drop(runtime)).await.context("stopping the threads")?;
     ended.context("the server was aborted")?
 }
 
@@ -208,7 +207,7 @@ pub(crate) async fn run_node(
         in_file || registry.is_some_and(|registry| cluster_settings::requires_token(&registry))
     });
     let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
-    let mut api = tokio::spawn(api);
+    let mut api = spawn(api);
 
     let start = |config| start_node(config, peer_tls.clone());
     let node = tokio::select! {
@@ -251,7 +250,7 @@ pub(crate) async fn run_node(
     let backups = backups::Backups::start(&node, &config);
 
     let (peer_stop, peer_stopping) = watch::channel(false);
-    let mut peers = tokio::spawn(serve::serve_with(
+    let mut peers = spawn(serve::serve_with(
         peer_listener,
         peer_tls,
         peer_router(node.clone()),
@@ -270,7 +269,7 @@ pub(crate) async fn run_node(
     }
     lifecycle.serve(app);
 
-    let mut established = tokio::spawn(production::establish(&node));
+    let mut established = spawn(production::establish(&node));
     let mut is_establishing = true;
     let delay = Duration::from_millis(config.api.shutdown_delay_ms);
     let mut stop_requested = pin!(signals.stop_after_delay(&lifecycle, delay));
@@ -299,7 +298,7 @@ pub(crate) async fn run_node(
     }
     // Subscribers of change feeds reconnect to another node before the listener closes.
     end_feeds.send_replace(true);
-    node.transfer_leadership().await;
+    production::transfer_leadership(&node).await;
     stop.send_replace(true);
     match api.await {
         Ok(Ok(())) => {}

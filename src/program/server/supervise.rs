@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use pygmy_base::task::spawn;
 use pygmy_raft::production::Node;
 
 /// Shorter than the time for which the status shows a warning.
@@ -15,7 +16,7 @@ pub(crate) fn supervise(
     task: impl Future<Output = ()> + Send + 'static,
 ) {
     let node = Arc::downgrade(node);
-    drop(tokio::spawn(warn_of_end(what, task, move |warning| {
+    drop(spawn(warn_of_end(what, task, move |warning| {
         node.upgrade().filter(|node| !node.is_draining()).map(|node| node.warn(warning)).is_some()
     })));
 }
@@ -26,7 +27,7 @@ async fn warn_of_end(
     task: impl Future<Output = ()> + Send + 'static,
     warn: impl Fn(String) -> bool,
 ) {
-    let how = if tokio::spawn(task).await.is_ok() { "has ended" } else { "has panicked" };
+    let how = if spawn(task).await.is_ok() { "has ended" } else { "has panicked" };
     loop {
         // First, because a fault ends the tasks too, and must stay the last line of the log.
         tokio::time::sleep(WARNING_INTERVAL).await;

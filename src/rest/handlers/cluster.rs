@@ -8,7 +8,10 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
-use pygmy_raft::node::{ClusterStatus, RaiseError};
+use pygmy_raft::{
+    node::{ClusterStatus, RaiseError},
+    production,
+};
 use pygmy_storage::{disk::Level, persist::verify};
 
 use crate::{
@@ -36,7 +39,7 @@ use crate::{
 )]
 pub(super) async fn members(State(api): State<Api>, params: Params) -> Result<Response, ApiError> {
     params.finish()?;
-    let status = api.node.cluster_status().await;
+    let status = production::cluster_status(&api.node).await;
     Ok(json_reply(StatusCode::OK, &cluster(&api, &status)))
 }
 
@@ -135,13 +138,14 @@ pub(super) async fn raise_level(
         validator.finish()?;
         Ok((level.map(Level::new), api.timeout(&headers)?))
     })?;
-    let level = api.node.raise_level(level, timeout).await.map_err(|error| match &error {
-        RaiseError::Write(error) => write_error(error),
-        RaiseError::Unknown { .. } | RaiseError::Unable { .. } => {
-            let detail = format!("The level was not changed: {error}.");
-            not_applied(ApiError::new(Code::WrongState, detail))
-        }
-    })?;
+    let level =
+        production::raise_level(&api.node, level, timeout).await.map_err(|error| match &error {
+            RaiseError::Write(error) => write_error(error),
+            RaiseError::Unknown { .. } | RaiseError::Unable { .. } => {
+                let detail = format!("The level was not changed: {error}.");
+                not_applied(ApiError::new(Code::WrongState, detail))
+            }
+        })?;
     Ok(json_reply(StatusCode::OK, &api::FeatureLevel::new(Some(level.number()))))
 }
 

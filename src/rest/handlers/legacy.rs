@@ -15,7 +15,7 @@ use pygmy_http::{
     endpoints::paths, legacy_removed, problem::ApiError, request_headers::idempotency_key,
     request_id,
 };
-use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_raft::{node::Freshness, production, proposal::Reply};
 use pygmy_storage::{
     model::{Command, Currency, Item, Outcome, PlaceOrder, PlaceOrderLine, Rejection},
     query::View,
@@ -291,7 +291,7 @@ pub(super) async fn restock(
     ),
 )]
 pub(super) async fn heartbeat(State(api): State<Api>) -> Response {
-    let status = api.node.cluster_status().await;
+    let status = production::cluster_status(&api.node).await;
     let flags: Map<String, Value> = status
         .members
         .iter()

@@ -10,7 +10,10 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
-use pygmy_raft::member_change::{Action, ChangeError, Control, MemberChange};
+use pygmy_raft::{
+    member_change::{Action, ChangeError, Control, MemberChange},
+    production,
+};
 
 use super::cluster::cluster;
 use crate::{
@@ -71,8 +74,10 @@ pub(super) async fn change(
         Ok((MemberChange { action, member, force }, api.timeout(&headers)?))
     })?;
     let before = api.node.members();
-    api.node.change_member(&change, timeout).await.map_err(|error| problem(&error))?;
-    let after = cluster(&api, &api.node.cluster_status().await);
+    production::change_member(&api.node, &change, timeout)
+        .await
+        .map_err(|error| problem(&error))?;
+    let after = cluster(&api, &production::cluster_status(&api.node).await);
     if change.action == Action::Remove {
         let named = before.iter().find(|(_, member, _)| member.name == change.member);
         let removed =

@@ -42,12 +42,12 @@ mod ui;
 use axum::{
     Router,
     handler::Handler,
-    routing::{MethodFilter, on},
+    routing::{MethodFilter, MethodRouter, on},
 };
 use http::Method;
 use pastey::paste;
 use pygmy_http::endpoints::ENDPOINTS;
-use utoipa::OpenApi;
+use utoipa::{OpenApi, openapi::HttpMethod};
 
 use crate::{
     node_api::Api,
@@ -105,17 +105,28 @@ handlers! {
     ui: page, file;
 }
 
+#[inline(never)]
 fn add<P: utoipa::Path, T: 'static>(
     router: Router<Api>,
     _: P,
     handler: impl Handler<T, Api>,
 ) -> Router<Api> {
-    let name = serde_json::json!(P::methods()[0]).as_str().unwrap_or_default().to_uppercase();
-    let (method, path) = (name.parse::<Method>().expect("it is a standard method"), P::path());
+    add_row(router, &P::methods()[0], P::path(), &|filter| on(filter, handler.clone()))
+}
+
+/// Not generic, so that its code is not repeated for each handler.
+fn add_row(
+    router: Router<Api>,
+    method: &HttpMethod,
+    path: String,
+    handle: &dyn Fn(MethodFilter) -> MethodRouter<Api>,
+) -> Router<Api> {
+    let name = serde_json::json!(method).as_str().unwrap_or_default().to_uppercase();
+    let method = name.parse::<Method>().expect("it is a standard method");
     let row = ENDPOINTS.iter().find(|row| row.method == method && row.path == path);
     let row = row.unwrap_or_else(|| panic!("{method} {path} has no row in the endpoint table"));
     let filter = MethodFilter::try_from(method.clone()).expect("it is a standard method");
-    let mut methods = on(filter, handler);
+    let mut methods = handle(filter);
     if method == Method::GET && row.writes() {
         // HEAD would also reach the handler, which sells.
         methods = methods.head(method_not_allowed);

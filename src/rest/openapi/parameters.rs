@@ -30,7 +30,12 @@ macro_rules! parameters {
 
         impl IntoParams for $name {
             fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
-                vec![$($parameter),+]
+                // Not generic, so that its code is not repeated for each operation.
+                #[inline(never)]
+                fn list() -> Vec<Parameter> {
+                    vec![$($parameter),+]
+                }
+                list()
             }
         }
     )+};

@@ -17,8 +17,9 @@ use object_store::{
     client::{DnsFuture, DnsResolver},
     path::Path,
 };
+use pygmy_base::task::spawn_blocking;
 use pygmy_raft::network::http::Resolver;
-use tokio::{sync::mpsc, task::spawn_blocking};
+use tokio::sync::mpsc;
 
 use super::{Listing, Part};
 use crate::config::backup_schedule::Location;

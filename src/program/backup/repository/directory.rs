@@ -10,10 +10,8 @@ use std::{
 
 use anyhow::{Context, ensure};
 use bytes::Bytes;
-use tokio::{
-    sync::{Semaphore, mpsc},
-    task::spawn_blocking,
-};
+use pygmy_base::task::spawn_blocking;
+use tokio::sync::{Semaphore, mpsc};
 
 use super::{Listing, Part};
 use crate::partial_file::Partial;

@@ -11,6 +11,7 @@ use std::{
 
 use futures_util::StreamExt;
 use indicatif::HumanBytes;
+use pygmy_base::task::spawn_blocking;
 use pygmy_raft::offline_backup::{self, Extent};
 use pygmy_rest::time;
 use pygmy_storage::{
@@ -105,7 +106,7 @@ async fn take(args: &Backup) -> Result<(Option<Summary>, Option<String>), Comman
     let note = write(args, &partial.out, &partial.path).await?;
     let summary = check_new(&partial.path, file).await?;
     check_absent()?;
-    tokio::task::spawn_blocking(move || partial.commit())
+    spawn_blocking(move || partial.commit())
         .await
         .map_err(|error| no(format!("cannot write {}: {error}", file.display())))??;
     Ok((summary, note))
@@ -167,7 +168,7 @@ async fn read_directory(
         let volume: Arc<dyn Volume> = Arc::new(DirVolume::open(&root, CACHE_BYTES)?);
         offline_backup::export(&volume, &mut BufWriter::new(out))
     };
-    let exported = tokio::task::spawn_blocking(export).await.map_err(io::Error::other);
+    let exported = spawn_blocking(export).await.map_err(io::Error::other);
     let Extent { member, unconfirmed, log_damage } =
         exported.flatten().map_err(|error| cannot("back up", directory, &error))?;
     let mut note = format!(
@@ -224,7 +225,7 @@ async fn checked<T: Send + 'static>(
     name: &str,
     work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
 ) -> Result<T, CommandError> {
-    let result = tokio::task::spawn_blocking(work).await.map_err(anyhow::Error::from);
+    let result = spawn_blocking(work).await.map_err(anyhow::Error::from);
     result.flatten().map_err(|error| match error.downcast_ref::<Error>() {
         Some(error) if !matches!(error, Error::UnknownFormat { .. }) => {
             no(format!("{name} is not a complete backup: {error}; create another one"))

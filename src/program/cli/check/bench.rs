@@ -3,6 +3,7 @@
 use std::{io, time::Duration};
 
 use indicatif::{ProgressBar, ProgressStyle};
+use pygmy_base::task::spawn_blocking;
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
@@ -23,7 +24,7 @@ use crate::{
 
 pub(in crate::cli) async fn bench(args: Bench) -> Result<CommandOutput, CommandError> {
     // A single thread, because the store may run on the same machine.
-    let measuring = tokio::task::spawn_blocking(move || {
+    let measuring = spawn_blocking(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(from_io)?;
         LocalSet::new().block_on(&runtime, measure(args))

@@ -12,6 +12,7 @@ use std::{
 
 use anyhow::ensure;
 use parking_lot::{Mutex, MutexGuard};
+use pygmy_base::task::spawn_blocking;
 use pygmy_raft::{
     archive::{Position, Progress},
     member::ClusterId,
@@ -22,7 +23,6 @@ use pygmy_rest::{cluster_settings::ClusterSettings, registry, time};
 use pygmy_storage::model::LogIndex;
 use tokio::{
     sync::watch,
-    task::spawn_blocking,
     time::{Instant, sleep, sleep_until},
 };
 

@@ -20,7 +20,10 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_id,
 };
-use pygmy_raft::{network::wire::MemberStatus, production::Node};
+use pygmy_raft::{
+    network::wire::MemberStatus,
+    production::{self, Node},
+};
 use pygmy_rest::{
     machines::{Kind, Machine, Machines, SealedSecrets, hash_of, id_of, now_ms},
     registry,
@@ -118,7 +121,7 @@ async fn join(
         ApiError::new(Code::Invalid, "The request is malformed. Use the same version of pygmy.")
     })?;
     let (node, secret) = (&member.node, bearer(&parts.headers).unwrap_or_default());
-    let members = node.cluster_status().await.members;
+    let members = production::cluster_status(node).await.members;
     let admitted = registry::update(node, WRITE_TIMEOUT, |all: &mut Machines| {
         all.require(node).map_err(|_| unavailable(anyhow::anyhow!("it is starting")))?;
         let name = admit(all, &request, secret, &members, now_ms(node)?)?;

@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::{Result, bail};
-use pygmy_raft::production::Node;
+use pygmy_raft::production::{self, Node};
 use pygmy_rest::{
     cluster_settings::ClusterSettings,
     machines::{Kind, Machine, Machines, ROTATION_EPOCHS, now_ms},
@@ -54,7 +54,7 @@ impl Leader {
     ) -> Result<()> {
         if node.level() < REGISTRY {
             // The data of an earlier version was restored.
-            return Ok(node.raise_level(None, WRITE_TIMEOUT).await.map(drop)?);
+            return Ok(production::raise_level(node, None, WRITE_TIMEOUT).await.map(drop)?);
         }
         let mut next = all.clone();
         if !all.is_of(node) {
@@ -154,7 +154,7 @@ async fn rotate(
     let has_epoch = |name: &str| {
         all.machines.get(name).is_some_and(|machine| machine.epoch() >= Some(all.secrets.epoch))
     };
-    let members = node.cluster_status().await.members;
+    let members = production::cluster_status(node).await.members;
     let voters = || members.iter().filter(|(status, _)| status.voter);
     let has_majority =
         voters().filter(|(s, _)| has_epoch(&s.member.name)).count() * 2 > voters().count();

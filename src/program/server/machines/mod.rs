@@ -9,10 +9,14 @@ mod member;
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Result, anyhow, bail, ensure};
+use pygmy_base::task::spawn_blocking;
 use pygmy_http::problem::ApiError;
 use pygmy_raft::{
-    environment::Tokio, log_throttle::LogThrottle, network::Refusal, node::StartError,
-    production::Node,
+    environment::Tokio,
+    log_throttle::LogThrottle,
+    network::Refusal,
+    node::StartError,
+    production::{self, Node},
 };
 use pygmy_rest::machines::Machine;
 use pygmy_storage::model::{Command, Outcome, Rejection, TokenChange, TokenRefusal};
@@ -105,7 +109,7 @@ async fn with_files<T: Send + 'static>(
     work: impl FnOnce(&Credentials) -> Result<T> + Send + 'static,
 ) -> Result<T> {
     let credentials = credentials.clone();
-    tokio::task::spawn_blocking(move || work(&credentials)).await?
+    spawn_blocking(move || work(&credentials)).await?
 }
 
 /// Creates the access token of a machine, unless it exists.
@@ -119,7 +123,11 @@ async fn create_token(node: &Arc<Node>, machine: &Machine) -> Result<()> {
 /// Changes a token. It is no error if an earlier attempt has done so.
 async fn change_token(node: &Arc<Node>, change: TokenChange) -> Result<()> {
     use TokenRefusal::{Exists, Missing};
-    match node.write(None, Command::ChangeToken(change), WRITE_TIMEOUT).await?.applied.outcome {
+    match production::write(node, Command::ChangeToken(change), WRITE_TIMEOUT)
+        .await?
+        .applied
+        .outcome
+    {
         Outcome::Rejected(Rejection::Token(Exists(_) | Missing(_))) => Ok(()),
         Outcome::Rejected(refusal) => bail!("{refusal}"),
         _ => Ok(()),

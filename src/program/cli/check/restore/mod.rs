@@ -17,6 +17,7 @@ use std::{
 };
 
 use anyhow::Context;
+use pygmy_base::task::spawn_blocking;
 use pygmy_raft::{
     archive::{Position, Replay, Until},
     environment::{Environment, Tokio},
@@ -115,7 +116,7 @@ pub(in crate::cli) async fn restore(args: Restore) -> Result<CommandOutput, Comm
         check_clock(job.now_ms)?;
     }
     let work = move || job.run(source, &file).map(|outcome| outcome.output(&job));
-    tokio::task::spawn_blocking(work)
+    spawn_blocking(work)
         .await
         .map_err(|error| no(format!("the restore was aborted: {error}; run it again")))?
         .map_err(|error| CommandError {

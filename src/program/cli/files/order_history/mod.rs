@@ -12,6 +12,7 @@ use std::{
 
 use indicatif::{ProgressBar, ProgressStyle};
 use jiff::Timestamp;
+use pygmy_base::task::spawn_blocking;
 use pygmy_table::{
     DecimalMark,
     amount::DECIMALS_DEFAULT,
@@ -48,7 +49,7 @@ pub(in crate::cli) async fn import(args: ImportOrders) -> Result<CommandOutput, 
     };
     let options = options(&args, money, numbers)?;
     let (path, decimals) = (args.file.clone(), options.currency_decimals);
-    let read = tokio::task::spawn_blocking(move || {
+    let read = spawn_blocking(move || {
         let shown = path.display();
         let cannot_read = |error| CommandError::usage(format!("cannot read {shown}: {error}"));
         let (file, length) = files::open(&path).map_err(cannot_read)?;
