@@ -14,6 +14,7 @@ SECONDS ?= 5
 OUT ?= target/bench.jsonl
 FROM ?= e829025
 SEEDS ?= 1000
+SWEEPS ?= sample
 TARGET ?=
 INPUT ?=
 IMAGE ?= localhost/pygmy
@@ -44,7 +45,7 @@ help:
 	@echo "make vendure-package                    build the plugin for Vendure in target/vendure"
 	@echo
 	@echo "Check the code:"
-	@echo "make test                               run all tests"
+	@echo "make test [SWEEPS=whole]                run all tests; by default a sample of long sweeps"
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"
 	@echo "make lint-check                         only the lints"
 	@echo "make doc-check                          only the documentation of the code"
@@ -99,10 +100,8 @@ image:
 image-check:
 	scripts/check/image-check.sh
 
-# Many tests wait for timers and processes, so twice as many run as there are CPUs.
-test: export RUST_TEST_THREADS ?= $(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test:
-	cargo test --workspace --no-fail-fast
+	@scripts/check/test.sh $(SWEEPS)
 
 verify:
 	cargo fmt --all --check

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use pygmy_harness::skipped;
 use rustix::process::{Pid, Signal, kill_process};
 
 /// A URL of a closed port.
@@ -102,8 +103,7 @@ fn command_as_pid_1_ends_on_signals() {
     let in_namespace = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child"];
     let possible = Command::new("unshare").args(in_namespace).arg("true").output();
     if !possible.is_ok_and(|output| output.status.success()) {
-        println!("skipped: this system does not allow pid namespaces");
-        return;
+        return skipped::report("signals for pid 1", "this system allows no pid namespaces");
     }
     for (signal, code) in [(Signal::TERM, 143), (Signal::INT, 130)] {
         let mut outer = Command::new("unshare")

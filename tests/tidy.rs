@@ -211,7 +211,10 @@ fn dependencies_point_one_way() {
     assert_eq!(own("src/http"), above(&["pygmy-base"]));
     assert_eq!(own("src/rest"), above(&["pygmy-http", "pygmy-raft", "pygmy-table"]));
     // Only its tests use a node.
-    assert_eq!(own("src/facade"), above(&["pygmy-base", "pygmy-http", "pygmy-rest"]));
+    assert_eq!(
+        own("src/facade"),
+        above(&["pygmy-base", "pygmy-harness", "pygmy-http", "pygmy-rest"])
+    );
     let is_test = |file: &str| file.starts_with("src/facade/tests/");
     let found =
         forbidden_uses(&["pygmy_rest"], |file| !file.starts_with("src/facade/") || is_test(file));

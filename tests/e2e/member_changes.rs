@@ -5,7 +5,7 @@ use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,
     process::{pygmy, pygmy_ok},
-    until,
+    sweep, until,
 };
 use tokio::task::LocalSet;
 
@@ -66,7 +66,7 @@ async fn hundred_changes_under_load_fail_no_order() {
             cluster.start_node_with(name, &["--join"]);
             cluster.await_log(name, 0, "this node is now a voter").await;
         }
-        for name in cluster.names().iter().cycle().take(32) {
+        for name in cluster.names().iter().cycle().take(sweep(5, 32)) {
             change(&url, &format!("transfer {name}")).await;
             change(&url, &format!("demote {name} --force")).await;
             await_member(&cluster, name, "learner").await;

@@ -10,7 +10,7 @@ use pygmy_harness::{
     DEADLINE,
     cluster::{Cluster, Spec},
     process::Process,
-    until,
+    sweep, until,
 };
 use rand::{
     SeedableRng,
@@ -105,7 +105,8 @@ async fn long_titles_do_not_end_node() {
 
     let mut lines = (1..=ITEMS).cycle().map(|id| json!({ "item": id, "quantity": 1 }));
     let url = cluster.node("node1", "/v1/orders/batch");
-    for key in (0..30).map(|number| number.to_string()) {
+    let batches = sweep(5, 30);
+    for key in (0..batches).map(|number| number.to_string()) {
         let order = |_| json!({ "lines": Vec::from_iter(lines.by_ref().take(100)) });
         let batch = json!({ "atomic": true, "orders": Vec::from_iter((0..80).map(order)) });
         until("the batch has had its turn", async || {
@@ -113,7 +114,8 @@ async fn long_titles_do_not_end_node() {
         })
         .await;
     }
-    assert_eq!(cluster.http.get(&cluster.node("node1", "/v1/orders/2400")).await.status, 200);
+    let last = format!("/v1/orders/{}", batches * 80);
+    assert_eq!(cluster.http.get(&cluster.node("node1", &last)).await.status, 200);
 }
 
 /// Sends a request on each of many connections, which read nothing.

@@ -6,13 +6,11 @@ use pygmy_harness::{
     cluster::{Cluster, SLOW_ELECTIONS, Spec},
     load::Buyers,
     process::{if_successful, pygmy, pygmy_ok},
-    until,
+    sweep, until,
 };
 use tokio::task::LocalSet;
 
 use super::member_changes::{change, expect_refusal};
-
-const ROUNDS: usize = 20;
 
 fn stops(cluster: &Cluster, name: &str) -> usize {
     cluster.log(name).matches("signal=\"restart\"").count()
@@ -23,9 +21,10 @@ async fn rolling_restarts_under_load_fail_no_order() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let url = cluster.facade("");
     pygmy_ok(&["stock", "1", "--delta", "10000000", "--url", &url]).await;
+    let rounds = sweep(2, 20);
     let scenario = async {
         let buyers = Buyers::start(2, std::slice::from_ref(&url), &[1]);
-        for _ in 0..ROUNDS {
+        for _ in 0..rounds {
             change(&url, "restart").await;
             buyers.await_confirmed(2).await;
         }
@@ -34,7 +33,7 @@ async fn rolling_restarts_under_load_fail_no_order() {
         outcomes.check(&cluster.http, &url).await;
     };
     LocalSet::new().run_until(scenario).await;
-    assert!(cluster.names().iter().all(|name| stops(&cluster, name) >= ROUNDS));
+    assert!(cluster.names().iter().all(|name| stops(&cluster, name) >= rounds));
     cluster.verify().await;
     // The pids are the same.
     cluster.stop_all().await;

@@ -20,7 +20,7 @@ use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     http::Http,
     load::Buyers,
-    skipped, until,
+    skipped, sweep, until,
 };
 use serde_json::json;
 use tokio::task::LocalSet;
@@ -145,7 +145,7 @@ impl Readers {
 
 async fn fill_and_free(disk: &Path) {
     let cycles = std::env::var(CYCLES).ok().and_then(|text| text.parse().ok());
-    let cycles: usize = cycles.unwrap_or(CYCLES_DEFAULT);
+    let cycles: usize = cycles.unwrap_or(sweep(2, CYCLES_DEFAULT));
     let mut spec = Spec::three().with_node_sections(SMALL_STORAGE);
     spec.data_dirs = NAMES.map(|name| (name, disk.join(name))).into();
     let mut cluster = Cluster::start(spec).await;

@@ -20,7 +20,7 @@ use std::{
 use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
-    skipped,
+    skipped, sweep,
 };
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use serde_json::json;
@@ -146,8 +146,10 @@ impl Drop for Disks {
 async fn power_cuts() {
     let seed = std::env::var(SEED).ok().and_then(|text| text.parse().ok());
     let seed: u64 = seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
-    let cuts: u32 =
-        std::env::var(CUTS).ok().and_then(|text| text.parse().ok()).unwrap_or(CUTS_DEFAULT);
+    let cuts: u32 = std::env::var(CUTS)
+        .ok()
+        .and_then(|text| text.parse().ok())
+        .unwrap_or(sweep(2, CUTS_DEFAULT));
     println!("seed {seed}; set {SEED}={seed} to repeat the same power cuts");
     let mut random = StdRng::seed_from_u64(seed);
 

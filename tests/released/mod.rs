@@ -25,12 +25,18 @@ use futures_util::{StreamExt, stream};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
+    sweep,
 };
 use release::{Archive, LEVELS, RELEASES, Release};
 use serde_json::{Value, json};
 
 /// Clusters that one test runs at a time. With all at once, reads on two CPUs miss their deadline.
 const CLUSTERS_MAX: usize = 2;
+
+/// The sample is the oldest and the newest archive.
+fn chosen(archives: &[Archive]) -> impl Iterator<Item = &Archive> {
+    archives.iter().step_by(sweep(archives.len() - 1, 1))
+}
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release) {
@@ -71,12 +77,12 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
 
 #[tokio::test]
 async fn released_data_directories_open() {
-    stream::iter(&RELEASES).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
+    stream::iter(chosen(&RELEASES)).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
 }
 
 #[tokio::test]
 async fn data_directories_of_each_level_open() {
-    stream::iter(&LEVELS).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
+    stream::iter(chosen(&LEVELS)).for_each_concurrent(CLUSTERS_MAX, open_data_directories).await;
 }
 
 async fn open_data_directories(archive: &Archive) {
@@ -99,7 +105,7 @@ async fn open_data_directories(archive: &Archive) {
 
 #[tokio::test]
 async fn released_backup_restores() {
-    stream::iter(&RELEASES).for_each_concurrent(CLUSTERS_MAX, restore_backup).await;
+    stream::iter(chosen(&RELEASES)).for_each_concurrent(CLUSTERS_MAX, restore_backup).await;
 }
 
 async fn restore_backup(archive: &Archive) {

@@ -29,6 +29,7 @@ use pygmy_client::{
     api::{WriteOutcome, header},
     attempts::Stated,
 };
+use pygmy_harness::sweep;
 use pygmy_http::endpoints::operations;
 use pygmy_rest::fixtures::refusing::RefusingNode;
 use serde_json::json;
@@ -279,14 +280,15 @@ fn enumerate(writes: &[Write], sender: Sender, length: usize) {
 
 #[test]
 fn client_tells_truth() {
-    enumerate(&writes::ALL, Sender::Client, ATTEMPTS_MAX);
+    enumerate(&writes::ALL[..1], Sender::Client, ATTEMPTS_MAX);
+    enumerate(&writes::ALL[1..], Sender::Client, sweep(1, ATTEMPTS_MAX));
 }
 
 /// Generated keys do not depend on the route, so only orders get the longest sequences.
 #[test]
 fn facade_tells_truth_without_key() {
     enumerate(&writes::ALL[..1], Sender::Keyless, ATTEMPTS_MAX);
-    enumerate(&writes::ALL[1..], Sender::Keyless, 2);
+    enumerate(&writes::ALL[1..], Sender::Keyless, sweep(1, 2));
 }
 
 /// The operations come from the endpoint table, so that a new route cannot be left out.

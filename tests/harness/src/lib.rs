@@ -38,3 +38,8 @@ pub async fn until<T>(condition: &str, mut check: impl AsyncFnMut() -> Option<T>
     let value = tokio::time::timeout(DEADLINE, polling).await;
     value.unwrap_or_else(|_| panic!("not reached within {DEADLINE:?}: {condition}"))
 }
+
+/// The size of a long sweep. `make test` runs the sample, and `.ci/run` the whole.
+pub fn sweep<T>(sample: T, whole: T) -> T {
+    if std::env::var_os("PYGMY_SAMPLE").is_some() { sample } else { whole }
+}
