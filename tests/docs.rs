@@ -2,7 +2,7 @@
 //! pictures.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -243,7 +243,7 @@ fn make_help_lists_every_target() {
 
 #[test]
 fn subcommands_and_flags_in_documents_exist() {
-    let mut seen = 0;
+    let mut helps = BTreeMap::new();
     for (name, text) in documents() {
         for words in calls(&code(&text), "pygmy") {
             let Some(subcommand) = words.first() else { continue };
@@ -254,21 +254,19 @@ fn subcommands_and_flags_in_documents_exist() {
             if ["cluster", "certs", "token"].contains(subcommand) {
                 line.extend(words.get(1));
             }
-            let output = Command::new(env!("CARGO_BIN_EXE_pygmy"))
-                .args(&line)
-                .arg("--help")
-                .output()
-                .expect("the program runs");
+            let output = helps.entry(line.join(" ")).or_insert_with(|| {
+                let mut program = Command::new(env!("CARGO_BIN_EXE_pygmy"));
+                program.args(&line).arg("--help").output().expect("the program runs")
+            });
             assert!(output.status.success(), "{name}: there is no `pygmy {}`", line.join(" "));
             let help = String::from_utf8_lossy(&output.stdout);
             for flag in words.iter().filter(|word| word.starts_with("--")) {
                 let flag = flag.split('=').next().unwrap_or_default();
                 assert!(help.contains(flag), "{name}: `pygmy {}` has no {flag}", line.join(" "));
             }
-            seen += 1;
         }
     }
-    assert!(seen > 0, "no subcommand was found");
+    assert!(!helps.is_empty(), "no subcommand was found");
 }
 
 /// Renders each picture of the documents in a browser, which needs no network.

@@ -1,7 +1,7 @@
 //! Every command, flag and value of the released help, and the meaning of the exit codes.
 
 use axum::Router;
-use clap::{Arg, Command, CommandFactory, Parser};
+use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use http::{StatusCode, header::CONTENT_TYPE};
 use pygmy::cli::Cli;
 use pygmy_harness::{ports::free_port, process::pygmy, single::Single};
@@ -14,10 +14,11 @@ use super::{expect_no_breaks, released_lines};
 /// the help.
 #[test]
 fn released_command_lines_are_accepted() {
-    let mut refused = Vec::new();
+    let (mut program, mut refused) = (Cli::command(), Vec::new());
     for (commit, line) in released_lines("command-lines.txt") {
         let words = std::iter::once("pygmy").chain(line.split(' '));
-        if let Err(error) = Cli::try_parse_from(words) {
+        let matches = program.try_get_matches_from_mut(words);
+        if let Err(error) = matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
             let error = error.to_string();
             let reason = error.lines().next().unwrap_or_default();
             refused.push(format!("{commit}: pygmy {line}: {reason}"));
