@@ -47,11 +47,8 @@ lane() {
 
 # Lanes run side by side as a pipeline, because jobs in the background would ignore Ctrl-C.
 exec 3>&1
-lane 19 "$COMPUTING" | {
-    # Its processes keep all CPUs busy, whereas the clusters of `raft` mostly wait.
-    lane 0 system
-    lane 0 raft | lane 5 "system|raft|$COMPUTING" -v
-}
+# `system` takes longest, and the clusters of `raft` mostly wait.
+lane 0 system | lane 19 "$COMPUTING" | { lane 0 "system|raft|$COMPUTING" -v && lane 0 raft; }
 run documentation . cargo test --workspace --doc
 
 passed=0 failed=0 failures=()

@@ -3,7 +3,10 @@
 
 use std::{fs, path::Path};
 
-use pygmy_harness::cluster::{Cluster, Spec};
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    sweep,
+};
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::SliceRandom};
 use serde_json::{Value, json};
 
@@ -171,7 +174,7 @@ fn history(year: u64, random: &mut StdRng) -> Vec<Sold> {
 async fn overlapping_files_give_journal_of_history() {
     let cluster = Cluster::start(Spec::one()).await;
     let (url, file) = (cluster.facade(""), cluster.directory().join("piece.csv"));
-    for year in 2001..=2012 {
+    for year in 2001..=sweep(2002, 2012) {
         let mut random = StdRng::seed_from_u64(year);
         let (rows, mut pieces, mut next) = (history(year, &mut random), Vec::new(), 1u32);
         while next <= 28 {

@@ -313,7 +313,8 @@ fn invariants_hold_for_all_seeds() {
         assert!(run.violations.is_empty(), "seed {seed}: {:#?}", run.violations);
         return;
     }
-    let count = number_in_env("PYGMY_SIM_SEEDS").unwrap_or(SEEDS);
+    let default = number_in_env("PYGMY_SAMPLE").map_or(SEEDS, |_| SEEDS / 4);
+    let count = number_in_env("PYGMY_SIM_SEEDS").unwrap_or(default);
     let first = number_in_env("PYGMY_SIM_FIRST").unwrap_or(1);
     let check = |seeds: Range<u64>| {
         let (failed, counts) = run_all(&Vec::from_iter(seeds.clone()), Fault::None);

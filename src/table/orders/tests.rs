@@ -444,7 +444,8 @@ fn random_cells_are_read_or_refused() {
         ["", "", "", "", "", "", "", "", "", "", "", "x", "{}", "[]", "€", "true", "refunded"];
     let dates = ["2020-01-01", "2020-02-01", "9999-12-31 23:59 -2359", "0000-01-01", "13/1/20 1:1"];
     let (mut random, mut built) = (StdRng::seed_from_u64(1), 0);
-    for _ in 0..3000 {
+    let files = if std::env::var_os("PYGMY_SAMPLE").is_some() { 600 } else { 3000 };
+    for _ in 0..files {
         let mut fields =
             vec![Field::Order, Field::PlacedAt, Field::Sku, Field::Quantity, Field::UnitPrice];
         let further =
@@ -472,5 +473,5 @@ fn random_cells_are_read_or_refused() {
         let (orders, _) = read_all(file.as_bytes(), options(&map.join(","))).unwrap();
         built += usize::from(orders[0].is_object());
     }
-    assert!((100..2900).contains(&built), "{built}");
+    assert!((files / 30..files * 29 / 30).contains(&built), "{built}");
 }
