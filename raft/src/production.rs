@@ -17,7 +17,7 @@ use crate::{
     member::{Member, NodeId},
     member_change::{ChangeError, MemberChange},
     network::listener,
-    node::{self, ClusterStatus, RaiseError, Settings, StartError},
+    node::{self, ClusterStatus, MemberPurge, RaiseError, Settings, StartError},
     peer::http::HttpTransport,
     proposal::{Reply, WriteError},
     restore::{Phase, RestoreError, Restored, restore_corrected},
@@ -66,6 +66,12 @@ pub fn raise_level(
 #[inline(never)]
 pub fn cluster_status(node: &Node) -> BoxFuture<'_, ClusterStatus> {
     Box::pin(node.cluster_status())
+}
+
+/// [`node::Node::purge_status`].
+#[inline(never)]
+pub fn purge_status(node: &Node) -> BoxFuture<'_, Vec<MemberPurge>> {
+    Box::pin(node.purge_status())
 }
 
 /// [`node::Node::change_member`].

@@ -4,7 +4,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, problem::ApiError};
-use pygmy_raft::node::MemberPurge;
+use pygmy_raft::{node::MemberPurge, production};
 use pygmy_storage::model::{Command, Outcome};
 
 use crate::{
@@ -68,7 +68,7 @@ pub(super) async fn get(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
     let reply = api.read(freshness).await?;
-    let members = api.node.purge_status().await;
+    let members = production::purge_status(&api.node).await;
     let index = reply.view.state.purge_index();
     let mut status = api::PurgeStatus::default();
     status.index = index;
