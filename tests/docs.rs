@@ -13,7 +13,8 @@ use pygmy_harness::skipped;
 /// Directories below the root whose files are generated.
 const GENERATED: [&str; 2] = ["run", "target"];
 /// Directories below the root. Code in a document that begins with one of them is a path.
-const DIRECTORIES: [&str; 11] = [
+const DIRECTORIES: [&str; 12] = [
+    "base/",
     ".ci/",
     "bench/",
     "client/",

@@ -312,7 +312,7 @@ fn exports_are_named() {
     expect_none(&found, "name each exported item");
 }
 
-/// It compares names, so it misses a new item with the name of a released one.
+/// It compares names, so it misses new variants, and items with the name of a released one.
 #[test]
 fn new_internals_are_private_or_hidden() {
     let sources = sources();
@@ -326,17 +326,26 @@ fn new_internals_are_private_or_hidden() {
     let kinds = ["async", "const", "enum", "fn", "mod", "static", "struct", "trait", "type"];
     let mut found = Vec::new();
     for (file, text) in sources.iter().filter(|(file, _)| is_internal(file)) {
-        for ((_, above), (number, line)) in code(text).zip(code(text).skip(1)) {
+        // The indentation of the hidden or private item that contains this line.
+        let mut within = None;
+        for (number, line) in code(text).filter(|(_, line)| !line.trim().is_empty()) {
+            let depth = line.len() - line.trim_start().len();
+            if line.trim() == "#[doc(hidden)]"
+                || ["pub(", "struct "].iter().any(|start| line.starts_with(start))
+            {
+                within.get_or_insert(depth);
+            }
             if let Some(item) = line.trim().strip_prefix("pub ")
                 && let Some(name) = item.split(split).find(|word| !kinds.contains(word))
                 && !released.contains(name)
-                && above.trim() != "#[doc(hidden)]"
+                && within.is_none()
             {
                 found.push(format!("{file}:{number}: {name}"));
             }
+            within.take_if(|start| depth == *start && line.ends_with(['}', ';', ',']));
         }
     }
-    expect_none(&found, "make it private, or put #[doc(hidden)] directly above it");
+    expect_none(&found, "make it private, or mark it #[doc(hidden)]");
 }
 
 #[test]

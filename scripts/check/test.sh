@@ -26,6 +26,7 @@ pattern='.*"manifest_path":"([^"]*)/Cargo.toml".*"profile":[^}]*"test":true'
 pattern+='.*"executable":"([^"]*)".*'
 programs=$(cargo test --workspace --no-run --message-format json-render-diagnostics |
     sed -E -n "s|$pattern|\\1"$'\t'"\\2|p")
+[[ -n $programs ]] || { echo "cargo has named no test program" >&2 && exit 1; }
 rm -rf "$LOGS" && mkdir -p "$LOGS"
 echo "running the tests; their output is in $LOGS"
 
@@ -39,7 +40,7 @@ run() {
 # lane NICENESS NAMES [-v]: runs these programs, or all others, one after the other.
 lane() {
     local directory program
-    grep -E "${@:3}" "/($2)-[0-9a-f]+\$" <<<"$programs" |
+    { grep -E "${@:3}" "/($2)-[0-9a-f]+\$" <<<"$programs" || true; } |
         while IFS=$'\t' read -r directory program; do
             run "${program##*/}" "$directory" nice -n "$1" "$program"
         done >&3
@@ -52,10 +53,13 @@ lane 0 system | lane 19 "$COMPUTING" | { lane 0 "system|raft|$COMPUTING" -v && l
 run documentation . cargo test --workspace --doc
 
 passed=0 failed=0 failures=()
-for log in "$LOGS"/*.log; do
-    # The last result, because some programs start themselves again.
-    counts=$(sed -E -n 's/^test result: .* ([0-9]+) passed; ([0-9]+) failed.*/\1 \2/p' "$log")
-    read -r ok bad <<<"${counts##*$'\n'}"
+for name in $(sed 's|.*/||' <<<"$programs") documentation; do
+    log=$LOGS/$name.log
+    # A program that starts itself again prints its result twice, without a run in between.
+    counts=$(awk '/^running [0-9]+ test/ { is_new = 1 }
+        /^test result: / && is_new { ok += $4; bad += $6; is_new = 0 }
+        END { print ok + 0, bad + 0 }' "$log")
+    read -r ok bad <<<"$counts"
     passed=$((passed + ok))
     [[ ! -e ${log%.log}.ok ]] || continue
     # A program that has crashed reports no result.

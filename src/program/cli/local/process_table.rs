@@ -79,7 +79,10 @@ mod tests {
         if let Some(tool) =
             ["ps", "lsof"].iter().find(|t| Command::new(t).arg("-h").output().is_err())
         {
-            println!("SKIPPED: {tool} is missing");
+            pygmy_harness::skipped::report(
+                "the table of processes",
+                format_args!("{tool} is missing"),
+            );
             return;
         }
         let dir = tempfile::Builder::new().prefix("with space").tempdir().unwrap();
