@@ -42,6 +42,12 @@ pub(super) fn is_padding(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\u{a0}')
 }
 
+/// Whether a character has no width, as those that are copied from web pages with a text.
+pub(super) fn is_invisible(c: char) -> bool {
+    let is_direction = matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}');
+    is_direction || matches!(c, '\u{ad}' | '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
+}
+
 /// The cells of a record.
 pub(super) fn parse(record: &Record, separator: u8) -> Result<Vec<Cell<'_>>, Fault> {
     let text = std::str::from_utf8(&record.bytes).map_err(|_| {

@@ -327,7 +327,7 @@ fn price(
     }
 }
 
-fn sku(value: Value<'_>) -> Result<Option<String>, String> {
+pub(crate) fn sku(value: Value<'_>) -> Result<Option<String>, String> {
     let text = value.text;
     if number::is_shortened(text) {
         return Err(format!(

@@ -6,7 +6,7 @@ use crate::{
     Fault, ItemValues, Options, Refusal, Row,
     adjacent::{Adjacent, Link},
     amount::DecimalMark,
-    cells::{Cell, Kind},
+    cells::{Cell, Kind, is_invisible},
     columns::Columns,
     currency,
     fields::{Field, Form, TOPIC_DEFAULT, Value},
@@ -328,12 +328,6 @@ impl RowReader {
 
 fn has_key(row: &SourceRow<'_>) -> bool {
     !row.text(Field::Id).is_empty() || !row.text(Field::Sku).is_empty()
-}
-
-/// Whether a character has no width, as those that are copied from web pages with a text.
-fn is_invisible(c: char) -> bool {
-    let is_direction = matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}');
-    is_direction || matches!(c, '\u{ad}' | '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }
 
 /// The first number that has two values without the other numbers of the file.

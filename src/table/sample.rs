@@ -9,8 +9,6 @@ use crate::{Options, Reader, Refusal, input::Input, xlsx};
 pub(crate) const SAMPLE_BYTES: usize = 32 * 1024;
 /// The largest sample of a file whose length is known. It has about 150,000 items.
 const SAMPLE_BYTES_MAX: usize = 8 << 20;
-/// The beginning of workbooks before xlsx, and of encrypted ones.
-const OLD_WORKBOOK_MAGIC: &[u8] = b"\xd0\xcf\x11\xe0";
 
 /// The beginning of a file.
 pub struct Sample {
@@ -66,12 +64,7 @@ impl Sample {
         if bytes.starts_with(xlsx::MAGIC) {
             return Reader::of_workbook(&bytes, input, &options);
         }
-        if bytes.starts_with(OLD_WORKBOOK_MAGIC) {
-            return Err(Refusal::malformed(
-                "The file is an old Excel workbook, or one with a password. Save it as xlsx \
-                 without a password, or as \"CSV UTF-8\".",
-            ));
-        }
+        xlsx::refuse_old(&bytes)?;
         // The number of further bytes depends on the chunks, and the result must not.
         let rest = bytes.split_off(bytes.len().min(wanted));
         Reader::of_text(&bytes, rest, input, &options)

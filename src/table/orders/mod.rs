@@ -14,7 +14,6 @@ mod exported;
 mod groups;
 mod line;
 mod questions;
-mod records;
 mod refunds;
 #[cfg(test)]
 mod tests;
@@ -34,13 +33,13 @@ use self::{
     cells::{Form, SEPARATOR},
     columns::{Columns, FIELDS, Field, Source},
     dates::DateSurvey,
-    records::Record,
 };
 use crate::{
     DecimalMark, Refusal,
     cells::{Cell, Kind},
     marks::unmarked,
     number::DecimalMarks,
+    records::{self, Record},
     short,
 };
 
@@ -91,8 +90,9 @@ pub fn read(
     let (mut table, mut rows) = (None::<Table>, 0u64);
     let known =
         |cells: &[Cell<'_>]| cells.iter().filter(|one| options.map.knows(&one.text)).count();
-    let note = records::read(file, options.encoding, &known, &mut |line, record| {
+    let note = records::read(file, u64::MAX, options.encoding, &known, &mut |line, record| {
         let row = match (record, &mut table) {
+            (Record::Unreadable(detail), _) => Some(Err(detail.to_owned())),
             (Record::Json(json), _) => Some(exported::row(json)),
             (Record::Cells(cells), Some(table)) => table.row(cells).transpose(),
             (Record::Cells(cells), None) => {

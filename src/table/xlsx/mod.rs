@@ -145,3 +145,14 @@ fn unreadable(cause: impl Display) -> Refusal {
          UTF-8\"."
     ))
 }
+
+/// Refuses a workbook from before xlsx, and an encrypted one.
+pub(crate) fn refuse_old(file: &[u8]) -> Result<(), Refusal> {
+    match file.starts_with(b"\xd0\xcf\x11\xe0") {
+        true => Err(Refusal::malformed(
+            "The file is an old Excel workbook, or one with a password. Save it as xlsx without a \
+             password, or as \"CSV UTF-8\".",
+        )),
+        false => Ok(()),
+    }
+}

@@ -1,4 +1,4 @@
-//! The records of a file of orders: the cells of a table or a workbook, or lines of JSON.
+//! The records of a file that is read in one call: the cells of a table, or lines of JSON.
 
 use std::{cmp::Reverse, io::Read};
 
@@ -24,6 +24,8 @@ const CHUNK_BYTES: usize = 64 << 10;
 pub(super) enum Record<'a> {
     Cells(&'a [Cell<'a>]),
     Json(&'a [u8]),
+    /// Why its cells cannot be told apart.
+    Unreadable(&'a str),
 }
 
 /// The unpacked bytes of a file.
@@ -55,16 +57,18 @@ impl<R: Read> Unpacked<R> {
 /// names in a row. Returns a note on how the file was read.
 pub(super) fn read(
     file: impl Read,
+    unpacked_max: u64,
     given: Option<&'static Encoding>,
     known: Known<'_>,
     take: &mut dyn FnMut(u64, Record<'_>) -> Result<(), Refusal>,
 ) -> Result<Option<String>, Refusal> {
-    let (mut file, mut bytes) = (Unpacked { file, input: Input::new(u64::MAX) }, Vec::new());
+    let (mut file, mut bytes) = (Unpacked { file, input: Input::new(unpacked_max) }, Vec::new());
     file.fill(&mut bytes, SAMPLE_BYTES)?;
     if bytes.starts_with(xlsx::MAGIC) {
         file.fill(&mut bytes, xlsx::PACKED_BYTES_MAX)?;
         return read_workbook(&bytes, known, take);
     }
+    xlsx::refuse_old(&bytes)?;
     // The sample may end within a character, but not directly after a line break.
     let last_break = bytes.iter().rposition(|byte| *byte == b'\n');
     let end = last_break.filter(|_| !file.input.is_finished()).map_or(bytes.len(), |at| at + 1);
@@ -88,7 +92,7 @@ pub(super) fn read(
         None => take(record.line, Record::Json(&record.bytes)),
         Some(separator) => match cells::parse(&record, separator) {
             Ok(cells) => take(record.line, Record::Cells(&cells)),
-            Err(fault) => Err(super::unreadable(record.line, &fault.detail)),
+            Err(fault) => take(record.line, Record::Unreadable(&fault.detail)),
         },
     };
     loop {

@@ -1,0 +1,47 @@
+//! What the name of a column of units says about them.
+
+use crate::{folded, profiles::is_in};
+
+/// The units that a column has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Units {
+    Counted,
+    Delivered,
+    /// `Quantity`: whatever the file is about.
+    Plain,
+    /// `On hand`: a count, or what the books expected.
+    OnHand,
+    /// `Ordered`, `Available`, `Cases` and the like.
+    Other,
+}
+
+/// Words that say only that a column has units, the longer ones first.
+const PLAIN: &str = "quantity quantite cantidad stuckzahl anzahl aantal pieces menge units stuck \
+                     qty qte pcs stk";
+const COUNTED: &str = "counted count recount finalcount stockcount countedstock physical \
+                       physicalcount physicalstock actual actualcount actualstock onhandnew \
+                       gezahlt gezahlte zahl ist istbestand zahlbestand compte comptee contado \
+                       contada geteld";
+const DELIVERED: &str = "delivered received shipped ship supplied accepted delivery geliefert \
+                         gelieferte liefer erhalten livree recue recibido recibida entregada \
+                         geleverd ontvangen";
+const ON_HAND: &str = "stock onhand instock stockonhand inventory bestand lagerbestand \
+                       inventario voorraad";
+/// Parts of other names of units.
+const OTHER: &str = "stock onhand available expected ordered bestellt bestand soll case carton \
+                     karton pack boxes damaged rejected";
+
+impl Units {
+    pub(crate) fn of(name: &str) -> Option<Self> {
+        let name = folded(name).replace(|c: char| c.is_ascii_digit(), "");
+        let rest = PLAIN.split(' ').fold(name.clone(), |rest, word| rest.replacen(word, "", 1));
+        let lists =
+            [(COUNTED, Self::Counted), (DELIVERED, Self::Delivered), (ON_HAND, Self::OnHand)];
+        match lists.into_iter().find(|(names, _)| is_in(names, &rest)) {
+            Some((_, units)) => Some(units),
+            None if rest.is_empty() => (!name.is_empty()).then_some(Self::Plain),
+            None => (rest != name || OTHER.split(' ').any(|part| name.contains(part)))
+                .then_some(Self::Other),
+        }
+    }
+}

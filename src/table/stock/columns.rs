@@ -1,0 +1,190 @@
+//! The two columns that matter in a delivery note or a count sheet, and the questions about them.
+
+use pygmy_client::api::ImportColumn;
+
+use super::Purpose;
+use crate::{
+    Refusal,
+    advice::{likeliest, quoted},
+    examples::Examples,
+    folded,
+    map::{Map, Target},
+    profiles::is_in,
+    quantities::Units,
+    short,
+};
+
+/// The most columns that one question offers.
+const CHOICES_MAX: usize = 6;
+/// The names of the SKU. An earlier list wins. A supplier's `SKU` is not the shop's if the file has
+/// `Your SKU`, too, so these are equal.
+const SKU_NAMES: [&str; 3] = [
+    "sku variantsku productsku itemsku skucode skuid yoursku oursku customersku sellersku \
+     customlabel customlabelsku artikelnummer artikelnr artnr ihreartikelnummer ihreartnr ugs",
+    "productcode itemcode stockcode articlenumber internalreference",
+    "barcode ean gtin upc isbn",
+];
+/// Parts of names that may mean the SKU.
+const SKU_PARTS: &str = "sku code item product arti part ref";
+/// Parts of the names of numbers that are no units on a shelf.
+const NO_UNITS: &str = "price preis prix cost value wert sku code ean gtin upc isbn location \
+                        lagerort warehouse aisle bin reorder minimum lowstock date size weight";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Field {
+    Sku,
+    Quantity,
+}
+
+impl Field {
+    const ALL: [Self; 2] = [Self::Sku, Self::Quantity];
+
+    fn name(self) -> &'static str {
+        ["sku", "quantity"][self as usize]
+    }
+}
+
+impl Target for Field {
+    fn parse(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|field| field.name() == name)
+    }
+
+    fn names() -> Vec<&'static str> {
+        Self::ALL.map(Self::name).into()
+    }
+}
+
+/// Whether a header would have this name. A SKU such as `PACK-6` is no name.
+pub(super) fn is_known(name: &str, map: &Map<Field>) -> bool {
+    let name = short(name);
+    map.get(&name).is_some()
+        || sku_rank(&name).is_some()
+        || is_in("item product productid itemid itemno code name description", &folded(&name))
+        || Units::of(&name).is_some_and(|units| units != Units::Other)
+        || is_in("available expected ordered cases", &folded(&name))
+}
+
+fn sku_rank(name: &str) -> Option<usize> {
+    SKU_NAMES.iter().position(|names| is_in(names, &folded(name)))
+}
+
+/// The names of the columns, and what decides on them.
+pub(super) struct Header<'a> {
+    pub(super) names: Vec<String>,
+    pub(super) purpose: Purpose,
+    pub(super) map: &'a Map<Field>,
+}
+
+/// The place of a column, or the places between which the user must choose.
+type Choice = Result<usize, Vec<usize>>;
+
+impl Header<'_> {
+    /// The places of the SKU and of the quantity. Examples can only add doubts.
+    pub(super) fn places(&self, examples: &Examples) -> Result<[usize; 2], Refusal> {
+        let choices = Field::ALL.map(|field| self.choose(field, examples));
+        let names: Vec<_> = self.names.iter().map(|name| folded(name)).collect();
+        let missing = self.map.missing(&names).map(|name| {
+            format!("The file does not have the column {:?}; remove it from the map.", short(name))
+        });
+        let mut questions: Vec<_> = missing.collect();
+        if let ([Ok(sku), Ok(quantity)], true) = (&choices, questions.is_empty()) {
+            return Ok([*sku, *quantity]);
+        }
+        for (field, choice) in Field::ALL.into_iter().zip(&choices) {
+            questions.extend(choice.as_ref().err().map(|places| self.ask(field, places, examples)));
+        }
+        let columns = self.reported(choices.map(Result::ok));
+        Err(Refusal { columns, ..Refusal::malformed(questions.join(" ")) })
+    }
+
+    pub(super) fn reported(&self, places: [Option<usize>; 2]) -> Vec<ImportColumn> {
+        let report = |(at, name): (usize, &String)| {
+            let mut column = ImportColumn::default();
+            let field = Field::ALL.into_iter().find(|field| places[*field as usize] == Some(at));
+            (column.name, column.field) = (name.clone(), field.map(|it| it.name().to_owned()));
+            column
+        };
+        self.names.iter().enumerate().map(report).collect()
+    }
+
+    /// The places of the columns that fit, and that the map does not name.
+    fn open(&self, fits: impl Fn(usize, &str) -> bool) -> Vec<usize> {
+        let open = (0..).zip(&self.names).filter(|(_, name)| self.map.get(name).is_none());
+        open.filter(|(at, name)| fits(*at, name)).map(|(at, _)| at).collect()
+    }
+
+    fn choose(&self, field: Field, examples: &Examples) -> Choice {
+        let is_mapped = |at: &usize| self.map.get(&self.names[*at]) == Some(Some(field));
+        let mapped = only((0..self.names.len()).filter(is_mapped).collect());
+        mapped.unwrap_or_else(|| match field {
+            Field::Sku => self.choose_sku(),
+            Field::Quantity => self.choose_quantity(examples),
+        })
+    }
+
+    fn choose_sku(&self) -> Choice {
+        let ranked = |rank| only(self.open(|_, name| sku_rank(name) == Some(rank)));
+        (0..SKU_NAMES.len()).find_map(ranked).unwrap_or_else(|| {
+            let mut places = self.open(|_, name| Units::of(name).is_none());
+            places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
+            Err(places)
+        })
+    }
+
+    fn choose_quantity(&self, examples: &Examples) -> Choice {
+        let (certain, alone): (_, &[_]) = match self.purpose {
+            Purpose::Delivery => (Units::Delivered, &[Units::Plain]),
+            Purpose::Count => (Units::Counted, &[Units::Plain, Units::OnHand]),
+        };
+        if let Some(choice) = only(self.open(|_, name| Units::of(name) == Some(certain))) {
+            return choice;
+        }
+        let is_other = |name: &str| {
+            let is_pack = likeliest(&[name], "packsize casesize").is_some();
+            sku_rank(name).is_some()
+                || is_in("id no nr pos line row", &folded(name))
+                || likeliest(&[name], NO_UNITS).is_some() && !is_pack
+        };
+        let named = self.open(|_, name| Units::of(name).is_some() && !is_other(name));
+        let is_whole = |value: &String| value.bytes().all(|byte| byte.is_ascii_digit());
+        let has_numbers = |at| examples.of(at).iter().map(is_whole).min() == Some(true);
+        let unknown =
+            self.open(|at, name| has_numbers(at) && !named.contains(&at) && !is_other(name));
+        // A count may stand beside the figure of the books under any name, such as `Anna`.
+        let has_rival = self.purpose == Purpose::Count && !unknown.is_empty();
+        let suffices = |at: usize| Units::of(&self.names[at]).is_some_and(|it| alone.contains(&it));
+        match named[..] {
+            [at] if suffices(at) && !has_rival => Ok(at),
+            _ => Err([named, unknown].concat()),
+        }
+    }
+
+    fn ask(&self, field: Field, places: &[usize], examples: &Examples) -> String {
+        let what = match (field, self.purpose) {
+            (Field::Sku, _) => "the SKUs of this store",
+            (Field::Quantity, Purpose::Delivery) => "the single units that were delivered",
+            (Field::Quantity, Purpose::Count) => "the single units that were counted on the shelf",
+        };
+        let field = field.name();
+        let offer = |at: &usize| {
+            let (name, shown) = (&self.names[*at], examples.show(*at, &self.names[*at]));
+            match self.names.iter().filter(|other| folded(other) == folded(name)).count() {
+                1 => format!(" If it is {shown}, add map={}.", quoted(&format!("{name}={field}"))),
+                _ => format!(" If it is {shown}, give that column a name of its own."),
+            }
+        };
+        match places.iter().take(CHOICES_MAX).map(offer).collect::<String>().as_str() {
+            "" => format!("No column has {what}. Add one with the name {field}."),
+            offers => format!("It is unclear which one column has {what}.{offers}"),
+        }
+    }
+}
+
+/// `None` without any place.
+fn only(places: Vec<usize>) -> Option<Choice> {
+    match places[..] {
+        [] => None,
+        [at] => Some(Ok(at)),
+        _ => Some(Err(places)),
+    }
+}

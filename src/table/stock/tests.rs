@@ -1,0 +1,114 @@
+//! Delivery notes, count sheets and the lists of scanners.
+
+use super::{
+    Purpose::{Count, Delivery},
+    *,
+};
+use crate::{input::tests::gzip, xlsx::tests::workbook};
+
+/// The rows as `line:SKU=units`, or the refusal.
+fn rows(file: impl AsRef<[u8]>, purpose: Purpose, map: &str) -> String {
+    let options = StockOptions { map: StockColumnMap::parse(map).unwrap(), ..Default::default() };
+    let show = |row: &StockRow| format!("{}:{}={}", row.line, row.sku, row.quantity);
+    match read(file.as_ref(), purpose, &options) {
+        Ok(file) => file.rows.iter().map(show).collect::<Vec<_>>().join(" "),
+        Err(refusal) => refusal.detail,
+    }
+}
+
+#[test]
+fn fact_wins_over_expectation() {
+    for (purpose, header) in [
+        (Count, "SKU,On hand,Counted"),
+        (Count, "Item code,Expected,Counted Qty"),
+        (Count, "Artikelnummer,Sollbestand,Gezählt"),
+        (Count, "SKU,On hand (current),On hand (new)"),
+        (Count, "SKU,Price,Stock"),
+        (Count, "SKU,Location,Quantity"),
+        (Delivery, "SKU,Ordered,Delivered"),
+        (Delivery, "SKU,Quantity,Qty received"),
+        (Delivery, "Art.-Nr.,Bestellmenge,Liefermenge"),
+        (Delivery, "SKU,Barcode,Qty"),
+    ] {
+        assert_eq!(rows(format!("{header}\nA,15,11\nA,15,0"), purpose, ""), "2:A=11 3:A=0");
+    }
+}
+
+#[test]
+fn doubtful_column_shows_values_and_working_maps() {
+    for (purpose, header, expected) in [
+        (Count, "SKU,Price,Available", &["2:A=11"][..]),
+        (Count, "SKU,Price,Delivered", &["2:A=11"]),
+        (Count, "SKU,On hand,Anna", &["2:A=15", "2:A=11"]),
+        (Count, "SKU,Count 1,Count 2", &["2:A=15", "2:A=11"]),
+        (Delivery, "SKU,Price,Cases", &["2:A=11"]),
+        (Delivery, "SKU,Price,Stock", &["2:A=11"]),
+        (Delivery, "SKU,Qty,Pack size", &["2:A=15", "2:A=11"]),
+        (Delivery, "SKU,Shipped,Received", &["2:A=15", "2:A=11"]),
+        (Delivery, "SKU,Qty,Your SKU", &["2:A=15", "2:11=15"]),
+    ] {
+        let file = format!("{header}\nA,15,11\n");
+        let asked = rows(&file, purpose, "");
+        let maps = asked.split('\'').skip(1).step_by(2);
+        assert_eq!(maps.map(|map| rows(&file, purpose, map)).collect::<Vec<_>>(), expected);
+        assert!(asked.contains("\" (11)"), "{asked}");
+    }
+}
+
+#[test]
+fn scanner_list_needs_no_header() {
+    assert_eq!(rows("PACK-6\r\n0042\r\nPACK-6\r\n", Count, ""), "1:PACK-6=1 2:0042=1 3:PACK-6=1");
+    assert_eq!(rows("A;3\nB;12", Delivery, ""), "1:A=3 2:B=12");
+    for file in ["A,12.00", "3,4006381333931", "A,3,4", "A,3\nB", "A\nB,3", "A,3\nB,-1"] {
+        assert!(rows(file, Count, "").starts_with("Line "), "{file}");
+    }
+    assert!(rows("SKU\nA\n", Count, "").starts_with("No column has the single units"));
+}
+
+#[test]
+fn bad_row_stops_file() {
+    for (row, cause) in [
+        ("B,-2", "less than 0"),
+        ("B,1.5", "not a whole number"),
+        ("B,1.250", "can mean 1250 or 1.250"),
+        ("B,1,5", "3 cells"),
+        (",4", "no SKU"),
+        ("4.00638E+12,1", "shortened"),
+        ("\"B,1", "never closes"),
+        ("A,", "although line 2 has one"),
+    ] {
+        let found = rows(format!("SKU,Counted\nA,1\n{row}\n"), Count, "");
+        assert!(found.starts_with("Line 3 ") && found.contains(cause), "{found}");
+    }
+}
+
+#[test]
+fn empty_counts_and_closing_lines_are_reported() {
+    let text = "May\nSKU,Name,Counted\n,Aisle 1,\nA,Vase,\n7,Total,2\nTOTAL,Soap,1\n,Total:,3\n";
+    assert_eq!(rows(text, Count, ""), "5:7=2 6:TOTAL=1");
+    let file = read(text.as_bytes(), Count, &StockOptions::default()).unwrap();
+    assert_eq!((file.blank, file.left_out), (vec![(4, "A".into())], vec!["Name".into()]));
+    assert!(file.notes[0].contains("line 7") && file.notes[1].contains("line 4 (A)"));
+    assert!(rows("SKU,On hand,Counted\nA,5,\n", Count, "").contains("no row with"));
+}
+
+#[test]
+fn forms_of_catalogs_are_read() {
+    let text = "Artikelnummer;Menge\r\nTür;12,00\r\nSumme;12\r\n";
+    let cell = |text| format!("<c t=\"str\"><v>{text}</v></c>");
+    let [sku, units, door] = ["SKU", "Qty", "Tür"].map(cell);
+    let sheet = format!("<row>{sku}{units}</row><row>{door}<c><v>12</v></c></row>");
+    let latin = encoding_rs::WINDOWS_1252.encode(text).0.into_owned();
+    for file in [gzip(text.as_bytes()), latin, workbook(&[("Note", &sheet)], ">")] {
+        assert_eq!(rows(file, Delivery, ""), "2:Tür=12");
+    }
+}
+
+#[test]
+fn rows_and_unpacked_bytes_are_limited() {
+    let options = StockOptions { rows_max: 2, bytes_max: 100, ..Default::default() };
+    assert!(read(b"A\nB\n", Count, &options).is_ok());
+    for file in [b"A\nB\nC\n".to_vec(), gzip(&[b'\n'; 1000])] {
+        assert!(read(&file, Count, &options).unwrap_err().is_too_large);
+    }
+}
