@@ -1,4 +1,7 @@
-//! The refusal of an unclear header: all of its questions, and one `map` that answers them.
+//! The refusal of an unclear header: all of its questions, and the maps that answer them.
+//!
+//! The guesses about texts are joined in one `map`. Money and units are never guessed, because the
+//! advice gets pasted: their questions show values, and a `map` for each possible answer.
 //!
 //! An answer can raise another question. So the header is read again with the answers so far, until
 //! it is clear, or has only questions that no guess answers.
@@ -19,12 +22,19 @@ pub(crate) struct Question {
     text: String,
     /// The likeliest answer: columns with the names of their fields. Empty if there is no guess.
     answer: Vec<(String, &'static str)>,
+    /// Whether the user must choose, so that the answer only serves to find further questions.
+    is_choice: bool,
 }
 
 impl Question {
     /// A question that only the user can answer.
     pub(crate) fn new(text: String) -> Self {
-        Self { text, answer: Vec::new() }
+        Self { text, answer: Vec::new(), is_choice: false }
+    }
+
+    /// A question whose text has the maps of all answers.
+    pub(crate) fn choice(text: String) -> Self {
+        Self { is_choice: true, ..Self::new(text) }
     }
 
     /// Adds a column to the answer. An empty field leaves it out.
@@ -35,10 +45,6 @@ impl Question {
 
     pub(crate) fn has_guess(&self) -> bool {
         !self.answer.is_empty()
-    }
-
-    pub(crate) fn guesses(&self, field: &str) -> bool {
-        self.answer.iter().any(|(_, guessed)| *guessed == field)
     }
 
     pub(crate) fn not_in_file(column: &str) -> Self {
@@ -77,7 +83,7 @@ impl<T: Target> Advice<T> {
         let mut bytes = 0;
         for _ in 0..ROUNDS_MAX {
             let before = bytes;
-            for Question { text, answer } in questions {
+            for Question { text, answer, is_choice } in questions {
                 if advice.texts.contains(&text) || advice.texts.len() == QUESTIONS_MAX {
                     continue;
                 }
@@ -87,7 +93,7 @@ impl<T: Target> Advice<T> {
                     if bytes <= IMPORT_MAP_BYTES_MAX {
                         advice.map.push(&column, T::parse(field));
                         advice.pairs.retain(|(other, _)| *other != column);
-                        advice.pairs.push((column, field));
+                        advice.pairs.extend((!is_choice).then_some((column, field)));
                     }
                 }
             }
@@ -99,26 +105,15 @@ impl<T: Target> Advice<T> {
         advice
     }
 
-    pub(crate) fn questions(&self) -> String {
-        self.texts.join(" ")
-    }
-
-    /// The answers, quoted for a shell.
-    pub(crate) fn quoted(&self) -> String {
+    /// The questions and the guesses, with `separator` between them. `parameter`: what stands
+    /// before a map.
+    pub(crate) fn message(mut self, separator: &str, parameter: &str) -> String {
         let pairs: Vec<_> = self.pairs.iter().map(|(name, to)| format!("{name}={to}")).collect();
-        quoted(&pairs.join(","))
-    }
-
-    /// The questions and the answers. `parameter`: what stands before a map.
-    pub(crate) fn message(&self, parameter: &str) -> String {
-        match self.pairs.is_empty() {
-            true => self.questions(),
-            false => format!(
-                "{} Check and add {parameter}{}; an empty field leaves a column out.",
-                self.questions(),
-                self.quoted()
-            ),
-        }
+        self.texts.extend((!pairs.is_empty()).then(|| {
+            let map = quoted(&pairs.join(","));
+            format!("Check and add {parameter}{map}; an empty field leaves a column out.")
+        }));
+        self.texts.join(separator)
     }
 }
 

@@ -15,7 +15,7 @@ pub(crate) fn is_closing(cells: &[Cell<'_>]) -> bool {
     let Some(label) = words.next() else { return false };
     // eBay names the period of its report in a further cell.
     words.all(|more| more.starts_with("from ") || crate::number::is_amount(&more))
-        && is_in(LABELS, &folded(&label))
+        && is_in(LABELS, folded(&label).trim_start_matches(char::is_numeric))
 }
 
 /// The note about closing lines that were left out.

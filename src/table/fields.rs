@@ -306,9 +306,9 @@ fn switch(value: Value<'_>) -> Result<Option<bool>, String> {
 pub(crate) fn parse_switch(text: &str) -> Result<Option<bool>, String> {
     match text.to_ascii_lowercase().as_str() {
         "" => Ok(None),
-        "true" | "yes" | "1" => Ok(Some(true)),
-        "false" | "no" | "0" => Ok(Some(false)),
-        _ => Err(format!("{:?} is not one of true, false, yes, no, 1, 0", short(text))),
+        "true" | "yes" | "y" | "1" => Ok(Some(true)),
+        "false" | "no" | "n" | "0" => Ok(Some(false)),
+        _ => Err(format!("{:?} is not one of true, false, yes, no, Y, N, 1, 0", short(text))),
     }
 }
 

@@ -41,6 +41,7 @@ mod sample;
 mod source;
 pub mod stock;
 mod survey;
+mod tally;
 #[cfg(test)]
 mod tests;
 mod write;
@@ -52,7 +53,7 @@ use pygmy_client::api::ImportColumn;
 
 pub use self::{
     amount::DecimalMark,
-    columns::ColumnMap,
+    columns::{ColumnMap, STOCK_COMMANDS},
     fields::{
         HasOptionalFields, ItemColumns, ItemValues, OptionalFields, SHIPPING_LEFT_OUT,
         TOPIC_DEFAULT,

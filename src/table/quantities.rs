@@ -35,6 +35,10 @@ impl Units {
     pub(crate) fn of(name: &str) -> Option<Self> {
         let name = folded(name).replace(|c: char| c.is_ascii_digit(), "");
         let rest = PLAIN.split(' ').fold(name.clone(), |rest, word| rest.replacen(word, "", 1));
+        // Alone, these are the number of a note, a time or a kind of product.
+        if is_in("delivery ship physical", &name) {
+            return None;
+        }
         let lists =
             [(COUNTED, Self::Counted), (DELIVERED, Self::Delivered), (ON_HAND, Self::OnHand)];
         match lists.into_iter().find(|(names, _)| is_in(names, &rest)) {

@@ -334,7 +334,10 @@ impl Reader {
                             }
                             reader.read(record.line, &cells)
                         }
-                        Err(fault) => Some(Err(fault)),
+                        Err(fault) => {
+                            reader.forget_product();
+                            Some(Err(fault))
+                        }
                     };
                     let is_cut = is_last && !record.bytes.ends_with(b"\n");
                     (record.line, if is_cut { read.map(may_be_cut) } else { read })
@@ -356,6 +359,11 @@ impl Reader {
     pub fn notes(&self) -> Vec<String> {
         let of_rows = self.rows.iter().flat_map(RowReader::notes);
         self.notes.iter().cloned().chain(of_rows).collect()
+    }
+
+    /// Two lines in the sample of a table that disagree about the stock of this item.
+    pub fn contradiction(&self, item: &ItemValues) -> Option<[u64; 2]> {
+        self.rows.as_ref()?.contradiction(item)
     }
 
     /// Whether the numbers of the rows are those of another shop.

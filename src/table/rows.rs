@@ -7,13 +7,15 @@ use crate::{
     adjacent::{Adjacent, Link},
     amount::DecimalMark,
     cells::{Cell, Kind, is_invisible},
+    closing,
     columns::Columns,
     currency,
     fields::{Field, Form, TOPIC_DEFAULT, Value},
     marks::unmarked,
     number,
-    profiles::{self, Origin, Products, Remark, Role, SourceRow},
+    profiles::{self, LastProduct, Origin, Products, Remark, Role, SharedTitles, SourceRow},
     survey::Survey,
+    tally::{Share, Tally},
 };
 
 const WITHOUT_TOPIC: Remark =
@@ -37,6 +39,12 @@ const BACKORDERS: Remark = Remark {
     rows: "Rows that the other shop sells beyond their stock",
     effect: "To do that here, set their backorder_limit.",
 };
+const CLOSING: Remark =
+    Remark { rows: "Closing lines such as totals", effect: "They were left out." };
+const FURTHER_LOCATION: Remark = Remark {
+    rows: "Rows for a further location of an item",
+    effect: "Their units were added to those of its first row.",
+};
 
 /// Reads the rows of a table.
 pub(super) struct RowReader {
@@ -55,6 +63,11 @@ pub(super) struct RowReader {
     decided: Option<(u64, String)>,
     currency: currency::Expected,
     products: Products,
+    /// `None` if no row inherits from the one above it.
+    last_product: Option<LastProduct>,
+    /// `None` once it is decided whether options join the titles.
+    shared_titles: Option<SharedTitles>,
+    tally: Option<Tally>,
     /// Each remark with the number of its rows, and the line of the first.
     remarks: Vec<(Remark, u64, u64)>,
     /// How the last row depends on its neighbours.
@@ -77,7 +90,13 @@ impl RowReader {
         roles.sort_by_cached_key(|(at, _)| {
             columns.all[*at].name.replace(|c: char| !c.is_ascii_digit(), "").parse::<u32>().ok()
         });
+        let choices = || columns.all.iter().filter(|column| column.role == Some(Role::Choice));
+        let inherits = columns.profile.inherits && choices().next().is_some();
+        let is_open = inherits && columns.profile.is_generic() && choices().all(|it| !it.is_mapped);
         Ok(Self {
+            last_product: inherits.then(LastProduct::default),
+            shared_titles: is_open.then(SharedTitles::default),
+            tally: Tally::new(&columns),
             roles,
             is_catalog: columns.is_catalog(),
             has_key: columns.has_key()
@@ -118,11 +137,22 @@ impl RowReader {
     ///
     /// Errors: the whole file must be refused, because the row shows that others would be misread.
     pub(super) fn survey(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), Refusal> {
+        if self.is_closing(cells) {
+            return Ok(());
+        }
         let was_known = self.decimal().is_some();
         self.survey.note(line, cells, &self.columns)?;
         self.has_key = self.has_key || !self.is_sampled && has_key(&self.source_row(cells));
         if self.columns.profile.origin == Origin::Shop {
             (self.columns.profile.keep)(&self.source_row(cells), &mut self.products);
+        }
+        if let Some(mut titles) = self.shared_titles.take() {
+            titles.note(&self.source_row(cells));
+            self.shared_titles = Some(titles);
+        }
+        let decimal = self.decimal();
+        if let Some(tally) = &mut self.tally {
+            tally.note(line, cells, decimal, self.is_sampled)?;
         }
         match &self.decided {
             Some((first, number)) if was_known && self.decimal().is_none() => {
@@ -143,25 +173,72 @@ impl RowReader {
         cells: &[Cell<'_>],
     ) -> Option<Result<ItemValues, Fault>> {
         self.is_sampled = true;
+        if self.shared_titles.take().is_some_and(|titles| !titles.are_found) {
+            self.columns.leave_out_choices();
+            self.roles.retain(|(_, role)| *role != Role::Choice);
+            self.last_product = None;
+        }
         if cells.iter().all(|cell| cell.text.is_empty()) {
             return None;
         }
+        if self.is_closing(cells) {
+            self.remark(CLOSING, line);
+            return None;
+        }
         if let Some(fault) = self.misfit(cells) {
+            self.forget_product();
             return Some(Err(fault));
         }
         let mut row = self.source_row(cells);
+        if let Some(product) = &mut self.last_product {
+            product.inherit(&mut row);
+        }
+        match self.tally.as_ref().map_or(Ok(Share::Itself), |tally| tally.share(line, cells)) {
+            Ok(Share::Itself) => {}
+            Ok(Share::All(units)) => row.set(Field::Stock, units.to_string()),
+            Ok(Share::Nothing) => {
+                self.remark(FURTHER_LOCATION, line);
+                return None;
+            }
+            Err(detail) => {
+                return Some(Err(Fault { column: self.columns.name("/stock").to_owned(), detail }));
+            }
+        }
         let read = self.item(line, &mut row).transpose();
         self.link = row.link.take().filter(|_| read.is_some());
         if matches!(read, Some(Err(_))) {
             return read;
         }
-        for remark in row.remarks {
-            match self.remarks.iter_mut().find(|(other, ..)| *other == remark) {
-                Some((_, count, _)) => *count += 1,
-                None => self.remarks.push((remark, 1, line)),
-            }
-        }
+        row.remarks.into_iter().for_each(|remark| self.remark(remark, line));
         read
+    }
+
+    fn remark(&mut self, remark: Remark, line: u64) {
+        match self.remarks.iter_mut().find(|(other, ..)| *other == remark) {
+            Some((_, count, _)) => *count += 1,
+            None => self.remarks.push((remark, 1, line)),
+        }
+    }
+
+    /// Call after a row that cannot be read. It may be the product of the next variants.
+    pub(super) fn forget_product(&mut self) {
+        self.last_product = self.last_product.take().map(|_| LastProduct::default());
+    }
+
+    /// Two lines that disagree about the stock of an item.
+    pub(super) fn contradiction(&self, item: &ItemValues) -> Option<[u64; 2]> {
+        self.tally.as_ref()?.contradiction(item)
+    }
+
+    fn is_closing(&self, cells: &[Cell<'_>]) -> bool {
+        let mut named = cells.iter().zip(&self.columns.all);
+        // With a key of digits, `Total` is the title of an item.
+        !self.columns.is_exact
+            && !named.any(|(cell, column)| {
+                matches!(column.field, Some(Field::Id | Field::Sku))
+                    && cell.text.contains(char::is_numeric)
+            })
+            && closing::is_closing(cells)
     }
 
     /// Takes each row that was read, and returns a complete one.

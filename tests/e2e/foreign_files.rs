@@ -218,6 +218,13 @@ async fn catalogs_of_other_shops_need_no_flags() {
             "lemonade",
             json!([["Lemonade - Small", "Drinks", 250, 8], ["Lemonade - Large", "Drinks", 350, 5]]),
         ),
+        ("ebay-listings", "vase", json!([["Glass vase", "Vases", 1000, 5]])),
+        ("loyverse-items", "espresso", json!([["Espresso", "Drinks", 220, null]])),
+        (
+            "vendure-products",
+            "apron",
+            json!([["Apron - S", "Kitchen", 1800, 4], ["Apron - L", "Kitchen", 2000, 7]]),
+        ),
         ("etsy-listings", "fox", json!([["Fox pin", "Uncategorized", 600, 12]])),
         (
             "wix-products",

@@ -5,15 +5,17 @@
 
 mod names;
 mod questions;
+mod stock_files;
 #[cfg(test)]
 mod tests;
 mod values;
 
 use pygmy_client::api::ImportColumn;
 
+pub use self::stock_files::STOCK_COMMANDS;
 pub(crate) use self::values::FirstRows;
 use self::{
-    names::{NAMES, Names},
+    names::{CATALOG_TITLES, NAMES, Names},
     values::Values,
 };
 use crate::{
@@ -24,6 +26,7 @@ use crate::{
     folded,
     map::{Map, Target},
     profiles::{Origin, Profile, Role, is_in},
+    quantities::Units,
 };
 
 /// The most characters of a name in a report.
@@ -83,10 +86,12 @@ pub(super) struct TableColumn {
     /// Whether the client has decided on it.
     pub(super) is_mapped: bool,
     values: Values,
+    /// Its name with its first values, for a question.
+    shown: String,
 }
 
 impl TableColumn {
-    fn new(name: &str, values: Values, profile: &Profile, map: &Map<Field>) -> Self {
+    fn new(name: &str, at: usize, rows: &FirstRows, profile: &Profile, map: &Map<Field>) -> Self {
         let bare = names::bare(name);
         let word: String = bare.chars().filter(|c| !c.is_ascii_digit()).collect();
         let known = profile.roles.iter().find(|(.., names)| is_in(names, &word));
@@ -97,8 +102,13 @@ impl TableColumn {
             (field, derived) = (mapped, None);
             role = role.filter(|role| role.groups_rows());
         }
+        // In a table of any program, these roles are only likely.
+        if profile.origin != Origin::Shop && mapped.is_some() && derived.is_none() {
+            role = role.filter(|role| *role != Role::Choice && field.is_none());
+        }
+        let (values, shown) = (rows.of_column(at), rows.examples.show(at, name));
         let (name, is_mapped) = (name.to_owned(), mapped.is_some());
-        Self { name, bare, field, role, derived, is_mapped, values }
+        Self { name, bare, field, role, derived, is_mapped, values, shown }
     }
 
     /// The field that it feeds in any way.
@@ -161,8 +171,7 @@ impl Columns {
         let field = |name| Field::parse(name).filter(|field| Some(*field) != unknown);
         let is_own = names.iter().all(|name| name.is_empty() || field(name).is_some());
         let profile = Profile::of(is_own, &folded);
-        let column =
-            |(at, name): (usize, &&str)| TableColumn::new(name, rows.of_column(at), profile, map);
+        let column = |(at, name): (usize, &&str)| TableColumn::new(name, at, rows, profile, map);
         let all = names.iter().enumerate().map(column).collect();
         let is_exact =
             names.iter().all(|name| field(name).is_some_and(|field| field != Field::Price));
@@ -178,11 +187,14 @@ impl Columns {
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.missing_fields());
         }
-        // A list of changes has a key, and nothing but the fields that it changes.
-        let is_export =
-            profile.origin != Origin::Shop && columns.all.iter().any(TableColumn::is_open);
+        // A list of changes has a key, no stock, and nothing but the fields that it changes.
+        let is_other = |it: &TableColumn| {
+            it.is_open() || !it.is_mapped && it.role.is_some_and(|it| it != Role::Currency)
+        };
+        let is_export = profile.origin != Origin::Shop && columns.all.iter().any(is_other);
         columns.has_default_topic = columns.lacks_only_topic()
             && (is_export
+                || columns.has("/stock")
                 || !columns.has_key()
                 || map.get_exact(NO_COLUMN) == Some(Some(Field::Topic)));
         (columns, questions)
@@ -212,11 +224,41 @@ impl Columns {
                 questions.extend(self.assign_field(field).err());
             }
         }
-        if !self.all.iter().any(|column| column.field == Some(Field::Title)) {
-            let choices = self.all.iter_mut().filter(|column| column.role == Some(Role::Choice));
-            choices.for_each(|column| column.derived = None);
+        questions.extend(self.ask_about_delivery());
+        if !self.has("/title") {
+            self.assign_catalog_title();
+        }
+        if !self.has("/title") {
+            // Without another title, an option that the client maps to it is the title itself.
+            let mut mapped =
+                self.all.iter_mut().filter(|it| it.is_mapped && self.profile.is_generic());
+            if let Some(title) = mapped.find(|it| it.derived == Some(Field::Title)) {
+                (title.field, title.role) = (title.derived.take(), None);
+            }
+            self.leave_out_choices();
         }
         questions
+    }
+
+    fn assign_catalog_title(&mut self) {
+        let has_stock = self.stock_units() == Some(Units::OnHand);
+        let is_catalog =
+            self.has_key() && self.has("/price_cents") && (self.has("/topic") || has_stock);
+        let mut named =
+            self.all.iter_mut().filter(|it| it.is_open() && is_in(CATALOG_TITLES, &it.bare));
+        if let (Some(only), None, true) = (named.next(), named.next(), is_catalog) {
+            only.field = Some(Field::Title);
+        }
+    }
+
+    /// Keeps the options of variants out of the titles.
+    pub(super) fn leave_out_choices(&mut self) {
+        for column in self.all.iter_mut().filter(|column| column.role == Some(Role::Choice)) {
+            column.derived = None;
+            if self.profile.origin != Origin::Shop {
+                column.role = Some(Role::Unused);
+            }
+        }
     }
 
     /// Gives a field to the only column of the highest rank. Errors: the question.
@@ -261,6 +303,14 @@ impl Columns {
             is_clear = candidates.iter().all(|(at, _)| is_doubtful(&self.all[*at].bare))
                 && (field != Field::Price || self.is_catalog());
         }
+        if field == Field::Stock {
+            let counted = self.with_units(Units::Counted).map(|(at, _)| (at, field));
+            let rivals: Vec<_> = counted.filter(|it| !candidates.contains(it)).collect();
+            is_clear &= rivals.is_empty();
+            candidates.extend(rivals);
+            // Delivered units are added to the stock, and must not replace it.
+            candidates.retain(|(at, _)| Units::of(&self.all[*at].name) != Some(Units::Delivered));
+        }
         // The values settle what the names leave unclear.
         if candidates.len() > 1 || !is_clear {
             let fit = |(at, field): &(usize, Field)| self.all[*at].values.fit(*field);
@@ -275,8 +325,8 @@ impl Columns {
                 self.assumed.extend(best.is_none().then(|| (self.all[at].name.clone(), field)));
             }
             _ => {
-                let named = candidates.iter().map(|(at, field)| (&*self.all[*at].name, *field));
-                return Err(questions::which(&named.collect::<Vec<_>>(), field));
+                let named = candidates.iter().map(|(at, field)| (&self.all[*at], *field));
+                return Err(self.which(&named.collect::<Vec<_>>(), field));
             }
         }
         Ok(())
@@ -284,7 +334,7 @@ impl Columns {
 
     /// Whether a column feeds the field at a JSON pointer.
     pub(super) fn has(&self, pointer: &str) -> bool {
-        self.feeding(pointer).next().is_some()
+        self.feeding(pointer).any(|column| column.role != Some(Role::Choice))
     }
 
     /// Whether the table has titles and topics, so that it can create items.
@@ -330,7 +380,7 @@ impl Columns {
                  with the topic {TOPIC_DEFAULT}, add map='{NO_COLUMN}=topic'."
             ),
         });
-        left_out.into_iter().chain(assumed).chain(topic).collect()
+        left_out.into_iter().chain(assumed).chain(topic).chain(self.stock_commands()).collect()
     }
 
     /// The columns as a report has them.

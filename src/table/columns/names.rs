@@ -31,7 +31,7 @@ const fn certain(field: Field, certain: &'static str) -> Names {
 pub(super) const NAMES: [Names; 7] = [
     certain(Field::Id, "id itemnumber"),
     Names {
-        usual: "productcode itemcode articlenumber",
+        usual: "productcode itemcode articlenumber customlabelsku",
         ..certain(Field::Sku, "sku variantsku artikelnummer artikelnr artnr ugs")
     },
     certain(
@@ -62,12 +62,16 @@ pub(super) const NAMES: [Names; 7] = [
         field: Field::Stock,
         certain: "stock onhand bestand lagerbestand inventario voorraad inventory \
                   inventoryquantity variantinventoryqty",
-        usual: "qty quantity quantityonhand qtyonhand stockquantity stockqty unitsinstock",
+        usual: "qty quantity quantityonhand qtyonhand stockquantity stockqty unitsinstock \
+                stockonhand",
         // A warehouse, or the content of a package.
         doubtful: "lager menge anzahl quantite cantidad aantal",
         hints: "stock qty quantit bestand lager menge voorraad cantidad inventor",
     },
 ];
+
+/// They mean the title in a catalog. A price list or a delivery note has them only for its reader.
+pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname itemtitle";
 
 /// The field with this folded name in the interface. The switches are missing: other programs use
 /// their names with other meanings.

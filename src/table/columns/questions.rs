@@ -1,12 +1,15 @@
-//! The questions about the header of a catalog, each with its likeliest answer.
+//! The questions about the header of a catalog.
+
+use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
 use super::{Columns, NO_COLUMN, TableColumn, names::misspelled};
 use crate::{
     Refusal,
-    advice::{Advice, Question, likeliest},
+    advice::{Advice, Question, likeliest, quoted},
     fields::{COLUMNS, Field},
     listed,
     profiles::{Origin, Role},
+    quantities::Units,
     short,
 };
 
@@ -20,9 +23,7 @@ const SKU_PARTS: &str = "sku artikelnr productid itemid productnumber partnumber
                          barcode gtin isbn upc";
 /// Whole names, because longer ones have other meanings.
 const SKU_NAMES: [&str; 7] = ["nr", "no", "number", "nummer", "code", "ref", "ean"];
-/// Parts of names that make a column unlikely to have the selling price, or the units on hand.
-const UNLIKELY_PARTS: &str = "cost supply purchase einkauf wholesale compare alert reorder min max \
-                              new warn";
+const TITLE_NAMES: [&str; 3] = ["product", "produkt", "description"];
 
 /// What a field is called in a sentence.
 fn meaning(field: Field) -> &'static str {
@@ -32,20 +33,29 @@ fn meaning(field: Field) -> &'static str {
     }
 }
 
-/// Asks which of these columns has a field, if any.
-pub(super) fn which(candidates: &[(&str, Field)], field: Field) -> Question {
-    let choices = candidates.iter().take(CHOICES_MAX);
-    let choices: Vec<_> = choices.map(|(name, _)| format!("{:?}", short(name))).collect();
-    let question = Question::new(format!(
-        "It is unclear whether {} has the {} (field {}).",
-        choices.join(" or "),
-        meaning(field),
-        field.column().name
-    ));
-    match candidates.iter().find(|(name, _)| likeliest(&[name], UNLIKELY_PARTS).is_none()) {
-        Some((name, as_)) => question.guess(name, as_.column().name),
-        None => candidates.iter().fold(question, |question, (name, _)| question.guess(name, "")),
+/// Offers each column for a field, with its values. `without`: what it means that none has it, if
+/// the table can do without.
+fn offer(candidates: &[(&TableColumn, Field)], field: Field, without: Option<&str>) -> Question {
+    let mut text = format!("It is unclear which column has the {}.", meaning(field));
+    let (first, others) = candidates.split_at(candidates.len().min(CHOICES_MAX));
+    for (TableColumn { name, shown, .. }, as_) in first {
+        let map = quoted(&format!("{name}={}", as_.column().name));
+        text += &format!(" If it is {shown}, add map={map}.");
     }
+    if !others.is_empty() {
+        text += &format!(" Or map one of {}.", listed(&names(others.iter().map(|(it, _)| *it))));
+    }
+    let none: Vec<_> = candidates.iter().map(|(column, _)| format!("{}=", column.name)).collect();
+    let none = none.join(",");
+    if let Some(without) = without.filter(|_| none.len() <= IMPORT_MAP_BYTES_MAX) {
+        text += &format!(" If none has it{without}, add map={}.", quoted(&none));
+    } else if matches!(field, Field::Price) {
+        text += " If none has it, add a column price to the file.";
+    }
+    let assume = |question: Question, (it, as_): &(&TableColumn, Field)| {
+        question.guess(&it.name, as_.column().name)
+    };
+    first.iter().take(1).fold(Question::choice(text), assume)
 }
 
 pub(super) fn mapped_twice(first: &str, other: &str, field: Field) -> Question {
@@ -66,17 +76,39 @@ fn names<'a>(columns: impl Iterator<Item = &'a TableColumn>) -> Vec<&'a str> {
 }
 
 impl Columns {
+    /// Asks which of these columns has a field, if any.
+    pub(super) fn which(&self, candidates: &[(&TableColumn, Field)], field: Field) -> Question {
+        let is_needed = field.column().pointer == "/price_cents"
+            && self.has("/title")
+            && (self.has("/topic") || !self.has_key());
+        let mut fed = self.all.iter().filter_map(TableColumn::feeds);
+        let has_more = fed.any(|field| !matches!(field, Field::Id | Field::Sku));
+        offer(candidates, field, (has_more && !is_needed).then_some(""))
+    }
+
+    /// The unknown columns whose values can be those of a field.
+    fn candidates(&self, field: Field) -> Vec<(&TableColumn, Field)> {
+        let fitting = self.unknown().filter(|it| it.values.fit(field));
+        fitting
+            .filter(|it| field != Field::Price || Units::of(&it.name).is_none())
+            .map(|it| (it, field))
+            .collect()
+    }
+
     /// `answered`: the columns with the answers of the advice.
     pub(super) fn refusal(&self, mut advice: Advice<Field>, answered: &Self) -> Refusal {
         // The answers must not turn a catalog into a list of changes.
-        if answered.lacks_only_topic() && !answered.has_default_topic && !advice.pairs.is_empty() {
+        if answered.lacks_only_topic() && !answered.has_default_topic {
             advice.pairs.push((NO_COLUMN.to_owned(), "topic"));
         }
         let known = self.all.iter().filter_map(|column| {
             Some(format!("{} as {}", short(&column.name), column.field?.column().name))
         });
         let known: Vec<String> = known.take(COLUMNS.len()).collect();
-        let mut detail = advice.message("map=");
+        let mut detail = advice.message(" ", "map=");
+        if let Some(commands) = answered.stock_commands() {
+            detail = format!("{commands} {detail}");
+        }
         if !known.is_empty() {
             detail += &format!(" These columns are clear: {}.", known.join(", "));
         }
@@ -87,7 +119,7 @@ impl Columns {
     pub(super) fn misspellings(&self) -> impl Iterator<Item = Question> {
         self.unknown().filter(|_| self.profile.origin != Origin::Shop).filter_map(|column| {
             let field = misspelled(&column.bare).find(|field| !self.has(field.column().pointer))?;
-            Some(which(&[(&column.name, field)], field))
+            Some(self.which(&[(column, field)], field))
         })
     }
 
@@ -99,13 +131,17 @@ impl Columns {
     /// The unknown column that is the likeliest to have a field, if its name or its values say so.
     fn guess(&self, field: Field) -> Option<&str> {
         let fitting = || self.unknown().filter(|column| column.values.fit(field));
-        let all = names(fitting());
+        let all = names(fitting().filter(|column| !column.bare.starts_with("tax")));
         match field {
-            Field::Title => likeliest(&all, TITLE_PARTS),
+            Field::Title => likeliest(&all, TITLE_PARTS).or_else(|| {
+                TITLE_NAMES
+                    .iter()
+                    .find_map(|name| Some(&*fitting().find(|it| it.bare == *name)?.name))
+            }),
             Field::Topic => likeliest(&all, TOPIC_PARTS),
             Field::Sku => likeliest(&all, SKU_PARTS)
                 .or_else(|| Some(&fitting().find(|it| SKU_NAMES.contains(&&*it.bare))?.name)),
-            _ => all.first().copied().filter(|_| all.len() == 1),
+            _ => None,
         }
     }
 
@@ -118,6 +154,9 @@ impl Columns {
             Some(column) => Question::new(format!("{start}, and may be {:?}.", short(column)))
                 .guess(column, name),
             None if unknown.is_empty() => Question::new(format!("{start}; add it to the file.")),
+            None if matches!(field, Field::Price | Field::Stock) => {
+                offer(&self.candidates(field), field, None)
+            }
             None => Question::new(format!(
                 "{start}. If it is one of {}, add COLUMN={name} to the map.",
                 listed(&unknown)
@@ -125,22 +164,20 @@ impl Columns {
         }
     }
 
-    /// Asks for a field that a table can do without, if none of its columns is unknown.
-    fn ask_or_leave_out(&self, field: Field, without: &str) -> Question {
-        if self.guess(field).is_some() {
-            return self.ask_for(field);
-        }
-        let name = field.column().name;
-        let text = format!("The column {name:?} is missing. Unless another one has it, {without}.");
-        self.unknown().fold(Question::new(text), |question, it| question.guess(&it.name, ""))
+    /// Asks whether the titles are to be the SKUs, although a column is unknown.
+    fn ask_for_key(&self) -> Question {
+        let text = "The column \"sku\" is missing. Unless another one has it, the titles become \
+                    the SKUs.";
+        self.unknown().fold(Question::new(text.into()), |question, it| question.guess(&it.name, ""))
     }
 
     /// Asks for the required fields. A table without titles or prices changes existing items only.
     pub(super) fn missing_fields(&self) -> Vec<Question> {
         let [title, topic, price] = ["/title", "/topic", "/price_cents"].map(|at| self.has(at));
         let has_unknown = self.unknown().next().is_some();
+        let is_stock_list = self.has_key() && self.has("/stock") && !price;
         // An unknown column may be the missing one.
-        let may_hide = has_unknown && self.profile.origin != Origin::Shop;
+        let may_hide = has_unknown && self.profile.origin != Origin::Shop && !is_stock_list;
         let can_guess = |field| self.guess(field).is_some();
         let mut fed = self.all.iter().filter_map(TableColumn::feeds).peekable();
         if fed.peek().is_none() && !can_guess(Field::Title) && !can_guess(Field::Sku) {
@@ -151,7 +188,9 @@ impl Columns {
                 short(self.all.first().map_or("", |column| &column.name)),
             ))];
         }
-        let has_changes = fed.any(|field| !matches!(field, Field::Id | Field::Sku));
+        // A delivery has its own question, and must not be advised to map a stock.
+        let has_changes = fed.any(|field| !matches!(field, Field::Id | Field::Sku))
+            || self.with_units(Units::Delivered).next().is_some();
         // Each guess changes what the next question can offer, so they come one at a time.
         let question =
             if !title && (may_hide && topic || !self.has_key()) && can_guess(Field::Title) {
@@ -165,9 +204,10 @@ impl Columns {
             } else if !self.has_key() && !title {
                 return [Field::Sku, Field::Title].map(|field| self.ask_for(field)).into();
             } else if !self.has_key() && has_unknown {
-                self.ask_or_leave_out(Field::Sku, "the titles become the SKUs")
+                self.ask_for_key()
             } else if !title && topic && may_hide {
-                self.ask_or_leave_out(Field::Title, "only existing items are changed")
+                let without = ", so that no item is created";
+                offer(&self.candidates(Field::Title), Field::Title, Some(without))
             } else if !(has_changes || self.has("/id") && self.has("/sku")) {
                 self.ask_for_changes()
             } else {
@@ -177,7 +217,8 @@ impl Columns {
     }
 
     fn ask_for_changes(&self) -> Question {
-        if self.profile.roles.iter().any(|(role, ..)| *role == Role::Location) {
+        let has_locations = self.profile.roles.iter().any(|(role, ..)| *role == Role::Location);
+        if has_locations && self.profile.origin == Origin::Shop {
             return self.ask_for(Field::Stock);
         }
         Question::new(format!(

@@ -58,7 +58,7 @@ fn unclear_headers_are_refused_with_remedy() {
     for (header, word) in [
         ("1;a;b;2", "\"1\" is unknown"),
         ("id;title;topic", "\"price\" is missing"),
-        ("id;title;topic;price_cents;Preis", "whether \"price_cents\" or \"Preis\" has"),
+        ("id;title;topic;price_cents;Preis", "If it is \"Preis\", add map='Preis=price'"),
         ("id;title;Name;title;topic;price", "Two columns are named \"title\""),
         ("id;title;topic;price;stcok", "map='stcok=stock'"),
         ("id;title;Notes;Rubrik;price", "map='Rubrik=topic'"),
@@ -69,13 +69,12 @@ fn unclear_headers_are_refused_with_remedy() {
         ("id;Remarks", "only known column is \"id\""),
         ("SKU;Cost;Stock", "map='Cost='"),
         ("SKU;Name;Category;Cost;List price", "map='List price=price'"),
-        ("SKU;Lager;Menge", "whether \"Lager\" or \"Menge\" has the stock"),
+        ("SKU;Lager;Menge", "map='Lager=stock'. If it is \"Menge\""),
         ("SKU;Price;Qty available", "map='Qty available=stock'"),
         ("Handle;Title;Option1 Name;Option1 Value;SKU;HS Code;COO;Berlin", "map='Berlin=stock'"),
         (
             "Token;Item Name;Barcode;Collection;Unit price;Stock alert;Current Quantity",
-            "map='Current Quantity=stock,Unit price=price,Item Name=title,Collection=topic,\
-             Barcode=sku'",
+            "Check and add map='Item Name=title,Collection=topic,Barcode=sku'",
         ),
     ] {
         let error = read(header, "").unwrap_err();
@@ -94,6 +93,7 @@ fn selling_price_and_stock_win_over_doubtful_names() {
         ("Sales Price;Price", "", [None, Some(Price)]),
         ("Cost;Price", "Cost=price", [Some(Price), None]),
         ("Cost;qty", "", [Some(Price), Some(Stock)]),
+        ("Price;Opening Stock;Stock On Hand", "", [None, Some(Stock)]),
         ("Price;Lager;Bestand", "", [None, Some(Stock)]),
         ("Price;Quantity;Stock", "", [None, Some(Stock)]),
         ("Price;Lager;Menge", "Menge=stock", [None, Some(Stock)]),
@@ -138,7 +138,8 @@ fn table_without_titles_changes_some_fields() {
     }
 }
 
-/// With the printed map, a header is clear, or has only questions that the first run has asked.
+/// With the guesses and the first choice of each question, a header is clear, or has only questions
+/// that the first run has asked.
 #[test]
 fn pasted_map_leaves_no_new_question() {
     let names: Vec<_> = "id;Nr;SKU;Barcode;Name;Title;Item Name;Category;Collection;Price;Cost;\
@@ -151,11 +152,15 @@ fn pasted_map_leaves_no_new_question() {
         let header =
             names.choose_multiple(&mut random, count).copied().collect::<Vec<_>>().join(";");
         let Err(first) = read(&header, "") else { continue };
-        let Some(map) = first.split('\'').nth(1) else { continue };
-        match read(&header, map) {
+        let (choices, guesses) = first.split_once("Check and add").unwrap_or((&first, ""));
+        assert!(!guesses.contains("=price") && !guesses.contains("=stock"), "{first}");
+        let parts = choices.split("It is unclear").chain([guesses]);
+        let maps: Vec<_> = parts.filter_map(|part| part.split('\'').nth(1)).collect();
+        match read(&header, &maps.join(",")) {
             Ok(_) => solved += 1,
             Err(second) => {
                 let questions = second.split(" These columns").next().unwrap();
+                let questions = questions.trim_start_matches(STOCK_COMMANDS);
                 assert!(first.contains(questions), "{header}: {first}\n{second}");
             }
         }

@@ -3,11 +3,9 @@
 
 use crate::{
     cells::Cell,
+    examples::{Examples, ROWS_MAX},
     fields::{Field, Form},
 };
-
-/// The rows that are looked at.
-const ROWS_MAX: usize = 1000;
 
 /// What all cells of a column have in common.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -50,6 +48,7 @@ impl Values {
 #[derive(Debug, Default)]
 pub(crate) struct FirstRows {
     columns: Vec<Values>,
+    pub(super) examples: Examples,
     rows: usize,
     /// Whether the file has no other rows.
     is_whole: bool,
@@ -71,6 +70,7 @@ impl FirstRows {
                 _ => Values::Any,
             };
         }
+        self.examples.note(cells);
         self.rows += 1;
         self.is_whole &= self.rows < ROWS_MAX;
         self.rows < ROWS_MAX

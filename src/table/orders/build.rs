@@ -23,7 +23,8 @@ const STATES_MAX: usize = 12;
 pub struct OrderBuilder {
     /// `None` for JSON.
     form: Option<Form>,
-    note: Option<String>,
+    /// Those of the first pass.
+    notes: Vec<String>,
     store_decimals: u8,
     counts: Counts,
 }
@@ -47,8 +48,8 @@ struct Counts {
 }
 
 impl OrderBuilder {
-    pub(super) fn new(form: Option<Form>, note: Option<String>, store_decimals: u8) -> Self {
-        Self { form, note, store_decimals, counts: Counts::default() }
+    pub(super) fn new(form: Option<Form>, notes: Vec<String>, store_decimals: u8) -> Self {
+        Self { form, notes, store_decimals, counts: Counts::default() }
     }
 
     /// The name of each column, with that of its field unless it is left out.
@@ -85,7 +86,6 @@ impl OrderBuilder {
                 without_time,
                 "orders have a time of day that is not like 09:30; it is unused.",
             ),
-            self.note.clone(),
             zone.map(|zone| {
                 format!("Times without an offset were read in {zone}; see --time-zone.")
             }),
@@ -100,7 +100,7 @@ impl OrderBuilder {
             (!states.is_empty())
                 .then(|| format!("Orders in these states count as sales: {}.", states.join(", "))),
         ];
-        notes.into_iter().flatten().collect()
+        notes.into_iter().flatten().chain(self.notes.iter().cloned()).collect()
     }
 
     /// The orders of the rows with one number, which are in the order of the file. Each comes with
@@ -154,7 +154,9 @@ fn misses_total(form: &Form, rows: &[OrderRow]) -> bool {
 
 /// An order, and the decimals of its amounts.
 fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), RowProblem> {
-    let lines: Vec<Line<'_>> = rows.iter().map(line::read).collect::<Result<_, _>>()?;
+    let of_lines = rows.iter().filter(|row| !row.is_summary());
+    let lines: Vec<Line<'_>> = of_lines.map(line::read).collect::<Result<_, _>>()?;
+    rows[0].needed(Field::Title, lines.first())?;
     line::check_signs(rows)?;
     let (first, mut order, status) = (&rows[0], texts(rows)?, Status::of(rows)?);
     let is_sale = lines.iter().any(|line| !line.is_credit);
@@ -182,7 +184,14 @@ fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), Ro
         counts.credit_notes += 1;
         return Ok((order, first.decimals));
     }
-    add_amounts(&mut order, rows)?;
+    if let Some(line) =
+        lines.iter().find(|it| it.is_credit && it.row.has_amount(Field::LineShipping))
+    {
+        let detail = "is that of a returned line; if it was refunded, give it a row of its own";
+        return Err(line.row.problem(Field::LineShipping, detail));
+    }
+    let summary = rows.iter().find(|row| row.is_summary());
+    add_amounts(&mut order, summary.map_or(rows, std::slice::from_ref))?;
     let (credits, sold): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.is_credit);
     let mut times = sold.iter().filter_map(|line| line.at);
     counts.spread += u64::from(times.any(|at| at.duration_since(placed).as_mins() > 60));
@@ -244,6 +253,10 @@ fn add_amounts(order: &mut PastOrder, rows: &[Row<'_>]) -> Result<(), RowProblem
     });
     order.discount_cents = discount?;
     order.shipping_cents = of_order(rows, Field::Shipping, Row::cents)?;
+    if let Some(cents) = line::shipping(rows)? {
+        let cents = cents + i128::from(order.shipping_cents.unwrap_or(0));
+        order.shipping_cents = Some(rows[0].unsigned(Field::LineShipping, cents)?);
+    }
     order.tax_cents = of_order(rows, Field::Tax, Row::cents)?;
     order.expected_total_cents = of_order(rows, Field::Total, Row::cents)?;
     order.tax_included = is_tax_included(rows)?;

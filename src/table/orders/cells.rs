@@ -16,6 +16,8 @@ use crate::{
 
 /// Ends each value in [`OrderRow::values`]. Values have no control characters.
 pub(super) const SEPARATOR: char = '\u{1f}';
+/// Stands between the amounts of one value, which add up.
+pub(super) const PLUS: char = '\u{1e}';
 /// The decimals that a unit price can have beyond those of its currency, and that a rate has.
 pub(super) const FINE_PLACES: u8 = 4;
 
@@ -89,6 +91,12 @@ impl<'a> Row<'a> {
         value.ok_or_else(|| self.problem(field, "is empty"))
     }
 
+    /// Whether it has only the sums of an order, whose lines are other rows.
+    pub(super) fn is_summary(&self) -> bool {
+        self.form.columns.source == Source::Ebay
+            && [Field::Sku, Field::Title, Field::Item].iter().all(|it| self.text(*it).is_none())
+    }
+
     pub(super) fn has_amount(&self, field: Field) -> bool {
         self.text(field).is_some_and(|text| text.contains(|c| matches!(c, '1'..='9')))
     }
@@ -100,6 +108,10 @@ impl<'a> Row<'a> {
     /// A number with a sign, times ten to the power of `places`.
     pub(super) fn number(&self, field: Field, places: u8) -> Result<Option<i128>, RowProblem> {
         let Some(text) = self.text(field) else { return Ok(None) };
+        text.split(PLUS).map(|part| self.parse(field, part, places)).sum::<Result<_, _>>().map(Some)
+    }
+
+    fn parse(&self, field: Field, text: &str, places: u8) -> Result<i128, RowProblem> {
         let (sign, text) =
             text.strip_prefix(['-', '\u{2212}']).map_or((1, text), |rest| (-1, rest));
         let text = if field == Field::DiscountPercent { text.trim_end_matches('%') } else { text };
@@ -107,7 +119,7 @@ impl<'a> Row<'a> {
         // Further decimals are allowed, but a number without them is not shortened.
         let needed = if field.is_amount() { places.min(self.decimals) } else { 0 };
         let value = number::fixed(text, self.form.options.decimal, needed..=places);
-        Ok(Some(sign * i128::from(value.map_err(|detail| self.problem(field, detail))?)))
+        Ok(sign * i128::from(value.map_err(|detail| self.problem(field, detail))?))
     }
 
     /// An amount with a sign, in the minor unit times ten to the power of `places`.
@@ -181,7 +193,7 @@ pub(super) fn of_order<'a, T: PartialEq>(
     for row in filled.filter(|row| has_zero || row.text(field) != first.text(field)) {
         if has_zero || read(row, field)? != value {
             let mut detail = format!("differs from line {} of the same order", first.line);
-            if matches!(field, Field::Total | Field::Tax | Field::Discount) {
+            if matches!(field, Field::Total | Field::Tax | Field::Discount | Field::Shipping) {
                 detail += &format!("; if it is that of a line, map it to line_{}", field.name());
             }
             return Err(row.problem(field, detail));
@@ -213,8 +225,8 @@ pub(super) fn is_tax_included(rows: &[Row<'_>]) -> Result<Option<bool>, RowProbl
     }
     of_order(rows, Field::TaxIncluded, |row, field| {
         match row.text(field).unwrap_or_default().to_ascii_lowercase().as_str() {
-            "true" | "yes" | "1" => Ok(Some(true)),
-            "false" | "no" | "0" => Ok(Some(false)),
+            "true" | "yes" | "y" | "1" => Ok(Some(true)),
+            "false" | "no" | "n" | "0" => Ok(Some(false)),
             _ => Err(row.problem(field, "must be true or false")),
         }
     })

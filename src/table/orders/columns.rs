@@ -1,7 +1,7 @@
 //! The columns of a table of order lines.
 //!
-//! The exports of Pygmy, Shopify and Etsy are recognized by their whole header. In another table a
-//! name is taken only if it has one meaning. For one with several, the user is asked.
+//! The exports of known programs are recognized by their whole header. In another table a name is
+//! taken only if it has one meaning. For one with several, the user is asked.
 
 use crate::{
     currency::split_name,
@@ -42,6 +42,10 @@ pub(super) enum Field {
     LineDiscount,
     LineTax,
     LineTotal,
+    /// What all units of a line cost before its discount.
+    LineSubtotal,
+    LineShipping,
+    LineShippingDiscount,
     Discount,
     Shipping,
     Tax,
@@ -53,7 +57,7 @@ pub(super) enum Field {
 
 /// Each field in the order of [`Field`]: its name, and the folded names with that meaning alone.
 #[rustfmt::skip]
-pub(super) const FIELDS: [(Field, &str, &[&str]); 36] = [
+pub(super) const FIELDS: [(Field, &str, &[&str]); 39] = [
     (Field::Order, "order", &[
         "orderid", "ordernumber", "orderno", "invoice", "invoiceno", "invoicenumber", "invoiceid",
         "bestellnummer", "auftragsnummer", "rechnungsnummer",
@@ -88,6 +92,9 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 36] = [
     (Field::LineDiscount, "line_discount", &[]),
     (Field::LineTax, "line_tax", &[]),
     (Field::LineTotal, "line_total", &["extendedprice"]),
+    (Field::LineSubtotal, "line_subtotal", &[]),
+    (Field::LineShipping, "line_shipping", &[]),
+    (Field::LineShippingDiscount, "line_shipping_discount", &[]),
     (Field::Discount, "discount", &["orderdiscount"]),
     (Field::Shipping, "shipping", &["freight", "shippingcost", "versandkosten"]),
     (Field::Tax, "tax", &["ordertax"]),
@@ -100,8 +107,8 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 36] = [
 /// Names with several meanings, the likeliest first. They are asked about unless another column has
 /// the likeliest one. Without any meaning, a column is only known in an export of Pygmy.
 const UNCLEAR: [(&[&str], &[&str]); 7] = [
-    (&["price", "preis"], &["unit_price", "line_total"]),
-    (&["amount", "betrag"], &["line_total", "unit_price", "total"]),
+    (&["price", "preis"], &["unit_price", "line_total", "line_subtotal"]),
+    (&["amount", "betrag"], &["line_total", "line_subtotal", "unit_price", "total"]),
     (&["total", "summe"], &["total", "line_total"]),
     (&["discount", "rabatt"], &["discount_rate", "discount_percent", "line_discount", "discount"]),
     (&["tax", "vat", "mwst"], &["tax", "line_tax"]),
@@ -117,13 +124,13 @@ const AMOUNT_WORDS: [(&[&str], &[&str]); 5] = [
         &["line_discount", "discount", "discount_rate", "discount_percent"],
     ),
     (&["tax", "vat", "gst", "mwst", "steuer"], &["tax", "line_tax"]),
-    (&["shipping", "freight", "delivery", "postage", "versand"], &["shipping"]),
+    (&["shipping", "freight", "delivery", "postage", "versand"], &["shipping", "line_shipping"]),
     (&["total", "gesamt"], &["total", "line_total"]),
 ];
 /// The other parts of such names, the longer ones first.
-const BESIDE_AMOUNTS: &str = "shipping percent applied amount charge betrag kosten order price \
-                              value grand gross sales summe preis total line item cart cost paid \
-                              rate fee net amt es s";
+const BESIDE_AMOUNTS: &str = "andhandling promotion collected shipping percent applied amount \
+                              charge betrag kosten order price value grand gross sales summe preis \
+                              total line item cart cost paid rate fee net amt es s";
 
 /// The columns of Shopify's export of orders. Its `Discount Amount` includes those of the lines.
 const SHOPIFY: [(&str, Field); 15] = [
@@ -155,6 +162,40 @@ const ETSY: [(&str, Field); 8] = [
     ("ordershipping", Field::Shipping),
     ("orderdelivery", Field::Shipping),
     ("ordersalestax", Field::Tax),
+];
+
+/// The columns of Amazon's reports of orders. Each amount is that of the whole line.
+const AMAZON: [(&str, Field); 13] = [
+    ("amazonorderid", Field::Order),
+    ("purchasedate", Field::PlacedAt),
+    ("buyeremail", Field::Customer),
+    ("quantitypurchased", Field::Quantity),
+    ("quantityshipped", Field::Quantity),
+    ("itemprice", Field::LineSubtotal),
+    ("itempromotiondiscount", Field::LineDiscount),
+    ("shippingprice", Field::LineShipping),
+    ("giftwrapprice", Field::LineShipping),
+    ("shippromotiondiscount", Field::LineShippingDiscount),
+    ("itemtax", Field::LineTax),
+    ("shippingtax", Field::LineTax),
+    ("giftwraptax", Field::LineTax),
+];
+
+/// The columns of eBay's report of orders.
+const EBAY: [(&str, Field); 13] = [
+    ("ordernumber", Field::Order),
+    ("saledate", Field::PlacedAt),
+    ("buyerusername", Field::Customer),
+    ("itemtitle", Field::Title),
+    ("customlabel", Field::Sku),
+    ("quantity", Field::Quantity),
+    ("soldfor", Field::UnitPrice),
+    ("shippingandhandling", Field::Shipping),
+    ("postageandpackaging", Field::Shipping),
+    ("postageandhandling", Field::Shipping),
+    ("sellercollectedtax", Field::Tax),
+    ("ebaycollectedtax", Field::Tax),
+    ("totalprice", Field::Total),
 ];
 
 impl Field {
@@ -265,6 +306,8 @@ pub(super) enum Source {
     Pygmy,
     Shopify,
     Etsy,
+    Amazon,
+    Ebay,
     Other,
 }
 
@@ -277,9 +320,23 @@ impl Source {
             Self::Shopify
         } else if ["saledate", "itemname", "itemtotal", "ordersalestax"].iter().all(has) {
             Self::Etsy
+        } else if ["purchase-date", "item-price"]
+            .iter()
+            .all(|it| names.iter().any(|name| name == it))
+        {
+            // Only the hyphens tell these from the names in a table with unit prices.
+            Self::Amazon
+        } else if ["salesrecordnumber", "ordernumber", "itemtitle", "soldfor"].iter().all(has) {
+            Self::Ebay
         } else {
             Self::Other
         }
+    }
+
+    /// Whether several columns can have this field, so that their amounts add up.
+    pub(super) fn adds_up(self, field: Field) -> bool {
+        field == Field::LineShipping
+            || matches!((self, field), (Self::Amazon, Field::LineTax) | (Self::Ebay, Field::Tax))
     }
 
     fn meaning(self, name: &str) -> Option<Use> {
@@ -290,6 +347,8 @@ impl Source {
             Self::Pygmy => Use::parse(name),
             Self::Shopify => listed(&SHOPIFY),
             Self::Etsy => listed(&ETSY).or_else(|| Use::of_certain(name)),
+            Self::Amazon => listed(&AMAZON).or_else(|| Use::of_certain(name)),
+            Self::Ebay => listed(&EBAY),
             Self::Other => Use::of_certain(name),
         }
     }
@@ -311,7 +370,11 @@ impl Columns {
         let source = Source::of(names);
         let mapped: Vec<_> = names.iter().filter_map(|name| Some(map.get(name)??.field)).collect();
         let all = names.iter().map(|name| {
-            let own = || source.meaning(name).filter(|one| !mapped.contains(&one.field));
+            let own = || {
+                source
+                    .meaning(name)
+                    .filter(|one| source.adds_up(one.field) || !mapped.contains(&one.field))
+            };
             (name.clone(), map.get(name).unwrap_or_else(own))
         });
         let all: Vec<_> = all.collect();
@@ -346,7 +409,10 @@ impl Columns {
     /// would say that they do.
     pub(super) fn unsettled_tax(&self) -> Option<(&str, &'static str)> {
         let is_settled = self.has(Field::Total) || self.has(Field::TaxIncluded);
-        if is_settled || self.includes_tax() || self.source != Source::Other {
+        if is_settled
+            || self.includes_tax()
+            || !matches!(self.source, Source::Other | Source::Amazon)
+        {
             return None;
         }
         let (column, tax) = self.find(Field::Tax).or_else(|| self.find(Field::LineTax))?;

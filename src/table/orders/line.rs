@@ -56,6 +56,11 @@ pub(super) fn read<'a>(row: &'a Row<'a>) -> Result<Line<'a>, RowProblem> {
                 price < 0 || given.is_some_and(i128::is_negative),
             )
         }
+        None if given.is_none() && row.form.columns.has(Field::LineSubtotal) => {
+            let all = row.needed(Field::LineSubtotal, row.amount(Field::LineSubtotal, 0)?)?;
+            let total = (all.abs() * (FINE - rate) + FINE / 2) / FINE - discount;
+            ((all.abs() + units - 1) / units, total, all < 0)
+        }
         None => {
             let total = row.needed(Field::UnitPrice, given)?;
             ((total.abs() + discount + units - 1) / units, total.abs(), total < 0)
@@ -83,6 +88,19 @@ pub(super) fn read<'a>(row: &'a Row<'a>) -> Result<Line<'a>, RowProblem> {
         is_returned: quantity < 0,
         is_credit: is_negative || quantity < 0,
     })
+}
+
+/// The shipping that the lines of an order have together, less its discounts.
+pub(super) fn shipping(rows: &[Row<'_>]) -> Result<Option<i128>, RowProblem> {
+    let mut sum = None;
+    for row in rows {
+        for (field, sign) in [(Field::LineShipping, 1), (Field::LineShippingDiscount, -1)] {
+            if let Some(cents) = row.amount(field, 0)? {
+                *sum.get_or_insert(0) += sign * cents.abs();
+            }
+        }
+    }
+    Ok(sum)
 }
 
 /// Some files mark a return in both its quantity and its price. In others the two signs cancel, and

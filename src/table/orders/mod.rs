@@ -13,6 +13,7 @@ mod dates;
 mod exported;
 mod groups;
 mod line;
+mod marketplaces;
 mod questions;
 mod refunds;
 #[cfg(test)]
@@ -30,13 +31,16 @@ pub use self::{
     refunds::{net_and_tax, total_cents},
 };
 use self::{
-    cells::{Form, SEPARATOR},
+    cells::{Form, PLUS, SEPARATOR},
     columns::{Columns, FIELDS, Field, Source},
     dates::DateSurvey,
 };
 use crate::{
     DecimalMark, Refusal,
     cells::{Cell, Kind},
+    closing,
+    examples::Examples,
+    folded,
     marks::unmarked,
     number::DecimalMarks,
     records::{self, Record},
@@ -88,16 +92,26 @@ pub fn read(
     mut take: impl FnMut(&str, OrderRow),
 ) -> Result<OrderBuilder, Refusal> {
     let (mut table, mut rows) = (None::<Table>, 0u64);
+    let (map, mut examples, mut is_clear) = (&options.map.0, Examples::default(), true);
     let known =
         |cells: &[Cell<'_>]| cells.iter().filter(|one| options.map.knows(&one.text)).count();
     let note = records::read(file, u64::MAX, options.encoding, &known, &mut |line, record| {
         let row = match (record, &mut table) {
+            (record, Some(table)) if !is_clear => match record {
+                Record::Cells(cells) if table.is_closing(cells) || examples.note(cells) => None,
+                _ => return questions::check(&table.columns, map, &examples),
+            },
             (Record::Unreadable(detail), _) => Some(Err(detail.to_owned())),
             (Record::Json(json), _) => Some(exported::row(json)),
-            (Record::Cells(cells), Some(table)) => table.row(cells).transpose(),
+            (Record::Cells(cells), Some(table)) => {
+                examples.note(cells);
+                table.row(line, cells).transpose()
+            }
             (Record::Cells(cells), None) => {
                 let names: Vec<_> = cells.iter().map(|cell| short(&cell.text)).collect();
-                table = Some(Table::new(questions::read(&names, &options.map.0)?));
+                let columns = Columns::new(&names, map);
+                is_clear = questions::check(&columns, map, &examples).is_ok();
+                table = Some(Table::new(columns));
                 None
             }
         };
@@ -108,12 +122,24 @@ pub fn read(
         }
         Ok(())
     })?;
+    let mut notes = Vec::from_iter(note);
+    if let Some(table) = &table {
+        questions::check(&table.columns, map, &examples)?;
+        if table.has_line_tax {
+            questions::check_tax(&table.columns, map, &examples)?;
+        }
+        notes.extend(table.first_closing_line.map(closing::note));
+        let void = Some(table.void_rows).filter(|rows| *rows > 0);
+        notes.extend(
+            void.map(|rows| format!("{rows} cancelled rows were no sales, and were left out.")),
+        );
+    }
     if rows == 0 {
         return Err(Refusal::malformed("The file has no orders."));
     }
     let store_decimals = options.currency_decimals;
     let form = table.map(|table| table.into_form(options)).transpose()?;
-    Ok(OrderBuilder::new(form, note, store_decimals))
+    Ok(OrderBuilder::new(form, notes, store_decimals))
 }
 
 fn unreadable(line: u64, detail: &str) -> Refusal {
@@ -125,8 +151,12 @@ fn unreadable(line: u64, detail: &str) -> Refusal {
 /// A table during the first pass.
 struct Table {
     columns: Columns,
-    /// For each field, the position of its column.
-    places: [Option<usize>; FIELDS.len()],
+    folded_names: Vec<String>,
+    first_closing_line: Option<u64>,
+    void_rows: u64,
+    has_line_tax: bool,
+    /// For each field, the positions of its columns.
+    places: [Vec<usize>; FIELDS.len()],
     is_exact: bool,
     marks: DecimalMarks,
     dates: DateSurvey,
@@ -135,28 +165,64 @@ struct Table {
 impl Table {
     fn new(columns: Columns) -> Self {
         let place = |field| {
-            columns.all.iter().position(|(_, used)| used.is_some_and(|used| used.field == field))
+            let has_field = |at: &usize| columns.all[*at].1.is_some_and(|used| used.field == field);
+            (0..columns.all.len()).filter(has_field).collect()
         };
         let places = FIELDS.map(|(field, ..)| place(field));
         let (marks, dates) = (DecimalMarks::default(), DateSurvey::default());
-        Self { is_exact: columns.is_exact(), columns, places, marks, dates }
+        Self {
+            is_exact: columns.is_exact(),
+            folded_names: columns.all.iter().map(|(name, _)| folded(name)).collect(),
+            first_closing_line: None,
+            void_rows: 0,
+            has_line_tax: false,
+            columns,
+            places,
+            marks,
+            dates,
+        }
     }
 
-    /// The order number and the values of a row; `None` for an empty one.
-    fn row(&mut self, cells: &[Cell<'_>]) -> Result<Option<(String, String)>, String> {
+    /// Whether a row is a sum below the orders, or a remark below that sum.
+    fn is_closing(&self, cells: &[Cell<'_>]) -> bool {
+        let has_digits = |field: Field| {
+            let cell = self.places[field as usize].first().and_then(|at| cells.get(*at));
+            cell.is_some_and(|cell| cell.text.contains(char::is_numeric))
+        };
+        let is_sold = has_digits(Field::Order) && has_digits(Field::Quantity);
+        let is_remark = || cells.iter().skip(1).all(|cell| cell.text.is_empty());
+        !is_sold && (closing::is_closing(cells) || self.first_closing_line.is_some() && is_remark())
+    }
+
+    /// The order number and the values of a row; `None` if it is part of no order.
+    fn row(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<Option<(String, String)>, String> {
         let (count, width) = (cells.len(), self.columns.all.len());
         let filled = cells.iter().rposition(|cell| !cell.text.is_empty()).map_or(0, |at| at + 1);
         if filled == 0 {
             return Ok(None);
         }
+        if self.is_closing(cells) {
+            self.first_closing_line.get_or_insert(line);
+            return Ok(None);
+        }
         if count < width || filled > width {
             return Err(format!("has {count} cells, and the header has {width}"));
         }
+        let Some(cells) = marketplaces::adapt(self.columns.source, &self.folded_names, cells)
+        else {
+            self.void_rows += 1;
+            return Ok(None);
+        };
         let mut values = String::new();
-        for ((field, ..), place) in FIELDS.iter().zip(self.places) {
-            if let Some(place) = place {
-                self.push_value(&mut values, *field, &cells[place])?;
+        for (field, ..) in FIELDS {
+            let start = values.len();
+            for nth in 0..self.places[field as usize].len() {
+                let cell = &cells[self.places[field as usize][nth]];
+                values.extend((values.len() > start && !cell.text.is_empty()).then_some(PLUS));
+                self.push_value(&mut values, field, cell)?;
             }
+            self.has_line_tax |=
+                field == Field::LineTax && values[start..].contains(|c| matches!(c, '1'..='9'));
             values.push(SEPARATOR);
         }
         match values.split(SEPARATOR).nth(Field::Order as usize) {

@@ -1,18 +1,25 @@
-//! The questions about the header of a table of order lines, each with its likeliest answer.
+//! The questions about the header of a table of order lines. An import of orders cannot be taken
+//! back, so no amount or quantity is guessed.
 
 use super::columns::{Columns, Field, Source, Use, meanings};
 use crate::{
     Refusal,
-    advice::{Advice, Question, likeliest},
+    advice::{Advice, Question, likeliest, quoted},
+    examples::Examples,
     folded, listed,
     map::{Map, Target},
+    number,
 };
 
 /// An order needs one field of each list. Beside a field are parts of names that may mean it.
 const NEEDED: [&[(Field, &str)]; 5] = [
     &[(Field::PlacedAt, "saledate orderdate transactiondate purchasedate date datum created time")],
     &[(Field::Quantity, "quantit qty units numberofitems menge anzahl stuck")],
-    &[(Field::UnitPrice, "price preis itemcost"), (Field::LineTotal, "netsales sales revenue")],
+    &[
+        (Field::UnitPrice, "price preis itemcost soldfor"),
+        (Field::LineTotal, "sales revenue"),
+        (Field::LineSubtotal, "subtotal"),
+    ],
     &[
         (Field::Sku, "sku artikelnr barcode"),
         (Field::Title, "title productname itemname product artikel"),
@@ -21,131 +28,153 @@ const NEEDED: [&[(Field, &str)]; 5] = [
     &[(Field::Order, "orderid ordern transactionid transactionn receipt invoice beleg bestell")],
 ];
 
-/// The forms of the discount on a line. A file with two of them shows one discount twice.
-const LINE_DISCOUNTS: [&str; 3] = ["line_discount", "discount_rate", "discount_percent"];
+/// What the user chooses with a field.
+const EXPLAINED: [(&str, &str); 17] = [
+    ("quantity", "the sold units"),
+    ("unit_price", "the price of one unit"),
+    ("line_subtotal", "all units of the line, before its discount"),
+    ("line_total", "all units of the line, after its discount"),
+    ("total", "what the customer paid for the whole order"),
+    ("discount_rate", "a share of the line, like 0.15"),
+    ("discount_percent", "a percentage of the line, like 15"),
+    ("line_discount", "an amount off the line"),
+    ("discount", "an amount off the whole order"),
+    ("included_tax", "the tax of the order, and the prices include the tax"),
+    ("tax", "the tax of the order, which is added to the prices"),
+    ("included_line_tax", "the tax of the line, and the prices include the tax"),
+    ("line_tax", "the tax of the line, which is added to the prices"),
+    ("shipping", "the shipping of the whole order"),
+    ("line_shipping", "the shipping of the line, which adds up"),
+    ("refunded", "what was refunded for the whole order"),
+    ("", "something else, or already part of another column"),
+];
+
 /// Parts of names that are about the delivery or the payment, and not about the sale.
 const AFTER_SALE: &str = "ship deliver due versand liefer";
+/// Parts of names whose numbers are not the price of a line.
+const NO_PRICE: &str = "number nummer record date order tax shipping fee discount";
+/// The most columns that are offered for a missing field.
+const CHOICES_MAX: usize = 4;
 
-/// Reads a header. Errors: a name is unclear, two columns have one meaning, or one is missing.
-pub(super) fn read(names: &[String], map: &Map<Use>) -> Result<Columns, Refusal> {
-    let columns = Columns::new(names, map);
-    let questions = ask(&columns, map);
+/// Errors: a name is unclear, two columns have one meaning, or one is missing.
+pub(super) fn check(columns: &Columns, map: &Map<Use>, examples: &Examples) -> Result<(), Refusal> {
+    let questions = ask(columns, map, examples);
     if questions.is_empty() {
-        return Ok(columns);
+        return Ok(());
     }
-    let mut advice = Advice::new(questions, map, |map| ask(&Columns::new(names, map), map));
-    let answered = Columns::new(names, &advice.map);
-    let Some((column, field)) = answered.unsettled_tax().filter(|_| !advice.pairs.is_empty())
-    else {
-        return Err(Refusal::malformed(advice.message("--map ")));
-    };
-    let added = advice.quoted();
-    advice.pairs.retain(|(other, _)| other != column);
-    advice.pairs.push((column.to_owned(), field));
-    Err(Refusal::malformed(format!(
-        "{} No column shows whether the prices include the tax. If they do, check and add --map \
-         {}. If the tax is added to them, use --map {added}.",
-        advice.questions(),
-        advice.quoted(),
-    )))
+    let names: Vec<_> = columns.all.iter().map(|(name, _)| name.clone()).collect();
+    let advice = Advice::new(questions, map, |map| ask(&Columns::new(&names, map), map, examples));
+    Err(Refusal::malformed(advice.message("\n", "--map ")))
 }
 
-fn ask(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
+/// Errors: the file is Amazon's, whose prices include the tax in some countries and reports only.
+pub(super) fn check_tax(
+    columns: &Columns,
+    map: &Map<Use>,
+    examples: &Examples,
+) -> Result<(), Refusal> {
+    let tax = columns.unsettled_tax().filter(|_| columns.source == Source::Amazon);
+    let name = tax.map(|(name, _)| name).filter(|name| map.get(name).is_none());
+    let place = columns.all.iter().position(|(other, _)| Some(&**other) == name);
+    name.zip(place).map_or(Ok(()), |(name, at)| {
+        Err(Refusal::malformed(choices(name, &examples.show(at, name), &["line_tax"])))
+    })
+}
+
+/// A column with its values, and a line for each of these fields.
+fn choices(name: &str, shown: &str, fields: &[&str]) -> String {
+    let offered =
+        EXPLAINED.iter().filter(|(it, _)| fields.contains(&it.trim_start_matches("included_")));
+    offered.fold(format!("What is {shown}? Add"), |text, (field, meaning)| {
+        format!("{text}\n  --map {} if it is {meaning}", quoted(&format!("{name}={field}")))
+    })
+}
+
+fn ask(columns: &Columns, map: &Map<Use>, examples: &Examples) -> Vec<Question> {
     let names: Vec<String> = columns.all.iter().map(|(name, _)| folded(name)).collect();
     let mut questions: Vec<_> = map.missing(&names).map(Question::not_in_file).collect();
     let has_column = |field: &str| Use::parse(field).is_some_and(|one| columns.has(one.field));
-    let has_rate = columns.all.iter().any(|(name, _)| is_discount_rate(name));
+    let (mut open, mut offered) = (Vec::new(), Vec::new());
     for (place, (name, meaning)) in columns.all.iter().enumerate() {
-        if let Some(Use { field, .. }) = meaning {
-            let mut earlier = columns.all[..place].iter();
-            let first = earlier.find(|(_, other)| other.is_some_and(|one| one.field == *field));
-            questions.extend(first.map(|(first, _)| Question::twice(first, name, field.name())));
-        } else if columns.source == Source::Other
-            && map.get(name).is_none()
-            && let Some(fields) = meanings(name)
-            && fields.first().is_some_and(|first| !has_column(first))
-        {
-            let is_taken =
-                |field: &str| has_column(field) || questions.iter().any(|one| one.guesses(field));
-            let has_price =
-                names.iter().any(|name| name.contains("price") || name.contains("preis"))
-                    || is_taken("unit_price")
-                    || is_taken("line_total");
-            let field = guess(name, fields, has_price).map(|field| match field {
-                "discount_rate" if !is_discount_rate(name) && (has_rate || has_unit(name)) => {
-                    "line_discount"
-                }
-                _ => field,
-            });
-            let has_discount = LINE_DISCOUNTS.into_iter().any(is_taken);
-            let field = field.filter(|field| {
-                !(is_taken(field) || has_discount && LINE_DISCOUNTS.contains(field))
-            });
-            let question = Question::new(format!("{name:?} can be {}.", fields.join(" or ")));
-            questions.push(question.guess(name, field.unwrap_or_default()));
+        let (shown, is_open) = (examples.show(place, name), map.get(name).is_none());
+        let is_asked = |fields: &&[&str]| fields.first().is_some_and(|first| !has_column(first));
+        let unclear = meanings(name).filter(|_| is_open && columns.source == Source::Other);
+        match (meaning, unclear.filter(is_asked)) {
+            (Some(Use { field, .. }), _) => {
+                questions.extend(ask_if_twice(columns, place, *field, examples));
+                open.extend((is_open && *field == Field::Time).then_some((place, &**name)));
+            }
+            (None, Some(fields @ ["sku", ..])) => {
+                let question = Question::new(format!("{shown} can be {}.", fields.join(" or ")));
+                questions
+                    .push(question.guess(name, if offered.contains(&"sku") { "" } else { "sku" }));
+                offered.push("sku");
+            }
+            (None, Some(fields)) => {
+                let free = fields.iter().copied().filter(|field| !has_column(field));
+                let free: Vec<_> = free.chain([""]).collect();
+                questions.push(Question::choice(choices(name, &shown, &free)));
+                offered.extend(free);
+            }
+            (None, None) => open.extend((is_open && !name.is_empty()).then_some((place, &**name))),
         }
     }
     // An answer may supply a field that is missing now.
     if !questions.iter().any(Question::has_guess) {
-        questions.extend(ask_for_needed(columns, map));
+        questions.extend(ask_for_needed(columns, open, &offered, examples));
     }
     questions
 }
 
-fn is_discount_rate(name: &str) -> bool {
-    meanings(name).is_some_and(|fields| fields.contains(&"discount_rate"))
-        && (name.contains('%') || likeliest(&[name], "percent rate").is_some())
-}
-
-/// Whether a name has more than words, as `Discount ($)` has.
-fn has_unit(name: &str) -> bool {
-    name.contains(|c: char| !c.is_alphabetic() && !c.is_whitespace())
-}
-
-/// The likeliest of the fields that a name can mean. `None`: it is likelier to mean none.
-fn guess(name: &str, fields: &[&'static str], has_price: bool) -> Option<&'static str> {
-    let says = |parts| likeliest(&[name], parts).is_some();
-    let find = |wanted: fn(&str) -> bool| fields.iter().copied().find(|field| wanted(field));
-    let first = fields.first().copied();
-    if name.contains('%') || says("percent") {
-        find(|field| field.ends_with("_percent"))
-    } else if says("shipping") {
-        // A discount or a tax on the shipping is usually part of another column.
-        find(|field| field == "shipping")
-    } else if says("rate") {
-        find(|field| field.ends_with("_rate"))
-    } else if says("line item") || first == Some("total") && !has_price && !says("order grand") {
-        find(|field| field.starts_with("line_")).or(first)
-    } else if says("order cart") {
-        find(|field| !field.contains('_'))
-    } else {
-        first
+/// Asks about a column whose field an earlier one has, too.
+fn ask_if_twice(
+    columns: &Columns,
+    place: usize,
+    field: Field,
+    examples: &Examples,
+) -> Option<Question> {
+    let mut earlier = columns.all[..place].iter();
+    let first = earlier.position(|(_, other)| other.is_some_and(|one| one.field == field));
+    let both = [first.filter(|_| !columns.source.adds_up(field))?, place];
+    let [one, other] = both.map(|at| &*columns.all[at].0);
+    if one == other || !field.is_number() {
+        return Some(Question::twice(one, other, field.name()));
     }
+    let [first, second] = both.map(|at| examples.show(at, &columns.all[at].0));
+    let [one, other] = [one, other].map(|name| quoted(&format!("{name}=")));
+    Some(Question::choice(format!(
+        "Which column has the {}? Add\n  --map {other} for {first}\n  --map {one} for {second}",
+        field.name()
+    )))
 }
 
-fn ask_for_needed(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
-    let open = columns.all.iter().filter(|(name, meaning)| {
-        meaning.is_none_or(|one| one.field == Field::Time)
-            && map.get(name).is_none()
-            && !name.is_empty()
-    });
-    let mut open: Vec<&str> = open.map(|(name, _)| name.as_str()).collect();
+/// `open`: the columns without a meaning or a question. `offered`: the fields of other questions.
+fn ask_for_needed(
+    columns: &Columns,
+    mut open: Vec<(usize, &str)>,
+    offered: &[&str],
+    examples: &Examples,
+) -> Vec<Question> {
     let missing = NEEDED.iter().filter(|any| any.iter().all(|(field, _)| !columns.has(*field)));
     let (mut questions, mut unknown) = (Vec::new(), Vec::new());
-    for any in missing {
-        let is_of_sale = |name: &&str| likeliest(&[name], AFTER_SALE).is_none();
-        let of_sale: Vec<_> = open.iter().copied().filter(is_of_sale).collect();
-        let find = |parts| likeliest(&of_sale, parts).or_else(|| likeliest(&open, parts));
-        match any.iter().find_map(|(field, parts)| Some((field.name(), find(parts)?))) {
-            Some((field, name)) => {
-                let text = format!("No column is known for {field}, which may be {name:?}.");
-                questions.push(Question::new(text).guess(name, field));
-                open.retain(|other| *other != name);
-            }
-            None => unknown.push(any[0].0.name()),
+    for any in missing.filter(|any| !offered.contains(&any[0].0.name())) {
+        let fields: Vec<_> = any.iter().map(|(field, _)| field.name()).collect();
+        let before = questions.len();
+        if any[0].0.is_number() {
+            let fitting = open.extract_if(.., |(at, name)| may_have(any, name, examples.of(*at)));
+            let texts = fitting.map(|(at, name)| choices(name, &examples.show(at, name), &fields));
+            questions.extend(texts.take(CHOICES_MAX).map(Question::choice));
+        } else if let Some((field, name)) = guess(any, &open) {
+            let text = format!("No column is known for {field}, which may be {name:?}.");
+            questions.push(Question::new(text).guess(name, field));
+            open.retain(|(_, other)| *other != name);
+        }
+        if questions.len() == before && !fields.iter().any(|field| offered.contains(field)) {
+            unknown.push(fields[0]);
         }
     }
     if let Some(first) = unknown.first() {
+        let open: Vec<_> = open.iter().map(|(_, name)| *name).collect();
         let remedy = match open.is_empty() {
             true => "Add each to the file".to_owned(),
             false => format!("Map each like COLUMN={first}, to one of {}", listed(&open)),
@@ -154,4 +183,27 @@ fn ask_for_needed(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
         questions.push(Question::new(format!("No column is known for {unknown}. {remedy}.")));
     }
     questions
+}
+
+/// Whether the name and the values of a column fit one of these numeric fields.
+fn may_have(any: &[(Field, &str)], name: &str, values: &[String]) -> bool {
+    let says = |parts| likeliest(&[name], parts).is_some();
+    let is_named = any.iter().any(|(_, parts)| says(parts))
+        && values.iter().map(|value| value.contains(char::is_numeric)).max() != Some(false);
+    match any[0].0.is_amount() {
+        true => {
+            is_named && says("price preis")
+                || !says(NO_PRICE) && (is_named || values.iter().any(|it| number::is_amount(it)))
+        }
+        false => is_named && !says("price"),
+    }
+}
+
+/// The likeliest column for one of these fields.
+fn guess<'a>(any: &[(Field, &str)], open: &[(usize, &'a str)]) -> Option<(&'static str, &'a str)> {
+    let all: Vec<_> = open.iter().map(|(_, name)| *name).collect();
+    let is_of_sale = |name: &&str| likeliest(&[name], AFTER_SALE).is_none();
+    let of_sale: Vec<_> = all.iter().copied().filter(is_of_sale).collect();
+    let find = |parts| likeliest(&of_sale, parts).or_else(|| likeliest(&all, parts));
+    any.iter().find_map(|(field, parts)| Some((field.name(), find(parts)?)))
 }

@@ -14,7 +14,7 @@ use super::{
     cells::{Row, is_tax_included, json, of_order, text, time},
     columns::{Field, Source},
     exported,
-    line::{Line, SALE_DURATION_MAX},
+    line::{self, Line, SALE_DURATION_MAX},
 };
 use crate::short;
 
@@ -76,7 +76,8 @@ pub(super) fn add_credit_note(
     let of_lines = lines.iter().filter_map(|line| line.sold.tax_cents).map(i128::from).sum();
     let (tax, total) = (tax?.unwrap_or(of_lines), total?);
     let goods: i128 = lines.iter().map(|line| i128::from(line.total_cents)).sum();
-    let net = goods + shipping?.unwrap_or(0) - discount?.unwrap_or(0);
+    let net = goods + shipping?.unwrap_or(0) + line::shipping(rows)?.unwrap_or(0)
+        - discount?.unwrap_or(0);
     let is_included = is_tax_included(rows)?.unwrap_or(total == Some(net));
     let cents = if is_included { net } else { net + tax };
     if total.is_some_and(|total| total != cents) {

@@ -101,7 +101,7 @@ fn unclear_columns_are_asked_about() {
                 10250,1996-07-08 00:00:00.000,51,42.40,35,0.15,65.83,NULL\n\
                 10250,1996-07-08 00:00:00.000,65,7.70,25,0.15,65.83,NULL\n";
     let asked = refusal(file, "");
-    assert!(asked.contains("--map 'productID=sku,discount=discount_rate'"), "{asked}");
+    assert!(asked.contains("--map 'productID=sku';") && asked.contains("\"discount\" (0.15)"));
     let order = &orders(file, "productID=item,discount=discount_rate,shipRegion=label")[0];
     // 163.625 is rounded up.
     let lines = json!([
@@ -285,10 +285,11 @@ fn no_usual_amount_is_left_out_unasked() {
     let asked = refusal(&format!("{HEAD},{names},Shipping Address,Tax ID,Private\n"), "");
     let map = "Discount Amount=line_discount,Tax Amount=tax,Shipping Fee=shipping,\
                Total Amount=total,Refund Amount=refunded";
-    assert!(asked.contains(&format!("--map '{map}'")), "{asked}");
+    assert!(map.split(',').all(|pair| asked.contains(&format!("--map '{pair}' if"))), "{asked}");
+    assert!(!asked.contains("Check and add"), "{asked}");
 }
 
-/// One run names all problems, and its map leaves none.
+/// One run names all problems, and offers the pairs that leave none.
 #[test]
 fn pasted_map_reads_the_file() {
     for (header, row, expected) in [
@@ -313,7 +314,7 @@ fn pasted_map_reads_the_file() {
     ] {
         let file = format!("{header}\n{row}");
         let asked = refusal(&file, "");
-        assert!(asked.contains(&format!("--map '{expected}'")), "{asked}");
+        assert!(expected.split(',').all(|pair| asked.contains(pair)), "{asked}");
         let order = &orders(&file, &expected.replace("'\\''", "'"))[0];
         assert!(order.is_object(), "{order}");
     }
@@ -402,18 +403,58 @@ fn other_readings_are_those_of_the_sale() {
 }
 
 #[test]
-fn advice_takes_one_discount_and_date_of_sale() {
-    for (columns, cells) in [
-        ("date,Discount %,Discount Amount", "10,0.50"),
-        ("date,Discount,Discount %", "0.50,10"),
-        ("date,Discount (€)", "0.50"),
-        ("Time,Ship Date,line_discount", "2025-04-02,0.50"),
+fn advice_takes_date_of_sale() {
+    let file = "order,sku,quantity,unit_price,Time,Ship Date\n1,A,1,5,2025-03-03,2025-04-02";
+    let order = &orders(file, refusal(file, "").split('\'').nth(1).unwrap())[0];
+    assert_eq!(order["placed_at"], "2025-03-03T00:00:00Z");
+}
+
+fn totals(file: &str, map: &str) -> Vec<i128> {
+    let total = |order| total_cents(&serde_json::from_value(order).unwrap());
+    orders(file, map).into_iter().map(total).collect()
+}
+
+#[test]
+fn each_offered_map_books_its_amount() {
+    for (columns, cells, expected) in [
+        ("Sales Record Number,Paid,line_discount", "7,30.00,5", &[8500, 2500, 3000][..]),
+        ("unit_price,Promotion discount", "10,0.50", &[1500, 2985, 2950, 2950, 3000]),
+        ("unit_price,VAT", "10,2", &[3000, 3200, 3000, 3200, 3000]),
+        ("unit_price,Price each", "10,20", &[3000, 6000]),
     ] {
-        let file = format!("order,sku,quantity,unit_price,{columns}\n1,A,1,5,2025-03-03,{cells}");
-        let order = &orders(&file, refusal(&file, "").split('\'').nth(1).unwrap())[0];
-        let found = json!([order["placed_at"], order["lines"][0]["discount_cents"]]);
-        assert_eq!(found, json!(["2025-03-03T00:00:00Z", 50]), "{columns}");
+        let file = format!("order,date,sku,quantity,{columns}\n1,2025-03-03,A,3,{cells}");
+        let asked = refusal(&file, "");
+        let found = asked.split('\'').skip(1).step_by(2).flat_map(|map| totals(&file, map));
+        assert_eq!(found.collect::<Vec<_>>(), expected, "{asked}");
     }
+}
+
+#[test]
+fn amazon_amounts_are_those_of_lines() {
+    let file = "amazon-order-id,purchase-date,order-status,sku,quantity,item-price,shipping-price,\
+                item-promotion-discount,ship-promotion-discount,item-tax,shipping-tax\n\
+                1,2025-05-06,Shipped,A,3,30.00,4.00,,,,\n2,2025-05-06,Shipped,A,1,40.00,,5.00,,,\n\
+                3,2025-05-06,Shipped,A,3,10.00,2.00,,,,\n3,2025-05-06,Shipped,B,1,5,2.00,,-1,,\n\
+                4,2025-05-06,Cancelled,A,0,,,,,,\n6,2025-05-06,Cancelled,B,0,9,,,,,\n";
+    assert_eq!(totals(file, ""), [3400, 3500, 1800]);
+    let taxed = format!("{file}5,2025-05-06,Shipped,A,1,10.00,5.00,,,1.00,0.50\n");
+    let asked = refusal(&taxed, "");
+    let found = asked.split('\'').skip(1).step_by(2).map(|map| totals(&taxed, map)[3]);
+    assert_eq!(found.collect::<Vec<_>>(), [1500, 1650]);
+}
+
+#[test]
+fn ebay_report_has_summaries_and_closing_lines() {
+    let file = ",,,\nSales Record Number,Order Number,Item Title,Quantity,Sold For,\
+                Shipping And Handling,eBay Collected Tax,Total Price,Sale Date,\
+                eBay Collected Tax Included in Total\n\
+                1,1-1,Vase,2,10.00,5.00,1.60,26.60,May-06-25,Yes\n\
+                2,1-2,,2,28.00,3.00,2.00,33.00,May-06-25,Yes\n\
+                2,1-2,Cap,1,13.00,,0.90,,May-06-25,\n2,1-2,Mug,1,15.00,,1.10,,May-06-25,\n\
+                3,,Pin,1,4.00,0,0.30,4.00,May-06-25,No\n\n3,record(s) downloaded,\nSeller ID : s1";
+    assert_eq!(totals(file, ""), [2660, 3300, 400]);
+    assert!(orders(file, "")[2].get("tax_cents").is_none());
+    assert_eq!(totals(&format!("{HEAD}\n1,2025-03-03,TOTAL,2,5\nTotal,,,2,10"), ""), [1000]);
 }
 
 #[test]

@@ -12,6 +12,7 @@ pub(super) const LISTINGS: Profile = Profile {
     signs: &["title", "price", "currencycode", "quantity", "tags", "variation1values materials"],
     roles: &[(Role::Currency, None, "currencycode"), (Role::Children, None, "variationvalues")],
     fields: &[],
+    inherits: false,
     keep: |_, _| {},
     complete,
 };

@@ -19,6 +19,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Role::SalePrice, None, "specialprice"),
     ],
     fields: &[(Field::Stock, "qty")],
+    inherits: false,
     keep,
     complete,
 };

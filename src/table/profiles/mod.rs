@@ -4,20 +4,26 @@
 //! Names are written as [`folded`](crate::folded) returns them, separated by spaces.
 //! One that ends with `*` is the beginning of a name.
 
+mod ebay;
 mod etsy;
 mod magento;
 mod products;
 mod row;
 mod shopify;
 #[cfg(test)]
+mod table_tests;
+#[cfg(test)]
 mod tests;
 mod tills;
+mod variants;
+mod vendure;
 mod wix;
 mod woocommerce;
 
 pub(crate) use self::{
     products::Products,
     row::{Remark, SourceRow},
+    variants::{LastProduct, SharedTitles},
 };
 use crate::fields::Field;
 
@@ -34,6 +40,8 @@ pub(crate) struct Profile {
     pub(crate) roles: &'static [(Role, Option<Field>, &'static str)],
     /// Its own names of fields. They rank above the usual ones, and an earlier entry above a later.
     pub(crate) fields: &'static [(Field, &'static str)],
+    /// Whether a variant takes what it leaves empty from the product above it.
+    pub(crate) inherits: bool,
     /// Keeps a product that other rows refer to. It sees the sample before any row is completed.
     pub(crate) keep: fn(&SourceRow<'_>, &mut Products),
     /// Rewrites a row so that it has the fields of one item. Errors: why the row is refused.
@@ -121,10 +129,29 @@ const TABLE: Profile = Profile {
     name: "table",
     origin: Origin::Unknown,
     signs: &[],
-    roles: &[(Role::Currency, None, "currency currencycode wahrung devise moneda valuta")],
+    roles: &[
+        (Role::Currency, None, "currency currencycode wahrung devise moneda valuta"),
+        (
+            Role::Choice,
+            Some(Field::Title),
+            "option optionvalue optionvalues variant variante size color colour große grosse farbe \
+             taille couleur talla maat kleur",
+        ),
+        (
+            Role::Location,
+            None,
+            "location locationname locationid warehouse warehouseid bin shelf store storeid outlet \
+             branch room lagerort lagerplatz standort filiale emplacement ubicacion \
+             almacen locatie",
+        ),
+    ],
     fields: &[],
+    inherits: true,
     keep: |_, _| {},
-    complete: |_, _| Ok(Content::Item),
+    complete: |row, _| {
+        row.name_choices();
+        Ok(Content::Item)
+    },
 };
 
 /// A table with the names of the interface.
@@ -135,7 +162,7 @@ const LEGACY: Profile =
     Profile { name: "legacy", origin: Origin::Own, fields: &[(Field::Price, "cost")], ..TABLE };
 
 /// The shops, in the order in which they are tried.
-pub(crate) const SHOPS: [&Profile; 8] = [
+pub(crate) const SHOPS: [&Profile; 11] = [
     &shopify::INVENTORY,
     &shopify::PRODUCTS,
     &woocommerce::PRODUCTS,
@@ -144,9 +171,17 @@ pub(crate) const SHOPS: [&Profile; 8] = [
     &tills::LIGHTSPEED,
     &wix::PRODUCTS,
     &etsy::LISTINGS,
+    &tills::LOYVERSE,
+    &ebay::LISTINGS,
+    &vendure::PRODUCTS,
 ];
 
 impl Profile {
+    /// Whether any person or program may have written such a table.
+    pub(crate) fn is_generic(&self) -> bool {
+        self.signs.is_empty()
+    }
+
     /// The profile of a folded header. `is_own`: it has only the names of the interface.
     pub(crate) fn of(is_own: bool, folded: &[String]) -> &'static Self {
         let has = |list: &str| folded.iter().any(|name| is_in(list, name));

@@ -105,6 +105,13 @@ impl<'a> SourceRow<'a> {
         self.all(Role::Choice).filter(|text| !["", "Default Title"].contains(text)).collect()
     }
 
+    /// Divides a cell such as `M|Red` into its choices.
+    pub(super) fn split_choices(&mut self) {
+        let all = self.choices().into_iter().flat_map(|text| text.split('|'));
+        self.roles.retain(|(role, _)| *role != Role::Choice);
+        self.roles.extend(all.map(|text| (Role::Choice, text.trim())));
+    }
+
     /// The handle with the options, which identifies a variation in all exports.
     pub(super) fn variant(&self) -> String {
         let parts = self.role(Role::Handle).into_iter().chain(self.choices());

@@ -27,6 +27,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Field::Price, "variantprice"),
         (Field::Stock, "variantinventoryqty inventoryquantity"),
     ],
+    inherits: false,
     keep,
     complete,
 };
@@ -47,6 +48,7 @@ pub(super) const INVENTORY: Profile = Profile {
         (Field::Stock, "onhandcurrent onhand"),
         (Field::Stock, "available availablenoteditable"),
     ],
+    inherits: false,
     keep: |_, _| {},
     complete: complete_inventory,
 };

@@ -11,7 +11,7 @@ const WOOCOMMERCE: &str = "ID,Type,SKU,Name,Published,In stock?,Stock,Regular pr
                            Parent,Attribute 1 value(s),Attribute 2 value(s)\n";
 
 /// The rows with the switches that are off, and the notes.
-fn items(file: &str, map: &str) -> (Vec<String>, String) {
+pub(super) fn items(file: &str, map: &str) -> (Vec<String>, String) {
     let options = Options { map: ColumnMap::parse(map).unwrap(), ..options() };
     let (rows, notes) = read(file.as_bytes(), options).unwrap();
     let items = rows.iter().zip(shown(&rows)).map(|(row, mut text)| {

@@ -1,4 +1,4 @@
-//! The catalogs of Square and of Lightspeed Retail (X-Series, formerly Vend). Each row is a whole
+//! The catalogs of Square, Loyverse and Lightspeed Retail (X-Series, formerly Vend). Each row is a
 //! variation, with a column for the stock of each location.
 
 use super::{Content, Origin, Products, Profile, Remark, Role, SourceRow};
@@ -19,6 +19,7 @@ pub(super) const SQUARE: Profile = Profile {
         (Field::Topic, "categories category"),
         (Field::Topic, "reportingcategory"),
     ],
+    inherits: false,
     keep: |_, _| {},
     complete: complete_square,
 };
@@ -39,8 +40,27 @@ pub(super) const LIGHTSPEED: Profile = Profile {
         (Role::Unused, None, "id"),
     ],
     fields: &[(Field::Topic, "productcategory"), (Field::Topic, "type")],
+    inherits: false,
     keep: |_, _| {},
     complete: complete_lightspeed,
+};
+
+pub(super) const LOYVERSE: Profile = Profile {
+    name: "loyverse",
+    origin: Origin::Shop,
+    signs: &["handle", "soldbyweight vendidoporpeso"],
+    roles: &[
+        (Role::Handle, None, "handle"),
+        (Role::Choice, Some(Field::Title), "optionvalue opcionvalor"),
+        (Role::Children, None, "skuofincludeditem refdelcomponente"),
+        (Role::Count, Some(Field::Stock), "instock* eninventario*"),
+        (Role::Tracked, Some(Field::TrackStock), "trackstock seguirelinventario"),
+        (Role::Published, Some(Field::Active), "availableforsale* disponiblesparalaventa*"),
+    ],
+    fields: &[(Field::Sku, "ref"), (Field::Price, "price* defaultprice precio*")],
+    inherits: true,
+    keep: |_, _| {},
+    complete: complete_loyverse,
 };
 
 const PART: Remark = Remark {
@@ -56,13 +76,25 @@ fn complete_square(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, Str
     if row.text(Field::Sku).is_empty() && row.field(Field::Id).is_none() {
         row.use_title_as_sku();
     }
-    // The clerk enters such a price at each sale.
-    if row.text(Field::Price).eq_ignore_ascii_case("variable") {
-        row.set(Field::Price, "");
-    }
+    clear_variable_price(row);
     row.set_active(row.says(Role::Status, "n"));
     row.set_tracked(row.all(Role::Count).map(|count| !count.is_empty()).max());
     Ok(Content::Item)
+}
+
+/// The clerk enters such a price at each sale.
+fn clear_variable_price(row: &mut SourceRow<'_>) {
+    if row.text(Field::Price).eq_ignore_ascii_case("variable") {
+        row.set(Field::Price, "");
+    }
+}
+
+fn complete_loyverse(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, String> {
+    let content = complete_lightspeed(row, products)?;
+    clear_variable_price(row);
+    let stores = row.all(Role::Published).filter(|text| !text.is_empty());
+    row.set_active(stores.map(|text| text.eq_ignore_ascii_case("y")).max());
+    Ok(content)
 }
 
 fn complete_lightspeed(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, String> {
@@ -71,6 +103,6 @@ fn complete_lightspeed(row: &mut SourceRow<'_>, _: &Products) -> Result<Content,
         return Ok(Content::NoItem);
     }
     row.name_choices();
-    row.set_tracked(row.says(Role::Tracked, "1 true"));
+    row.set_tracked(row.says(Role::Tracked, "1 true y"));
     Ok(Content::Item)
 }

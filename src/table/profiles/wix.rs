@@ -17,6 +17,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Role::SalePrice, None, "discountvalue"),
     ],
     fields: &[(Field::Topic, "collection")],
+    inherits: false,
     keep,
     complete,
 };

@@ -40,6 +40,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Role::Backorders, None, "backordersallowed lieferruckstandeerlaubt"),
     ],
     fields: &[(Field::Stock, "stock bestand lager inventario voorraad")],
+    inherits: false,
     keep,
     complete,
 };

@@ -154,7 +154,7 @@ fn read(
     });
     bar.finish_and_clear();
     let mut builder = builder.map_err(|refusal| {
-        CommandError::usage(format!("{} Nothing was imported.", refusal.detail))
+        CommandError::usage(format!("{}\nNothing was imported.", refusal.detail))
     })?;
     let rows = written.and_then(|()| rows.finish()).map_err(cannot_sort)?;
     let bar = progress(Some(report.rows), "sorting", "{human_pos}/{human_len} rows");

@@ -1,0 +1,58 @@
+//! Recognizes delivery notes and count sheets, for which an import is the wrong command.
+
+use super::{Columns, TableColumn};
+use crate::{
+    advice::{Question, quoted},
+    fields::Field,
+    profiles::Origin,
+    quantities::Units,
+};
+
+/// The advice for a file whose units may have arrived, or may have been counted.
+pub const STOCK_COMMANDS: &str = "If this file is a delivery, pygmy receive FILE --reference NOTE \
+                                  adds its units. If it is a count, pygmy count FILE sets them. \
+                                  Unlike an import, both leave titles and prices alone.";
+
+impl Columns {
+    /// What the name of the stock's column says.
+    pub(super) fn stock_units(&self) -> Option<Units> {
+        Units::of(&self.feeding("/stock").next()?.name)
+    }
+
+    /// The columns with such units that have no meaning so far, and their places.
+    pub(super) fn with_units(&self, units: Units) -> impl Iterator<Item = (usize, &TableColumn)> {
+        let open =
+            (0..).zip(&self.all).filter(|(_, it)| it.is_open() && it.values.fit(Field::Stock));
+        open.filter(move |(_, it)| {
+            self.profile.origin != Origin::Shop && Units::of(&it.name) == Some(units)
+        })
+    }
+
+    /// [`STOCK_COMMANDS`], if the file looks like one of theirs.
+    pub(super) fn stock_commands(&self) -> Option<String> {
+        let units: Vec<_> = self.all.iter().filter_map(|column| Units::of(&column.name)).collect();
+        let (has_price, has_topic) = (self.has("/price_cents"), self.has("/topic"));
+        let is_scanned = self.all.len() <= 2 && self.all.iter().all(|it| it.feeds().is_none());
+        let looks_so = is_scanned
+            || units.iter().any(|units| match units {
+                Units::Counted | Units::Delivered => true,
+                Units::Plain => !has_price || !has_topic,
+                Units::OnHand => !has_price,
+                Units::Other => false,
+            });
+        (looks_so && self.profile.is_generic()).then(|| STOCK_COMMANDS.to_owned())
+    }
+
+    /// Stops a delivery note, whose names and prices are those of the supplier.
+    pub(super) fn ask_about_delivery(&self) -> Option<Question> {
+        let is_stock_list = self.stock_units() == Some(Units::OnHand);
+        let (_, column) = self.with_units(Units::Delivered).next().filter(|_| !is_stock_list)?;
+        let mut text = format!("{} has delivered units, which an import cannot add.", column.shown);
+        if !["/title", "/price_cents", "/stock"].iter().any(|field| self.has(field)) {
+            return Some(Question::new(text));
+        }
+        let map = quoted(&format!("{}=", column.name));
+        text += &format!(" If the file is no delivery, add map={map}.");
+        Some(Question::choice(text).guess(&column.name, ""))
+    }
+}
