@@ -165,7 +165,7 @@ async fn contradicting_rows_are_refused_by_line() {
     let file = "id,sku,title,topic,price,stock\n,B-7,Saddle,Bicycle,49.00,3\n\
                 ,B-7,Bar tape,Bicycle,9.00,40\n,B-7,Saddle,Bicycle,49.00,3\n\
                 ,B-7,Saddle,Bicycle,49.00,0\n9,,Bell,Bicycle,1,10\n9,,Bell,Bicycle,1,0\n";
-    for (query, created) in [("?dry_run=true", 2), ("", 2), ("?stock=set", 0)] {
+    for (query, created) in [("?dry_run=true", 2), ("", 2), ("", 0)] {
         let reply = report(&store.send(import(query, file)).await);
         let counts = ["created", "replaced", "unchanged", "refused"].map(|name| &reply[name]);
         assert_eq!(json!(counts), json!([created, 0, 3 - created, 3]), "{reply}");
@@ -176,6 +176,28 @@ async fn contradicting_rows_are_refused_by_line() {
     }
     let item = store.item(4).await;
     assert_eq!((&item["title"], &item["stock"]), (&json!("Saddle"), &json!(3)));
+}
+
+#[tokio::test]
+async fn refused_row_keeps_stock_of_its_item() {
+    let store = Store::start().await;
+    for (file, refused, stock) in [
+        ("id,stock\n1,2\n1,10\n", 2, 10),
+        ("id,stock\n1,2\n1,x\n", 2, 10),
+        ("id,Location,Quantity\n1,Shop,6\n1,Back room,6\n", 0, 12),
+    ] {
+        let reply = report(&store.send(import("?stock=set", file)).await);
+        assert_eq!([&reply["refused"], &store.item(1).await["stock"]], [refused, stock], "{reply}");
+    }
+}
+
+#[tokio::test]
+async fn unused_stock_points_to_receive_and_count() {
+    let store = Store::start().await;
+    for file in ["id,Quantity\n1,12\n", "id,title,topic,price,stock\n1,T,A,1,12\n"] {
+        let reply = report(&store.send(import("", file)).await);
+        assert_eq!(reply["notes"], json!([pygmy_table::STOCK_COMMANDS]));
+    }
 }
 
 #[tokio::test]

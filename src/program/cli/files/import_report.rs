@@ -74,9 +74,12 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
     let mut notes = Vec::from_iter(columns(report));
     notes.extend(report.notes.iter().map(|note| with_flags(note)));
     if report.stock_kept > 0 {
+        // Any other table may be a delivery, whose units must not replace the stock.
+        let is_export =
+            report.source.as_deref().is_some_and(|it| !["table", "pygmy"].contains(&it));
+        let advice = if is_export { " --stock set takes it from the file." } else { "" };
         notes.push(format!(
-            "The stock of {} items differs from the file and was left as it is. --stock set takes \
-             it from the file.",
+            "The stock of {} items differs from the file and was left as it is.{advice}",
             report.stock_kept
         ));
     }

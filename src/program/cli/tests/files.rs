@@ -44,6 +44,7 @@ async fn import_sends_length_and_shows_report() {
     assert!(ran.out.starts_with("3 rows: 1 would be created"), "{}", ran.out);
     assert!(ran.out.contains("Tee") && ran.out.contains("9.50"), "{}", ran.out);
     assert!(ran.out.contains("12.34") && ran.out.ends_with("and 4 more changes"), "{}", ran.out);
+    assert!(!ran.error.contains("--stock set"), "{}", ran.error);
     for words in [
         "Source: table\n  id from Nr\n  no column for stock, sku\n",
         "Read as windows-1252.",

@@ -37,7 +37,7 @@ use pygmy_storage::{
     disk::level::{SHIPPING_FLAGS, STOCK_AND_MONEY},
     model::{Currency, ImportStock, PutItemsRow},
 };
-use pygmy_table::{HeaderReport, ItemColumns};
+use pygmy_table::{HeaderReport, ItemColumns, STOCK_COMMANDS};
 use tokio::sync::mpsc;
 
 pub use self::read::{ParsedItems, parse_items};
@@ -62,7 +62,7 @@ const GROUP_ENTRIES_MAX: usize = 4;
 const PROBLEM_CHARS_MAX: usize = 200;
 /// The note about a table that creates items and has no column for their stock.
 const WITHOUT_STOCK: &str = "No column has the stock, so new items have 0 units. To set it, \
-                             import a table with the columns sku and stock, and with stock=set.";
+                             give pygmy count a table with the columns sku and quantity.";
 
 /// The rows of one log entry.
 #[derive(Default)]
@@ -128,10 +128,11 @@ impl Problems {
         be named `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
         before decimals, also as xlsx or packed with gzip, and so are the exports of Shopify, \
-        WooCommerce, Magento, Square, Lightspeed, Wix and Etsy. If a column may be a field and its \
-        name is not certain, the import is refused with `columns` and the `map` that decides. \
-        A row without an `id` applies to the item with its `sku`, or creates an item. With \
-        `(none)=topic` in `map`, or with unknown columns, new items need no topic. Otherwise \
+        WooCommerce, Magento, Square, Lightspeed, Loyverse, Wix, Etsy, eBay and Vendure. If a \
+        column may be a field and its name is not certain, the import is refused with `columns` \
+        and the possible values of `map`. A row without an `id` applies to the item with its \
+        `sku`, or creates an item. With a stock, with unknown columns, or with `(none)=topic` in \
+        `map`, new items need no topic. Otherwise \
         a table without the column `title` or `topic` changes existing items \
         only, and only the fields that it has, for example `sku,price_cents`. Invalid rows are \
         skipped and reported; all others are stored when the reply arrives. Of several rows with \
@@ -245,6 +246,10 @@ async fn run(
     let HeaderReport { source, columns, fields_without_column } = file.header;
     if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {
         report.notes.push(WITHOUT_STOCK.to_owned());
+    }
+    let may_be_delivery = report.stock_kept > 0 && ["table", "pygmy"].contains(&source);
+    if may_be_delivery && !report.notes.iter().any(|note| note == STOCK_COMMANDS) {
+        report.notes.push(STOCK_COMMANDS.to_owned());
     }
     report.source = Some(source.to_owned());
     (report.columns, report.fields_without_column) = (columns, fields_without_column);

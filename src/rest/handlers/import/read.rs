@@ -6,7 +6,7 @@ use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::model::{Metadata, PutItemsRow};
+use pygmy_storage::model::{ImportStock, Metadata, PutItemsRow};
 use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, SHIPPING_LEFT_OUT, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
@@ -40,11 +40,14 @@ pub(super) async fn read(
     permit: Arc<OwnedSemaphorePermit>,
 ) -> File {
     let preview_max = if options.dry_run { IMPORT_PREVIEW_ROWS } else { 0 };
-    read_table(options.table.clone(), preview_max, length, body, groups, Some(permit)).await
+    let sets_stock = options.stock == ImportStock::Set;
+    read_table(options.table.clone(), sets_stock, preview_max, length, body, groups, Some(permit))
+        .await
 }
 
 async fn read_table(
     options: pygmy_table::Options,
+    sets_stock: bool,
     preview_max: usize,
     length: Option<u64>,
     body: &mut BodyDataStream,
@@ -56,6 +59,7 @@ async fn read_table(
         body,
         bytes_left: bytes_max,
         bytes_max,
+        sets_stock,
         ignores_shipping: options.map.ignores_shipping(),
         has_dropped_shipping: false,
         count: 0,
@@ -101,7 +105,7 @@ pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
         entries
     };
     let (file, entries) =
-        tokio::join!(read_table(options, 0, None, &mut body, groups, None), collect);
+        tokio::join!(read_table(options, false, 0, None, &mut body, groups, None), collect);
     let refusal = file.result.err().map(|error| error.to_problem().detail);
     ParsedItems { entries, problems: file.problems.reported, notes: file.notes, refusal }
 }
@@ -111,6 +115,8 @@ struct Parser<'a> {
     body: &'a mut BodyDataStream,
     bytes_left: u64,
     bytes_max: u64,
+    /// Whether the rows replace the stock of existing items.
+    sets_stock: bool,
     /// Whether the store lacks `requires_shipping`, which profiles and JSON set without a column.
     ignores_shipping: bool,
     has_dropped_shipping: bool,
@@ -187,7 +193,11 @@ impl Parser<'_> {
             };
             self.count += 1;
             let line = row.line;
-            match rows::parse(row, file) {
+            let parsed = rows::parse(row, file).and_then(|values| match self.sets_stock {
+                true => rows::check_stock(line, &values, file).map(|()| values),
+                false => Ok(values),
+            });
+            match parsed {
                 Ok(values) => self.add(line, values, file.has_foreign_numbers()),
                 Err(problem) => self.problems.add(|| problem),
             }

@@ -20,6 +20,17 @@ pub fn parse(row: Row, file: &Reader) -> Result<ItemValues, RowProblem> {
         .map_err(|Fault { column, detail }| RowProblem { line, pointer: column, detail })
 }
 
+/// Refuses a row if another one has another stock for its item, or an invalid one. Either may be
+/// only a part of the units, and would make orders wait.
+pub(super) fn check_stock(line: u64, values: &ItemValues, file: &Reader) -> Result<(), RowProblem> {
+    let Some([one, other]) = file.contradiction(values) else { return Ok(()) };
+    let detail = format!(
+        "lines {one} and {other} differ in the stock of this item, so it stays as it is; keep one \
+         row with the sum, or let pygmy count FILE add them up"
+    );
+    Err(RowProblem { line, pointer: file.column_name("/stock").to_owned(), detail })
+}
+
 /// The values of a JSON object on this line. The column of a fault is a JSON pointer.
 fn json_values(json: &[u8], line: u64) -> Result<ItemValues, Fault> {
     parse_json_in_file::<ItemFileRow>(json, line)
