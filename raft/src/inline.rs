@@ -80,6 +80,7 @@ pub fn purchase(number: u64, items: u64) -> Proposal {
             customer: Some("ada".to_owned()),
             ..PlaceOrder::default()
         }),
+        author: Default::default(),
     }
 }
 

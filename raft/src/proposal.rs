@@ -4,8 +4,8 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 use pygmy_storage::{
-    disk::{Added, Level, level::DETAILED_REFUSALS},
-    model::{Applied, Command, KeyClaim, Order},
+    disk::{Added, Level, Since, level::DETAILED_REFUSALS},
+    model::{Applied, Author, Command, KeyClaim, Order},
 };
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,10 @@ pub struct Proposed {
     pub key: Option<KeyClaim>,
     /// The command.
     pub command: Command,
+    /// The token that has sent it.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub author: Author,
 }
 
 /// The data of a log entry: an encoded [`pygmy_storage::model::Proposal`]. It stays encoded from

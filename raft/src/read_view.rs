@@ -390,7 +390,7 @@ mod tests {
     /// Applies entries that each change something, and publishes them as one batch.
     fn apply_batch(read_views: &ReadViews, entries: u64) {
         let command = Command::SetPolicy(Policy::default());
-        let proposal = Proposal { stamp_ms: 1, key: None, command };
+        let proposal = Proposal { stamp_ms: 1, key: None, command, author: Default::default() };
         for _ in 0..entries {
             let mut head = read_views.head().unwrap();
             let index = head.next();

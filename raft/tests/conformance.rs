@@ -299,7 +299,8 @@ async fn apply_waits_for_checkpoints_of_long_titles() {
     let commands =
         (1..=100).map(item).map(Command::PutItem).chain(vec![Command::PlaceOrder(order); 400]);
     let entries = (0..).zip(commands).map(|(index, command)| {
-        let data = Proposal { stamp_ms: 1, key: None, command }.encode();
+        let data =
+            Proposal { stamp_ms: 1, key: None, command, author: Default::default() }.encode();
         Entry { log_id: id(1, index), payload: Payload::Normal(EntryData(data.into())) }
     });
     machine.apply(entries_stream(entries.collect())).await.unwrap();

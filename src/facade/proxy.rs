@@ -86,10 +86,11 @@ pub(super) async fn forward(
         let request = UpstreamRequest::forward(endpoint, parts, Bytes::new(), &core.via);
         return Box::pin(import(core, request, body)).await;
     }
-    let Some(_budget) = reserve_body(core, parts, &body) else {
+    let limit = endpoint.body_limit(core.settings.body_limit);
+    let Some(_budget) = reserve_body(core, parts, &body, limit) else {
         return operation.refuse(overloaded("has reached its limit of memory for request bodies"));
     };
-    let body = match read_body(core, body).await {
+    let body = match read_body(core, body, limit).await {
         Ok(body) => body,
         Err(error) => return operation.refuse(error),
     };
@@ -161,8 +162,12 @@ impl Permits {
 
 /// Reserves memory for a body: as much as `Content-Length` says, or the longest allowed body
 /// without it. `None` if the budget is exhausted.
-fn reserve_body(core: &Core, parts: &Parts, body: &Body) -> Option<OwnedSemaphorePermit> {
-    let limit = core.settings.body_limit;
+fn reserve_body(
+    core: &Core,
+    parts: &Parts,
+    body: &Body,
+    limit: usize,
+) -> Option<OwnedSemaphorePermit> {
     let length = parts.headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok());
     let length = match length.and_then(|text| text.parse().ok()) {
         Some(length) => limit.min(length),
@@ -174,8 +179,7 @@ fn reserve_body(core: &Core, parts: &Parts, body: &Body) -> Option<OwnedSemaphor
 }
 
 /// Buffers the body of a request, which may have to be sent several times.
-async fn read_body(core: &Core, body: Body) -> Result<Bytes, ApiError> {
-    let limit = core.settings.body_limit;
+async fn read_body(core: &Core, body: Body, limit: usize) -> Result<Bytes, ApiError> {
     let too_large = || {
         let detail = format!("The request body is longer than {limit} bytes. Send a shorter one.");
         Err(ApiError::new(Code::TooLarge, detail))

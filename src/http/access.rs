@@ -2,7 +2,7 @@
 
 use http::{HeaderMap, header::AUTHORIZATION};
 use jiff::Timestamp;
-use pygmy_client::api::Identity;
+use pygmy_client::api::{Identity, Scope};
 
 use crate::{
     endpoints::Endpoint,
@@ -40,7 +40,9 @@ pub fn has_expired(client: &Identity) -> bool {
 /// Checks that the scopes of a client allow an endpoint.
 pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError> {
     let [scope, narrow @ ..] = endpoint.scopes else { return Ok(()) };
-    if client.scopes.contains(scope) || client.narrow_scopes.iter().any(|one| narrow.contains(one))
+    if client.scopes.contains(scope)
+        || client.channel_only && narrow.contains(&Scope::Channel)
+        || client.narrow_scopes.iter().any(|one| narrow.contains(one))
     {
         return Ok(());
     }

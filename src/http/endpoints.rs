@@ -97,7 +97,12 @@ pub enum Mark {
     Private,
     /// It changes an object with a version. Other writes refuse an `If-Match` with versions.
     Versioned,
+    /// Its body may list a whole shelf.
+    Sheet,
 }
+
+/// Enough for 10,000 rows with titles and prices.
+const SHEET_BYTES_MAX: usize = 2 << 20;
 
 impl Endpoint {
     /// The scope that a token needs, unless it has a narrow one; `None` if no token is needed.
@@ -119,5 +124,10 @@ impl Endpoint {
     pub fn paths(&self) -> impl Iterator<Item = &'static str> + use<> {
         let bare = self.path.strip_suffix('/').filter(|bare| !bare.is_empty());
         bare.into_iter().chain([self.path])
+    }
+
+    /// The most bytes of its body, in a server with this limit.
+    pub fn body_limit(&self, usual: usize) -> usize {
+        if self.is(Mark::Sheet) { usual.max(SHEET_BYTES_MAX) } else { usual }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{
     sync::Arc,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 
 use axum::{
@@ -11,22 +11,24 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::{StreamExt, future::BoxFuture};
-use http::{HeaderMap, header::VIA};
+use http::HeaderMap;
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
-    access::{SECRET_PREFIX, authorize, bearer, unauthenticated},
+    access::{authorize, bearer, unauthenticated},
     audit::{AuditRecord, is_audited},
     endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
     refuse,
 };
-use pygmy_raft::{credentials::SecretProof, node::Freshness, proposal::WriteError};
-use pygmy_storage::model::{Token, TokenHash};
+use pygmy_raft::{node::Freshness, proposal::WriteError};
+use pygmy_storage::model::TokenHash;
 
 use crate::{
     errors::{check_divergence, write_error},
-    node_api::Api,
-    render::time,
+    node_api::{
+        Api,
+        clients::{Client, SECRET_NAME, find, valid_token},
+    },
 };
 
 /// The time in which this replica must catch up before it calls a token unknown.
@@ -34,9 +36,6 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Lets scanners for leaked secrets recognize a token.
 pub(super) const TOKEN_PREFIX: &str = "pygmy_";
-
-/// The name of a client that knows the cluster secret. No token can have it.
-const SECRET_NAME: &str = "(cluster secret)";
 
 /// The interval of checks whether this replica has recovered.
 const RECOVERY_POLL: Duration = Duration::from_millis(10);
@@ -138,9 +137,6 @@ async fn await_requirement(api: &Api, headers: &HeaderMap) -> Result<(), ApiErro
     Ok(())
 }
 
-/// A client, and the hash of its token.
-type Client = (Arc<Identity>, Option<TokenHash>);
-
 /// The client of a request.
 pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Client, ApiError> {
     let mut found = find(api, headers);
@@ -182,48 +178,8 @@ fn is_checkout(client: &Identity) -> bool {
     client.narrow_scopes.contains(&Scope::Checkout)
 }
 
-/// The scopes of a token that this version knows.
-pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
-    token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
-}
-
 fn anonymous() -> Client {
     (Arc::new(Identity::new(None, Scope::ALL)), None)
-}
-
-fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
-    let secret = bearer(headers)?;
-    if let Some(proof) = secret.strip_prefix(SECRET_PREFIX) {
-        // Not through a facade, which more clients can reach than the members.
-        let is_valid =
-            !headers.contains_key(VIA) && api.node.accepts_proof(SecretProof::from_hex(proof)?);
-        let client = || Arc::new(Identity::new(Some(SECRET_NAME.into()), Scope::ALL));
-        return is_valid.then(|| (client(), None));
-    }
-    let hash = TokenHash::of(secret);
-    let token = valid_token(api, &hash)?;
-    Some((identity(api, hash, token), Some(hash)))
-}
-
-/// The client with a valid token. It is derived once for each record of a token.
-fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
-    if let Some((derived_from, client)) = api.identities.get(&hash)
-        && Arc::ptr_eq(&derived_from, &token)
-    {
-        return client;
-    }
-    let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
-    client.expires_at = token.expires_ms.map(time);
-    let client = Arc::new(client);
-    api.identities.insert(hash, (token, Arc::clone(&client)));
-    client
-}
-
-/// A token that has not expired. The wall clock decides, because log time stands still while the
-/// cluster is idle.
-fn valid_token(api: &Api, hash: &TokenHash) -> Option<Arc<Token>> {
-    let is_ahead = |ms| SystemTime::now() < UNIX_EPOCH + Duration::from_millis(ms);
-    api.node.read_views().token(hash).filter(|token| token.expires_ms.is_none_or(is_ahead))
 }
 
 /// Aborts a feed or a download when its token is revoked or expires, and one

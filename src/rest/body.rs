@@ -68,10 +68,20 @@ fn acquire(api: &Api, bytes: usize) -> Result<OwnedSemaphorePermit, ApiError> {
 /// Reads a body of at most `body_limit_bytes`, after it is unpacked. If the announced length is
 /// greater, nothing is read, so that a client that waits for `100 Continue` sends no body.
 pub(super) async fn read(api: &Api, request: &Parts, body: Body) -> Result<Bytes, ApiError> {
+    read_up_to(api, request, body, api.settings.body_limit_bytes).await
+}
+
+/// The same for a route with a limit of its own.
+pub(super) async fn read_up_to(
+    api: &Api,
+    request: &Parts,
+    body: Body,
+    bytes_max: usize,
+) -> Result<Bytes, ApiError> {
     if body.is_end_stream() {
         return Ok(Bytes::new());
     }
-    let bytes_max = api.settings.body_limit_bytes;
+
     let too_large = || {
         let detail = format!("The body is larger than the limit of {bytes_max} bytes.");
         ApiError::new(Code::TooLarge, detail)

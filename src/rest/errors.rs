@@ -167,6 +167,12 @@ fn detail(rejection: &Rejection) -> String {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
         Rejection::ReferenceTaken { .. } => " The sale is booked already.",
+        Rejection::AlreadyBooked(()) => " Nothing was changed.",
+        Rejection::BookedOtherwise { .. } => {
+            " Nothing was changed. Book the correction with another reference."
+        }
+        Rejection::Time(_) => " Check the clock and the time zone. Nothing was changed.",
+        Rejection::RefundUnclear { .. } => " Give the amount as `refund_cents`.",
         Rejection::RefundRequired { .. } => " Refund the payment.",
         Rejection::LineNotCancellable { .. } => " Shipped units need a return.",
         Rejection::WrongState(WrongState::NothingToRefund { .. }) => {
@@ -260,7 +266,15 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             let error = ApiError::new(Code::Invalid, detail).line(*line as usize);
             error.error(format!("/lines/{line}"), rejection.to_string())
         }
-        Rejection::ReferenceTaken { .. } => problem::added(AddedCode::REFERENCE_TAKEN, detail),
+        Rejection::BookedOtherwise { item, .. } => {
+            ApiError::new(Code::WrongState, detail).item(*item)
+        }
+        Rejection::Time(why) => {
+            ApiError::new(Code::Invalid, detail).error("/happened_at", why.to_string())
+        }
+        Rejection::ReferenceTaken { .. } | Rejection::AlreadyBooked(()) => {
+            problem::added(AddedCode::REFERENCE_TAKEN, detail)
+        }
         Rejection::RefundRequired { lines, .. } => {
             let error = problem::added(AddedCode::REFUND_REQUIRED, detail);
             let lines: Vec<_> = lines.iter().map(line_problem).collect();
@@ -311,7 +325,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::TooManyReturns { .. } | Rejection::Token(_) | Rejection::RegistryFull { .. } => {
             ApiError::new(Code::WrongState, detail)
         }
-        Rejection::RefundTooHigh { .. } => {
+        Rejection::RefundTooHigh { .. } | Rejection::RefundUnclear { .. } => {
             ApiError::new(Code::Invalid, detail).error("/refund_cents", rejection.to_string())
         }
         Rejection::MetadataTooLarge { .. } => {

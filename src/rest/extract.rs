@@ -15,7 +15,10 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{model::LogTimeMs, query::LedgerCursor};
+use pygmy_storage::{
+    model::{LogTimeMs, SourceFilter},
+    query::LedgerCursor,
+};
 use pygmy_table::locate_error;
 use serde::de::DeserializeOwned;
 
@@ -74,7 +77,7 @@ impl<T: DeserializeOwned + Default> FromRequest<Api> for OptionalJson<T> {
 }
 
 /// Refuses a body that has none of these media types. The error names the first one.
-fn check_content_type(headers: &HeaderMap, types: &[&str]) -> Result<(), ApiError> {
+pub(super) fn check_content_type(headers: &HeaderMap, types: &[&str]) -> Result<(), ApiError> {
     let given = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let essence = given.split(';').next().unwrap_or_default().trim();
     if types.iter().any(|kind| essence.eq_ignore_ascii_case(kind)) {
@@ -413,6 +416,21 @@ impl Params {
                 Err(ApiError::new(Code::Malformed, detail).errors(self.errors))
             }
         }
+    }
+
+    /// The parameters `actor` and `channel`.
+    pub(super) fn source(&mut self) -> SourceFilter {
+        let mut filter = SourceFilter::default();
+        [filter.actor, filter.channel] =
+            ["actor", "channel"].map(|name| self.form_field(name).map(Into::into));
+        filter
+    }
+
+    /// The parameters `from` and `to`, with their `time_zone`.
+    pub(super) fn period(&mut self) -> (std::ops::Range<LogTimeMs>, TimeZone) {
+        let zone = self.time_zone();
+        let from_ms = self.time_in("from", &zone).unwrap_or(0);
+        (from_ms..self.time_in("to", &zone).unwrap_or(LogTimeMs::MAX), zone)
     }
 }
 

@@ -17,6 +17,7 @@ pub mod cluster_settings;
 mod conditions;
 mod errors;
 mod extract;
+mod facts;
 mod feed;
 #[cfg(any(test, feature = "fixtures"))]
 pub mod fixtures;

@@ -1,5 +1,7 @@
 //! The node as the handlers use it: the state that they share, reads, and writes.
 
+pub(crate) mod clients;
+
 use std::{
     ops::Deref,
     pin::pin,
@@ -22,14 +24,14 @@ use pygmy_http::{
 use pygmy_raft::{
     member::ClusterId,
     node::Freshness,
-    proposal::{LevelTooLow, Reply, WriteError},
+    proposal::{LevelTooLow, Proposed, Reply, WriteError},
 };
 use pygmy_storage::{
     disk::{
         Level,
         level::{DATED_CLAIMS, STOCK_AND_MONEY},
     },
-    model::{Command, KeyClaim, LogIndex, Rejection, TOKENS_MAX, Token, TokenHash},
+    model::{Author, Command, KeyClaim, LogIndex, Rejection, TOKENS_MAX, Token, TokenHash},
     query::View,
     state::State,
 };
@@ -42,6 +44,7 @@ use crate::{
     blocking::read_blocking,
     cluster_settings::TokenRequirement,
     errors::{check_divergence, level_error, not_applied, read_error, rejection, write_error},
+    facts::confine,
     feed::Feeds,
     pause::watch_pauses,
     render::json_reply,
@@ -349,17 +352,18 @@ impl Api {
     pub(super) async fn write_within(
         &self,
         headers: &HeaderMap,
-        claim: Option<KeyClaim>,
+        mut claim: Option<KeyClaim>,
         mut command: Command,
         mut timeout: Duration,
     ) -> Result<Reply, ApiError> {
         self.refuse_in_maintenance(headers, claim.as_ref(), &command)?;
-        if command.unique_reference().is_some() {
-            // Boxed, so that it does not enlarge the future of each sale.
-            timeout = Box::pin(self.search_references(vec![&mut command], timeout)).await?;
+        let author = self.author(headers).map_err(not_applied)?;
+        confine(&author, &mut claim, &mut command)?;
+        if command.needs_search() {
+            timeout = Box::pin(self.search_facts(vec![&mut command], &author, timeout)).await?;
         }
         let span = CommitSpan::begin(headers);
-        let written = self.node.write(claim, command, timeout).await;
+        let written = self.node.write_as(Proposed { key: claim, command, author }, timeout).await;
         self.end_span(span, written.as_ref().ok());
         written.map_err(|error| self.write_error(&error))
     }
@@ -372,45 +376,43 @@ impl Api {
         mut commands: Vec<(Option<KeyClaim>, Command)>,
         mut timeout: Duration,
     ) -> Result<Vec<Reply>, ApiError> {
-        for (claim, command) in &commands {
+        let author = self.author(headers).map_err(not_applied)?;
+        for (claim, command) in &mut commands {
+            confine(&author, claim, command)?;
             self.refuse_in_maintenance(headers, claim.as_ref(), command)?;
         }
         let unique = commands.iter_mut().map(|(_, command)| command);
-        let unique: Vec<_> =
-            unique.filter(|command| command.unique_reference().is_some()).collect();
+        let unique: Vec<_> = unique.filter(|command| command.needs_search()).collect();
         if !unique.is_empty() {
-            timeout = self.search_references(unique, timeout).await?;
+            timeout = self.search_facts(unique, &author, timeout).await?;
         }
         let span = CommitSpan::begin(headers);
-        let written = self.node.write_many(commands, timeout).await;
+        let written = self.node.write_many_as(&author, commands, timeout).await;
         self.end_span(span, written.iter().flatten().last());
         written.map_err(|error| self.write_error(&error))
     }
 
     /// Searches the history for the unique references of these commands, so that `apply` need not.
     /// Returns the time that is left for their write, which gets at least about half of it.
-    async fn search_references(
+    async fn search_facts(
         &self,
         commands: Vec<&mut Command>,
+        author: &Author,
         timeout: Duration,
     ) -> Result<Duration, ApiError> {
-        let (deadline, count) = (Instant::now() + timeout, commands.len());
+        let (deadline, author) = (Instant::now() + timeout, author.clone());
         let view =
             self.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?.view;
-        let end = Instant::now() + remaining(deadline) / 2;
-        let copies: Vec<Command> = commands.iter().map(|command| Command::clone(command)).collect();
-        let searched = read_blocking(move || {
-            let timely = copies.into_iter().take_while(|_| Instant::now() < end);
-            timely
-                .map(|mut command| view.search_reference(&mut command).map(|()| command))
-                .collect()
-        });
-        let searched: Vec<Command> = searched.await.map_err(not_applied)?;
-        if searched.len() < count {
-            let detail = "The search for the references took too long. Nothing was changed. \
-                          Retry, and send fewer orders in one batch.";
+        let mut copies: Vec<Command> =
+            commands.iter().map(|command| Command::clone(command)).collect();
+        let search =
+            read_blocking(move || view.search_facts(&mut copies, &author).map(|()| copies));
+        let Ok(searched) = tokio::time::timeout(remaining(deadline) * 3 / 4, search).await else {
+            let detail = "The search in the history took too long. Nothing was changed. Retry \
+                          with a smaller batch, or raise api.request_timeout_ms.";
             return Err(not_applied(ApiError::new(Code::Overloaded, detail)));
-        }
+        };
+        let searched = searched.map_err(not_applied)?;
         commands.into_iter().zip(searched).for_each(|(command, searched)| *command = searched);
         Ok(remaining(deadline))
     }

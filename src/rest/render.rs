@@ -22,8 +22,8 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    model::{Change, Currency, Item, LogTimeMs, Metadata, Prices},
-    query::Movement,
+    model::{ChangeRow, Currency, Item, LogTimeMs, Metadata, Prices, Source},
+    query::MovementRow,
 };
 use serde::Serialize;
 
@@ -137,26 +137,14 @@ pub(super) fn currency_decimals(currency: Option<Currency>) -> Option<u8> {
 }
 
 /// A change.
-pub(super) fn change(change: &Change) -> api::ChangeDetails {
+pub(super) fn change(change: &ChangeRow) -> api::ChangeDetails {
     let mut details = api::ChangeDetails::default();
     (details.index, details.id) = (change.index, change.id);
     details.kind = change.kind.as_str().to_owned();
     details.what = change.action.as_str().to_owned();
+    [details.actor, details.channel, _] = change.source.as_deref().map(source).unwrap_or_default();
     details.event = change.event.map(|event| event.as_str().to_owned());
     details
-}
-
-/// A movement of an item's stock.
-pub(super) fn movement(movement: &Movement) -> api::LedgerRow {
-    api::LedgerRow {
-        delta: movement.delta,
-        reason: movement.reason.as_str().to_owned(),
-        reference: movement.reference.as_deref().map(str::to_owned),
-        order: movement.order,
-        reservation: movement.reservation,
-        index: movement.index,
-        at: time(movement.at_ms),
-    }
 }
 
 /// The price history of an item.
@@ -171,6 +159,27 @@ pub(super) fn prices(prices: &Prices) -> api::PricesDetails {
     details.lowest_30_days_cents = prices.lowest_30_days_cents;
     details.lowest_before_reduction_cents = prices.lowest_before_reduction_cents;
     details
+}
+
+/// The fields `actor`, `channel` and `happened_at`.
+pub(super) fn source(source: &Source) -> [Option<String>; 3] {
+    [
+        source.actor.as_deref().map(str::to_owned),
+        source.channel.as_deref().map(str::to_owned),
+        source.happened_ms.map(time),
+    ]
+}
+
+/// A row of the ledger.
+pub(super) fn movement(row: &MovementRow) -> api::LedgerRowDetails {
+    let (mut shown, movement) = (api::LedgerRowDetails::default(), &row.movement);
+    (shown.delta, shown.counted) = (movement.delta, row.counted);
+    shown.reason = movement.reason.as_str().to_owned();
+    shown.reference = movement.reference.as_deref().map(str::to_owned);
+    (shown.order, shown.reservation) = (movement.order, movement.reservation);
+    (shown.index, shown.at) = (movement.index, time(movement.at_ms));
+    [shown.actor, shown.channel, shown.happened_at] = source(&row.source);
+    shown
 }
 
 #[cfg(test)]

@@ -45,7 +45,12 @@ fn fill(volume: Arc<dyn Volume>) -> View {
     let mut dirty = DirtyPages::default();
     let mut run = |apply_state: &mut ApplyState, dirty: &mut DirtyPages, stamp_ms, command| {
         let mut effects = Effects::default();
-        apply(apply_state, index, &Proposal { stamp_ms, key: None, command }, &mut effects);
+        apply(
+            apply_state,
+            index,
+            &Proposal { stamp_ms, key: None, command, author: Default::default() },
+            &mut effects,
+        );
         index += 1;
         dirty.take(&mut effects);
     };

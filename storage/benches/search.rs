@@ -119,7 +119,12 @@ fn catalog() -> (ApplyState, View) {
             }
             _ => {}
         }
-        let proposal = Proposal { stamp_ms: id, key: None, command: Command::PutItem(put) };
+        let proposal = Proposal {
+            stamp_ms: id,
+            key: None,
+            command: Command::PutItem(put),
+            author: Default::default(),
+        };
         black_box(apply(&mut apply_state, id, &proposal, &mut effects));
         effects.items.clear();
     }
@@ -243,7 +248,12 @@ fn main() {
             precondition: Precondition::None,
             ..PutItem::default()
         };
-        let proposal = Proposal { stamp_ms: ITEMS, key: None, command: Command::PutItem(put) };
+        let proposal = Proposal {
+            stamp_ms: ITEMS,
+            key: None,
+            command: Command::PutItem(put),
+            author: Default::default(),
+        };
         black_box(apply(&mut apply_state, ITEMS + n, &proposal, &mut Effects::default()));
     }
     let new = view(&apply_state);

@@ -101,7 +101,7 @@ impl Store {
 }
 
 fn proposal(key: Option<KeyClaim>, command: Command) -> Proposal {
-    Proposal { stamp_ms: 1_700_000_000_000, key, command }
+    Proposal { stamp_ms: 1_700_000_000_000, key, command, author: Default::default() }
 }
 
 fn order(item: u64) -> PlaceOrder {

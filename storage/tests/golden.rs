@@ -79,6 +79,9 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             index: 3,
             at_ms: 4,
             order: Some(5),
+            counted: None,
+            shelf: None,
+            source: Default::default(),
         },
         "01030101017203040105",
     );
@@ -106,6 +109,8 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         backordered: None,
         commits: false,
         is_recorded: false,
+        credit: None,
+        source: Default::default(),
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -159,6 +164,8 @@ fn order_with_amounts_needs_level_4() {
         backordered: None,
         commits: false,
         is_recorded: false,
+        credit: None,
+        source: Default::default(),
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -199,6 +206,7 @@ fn cancellation() -> Cancellation {
         at_ms: 3,
         currency: None,
         refund: None,
+        source: Default::default(),
     }
 }
 
@@ -226,6 +234,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         metadata: Metadata::default(),
         changed: None,
         missing: Vec::new(),
+        source: Default::default(),
     }
 }
 
@@ -363,6 +372,9 @@ fn chunk_summaries_have_golden_bytes() {
         index: 3,
         at_ms: 4,
         order: None,
+        counted: None,
+        shelf: None,
+        source: Default::default(),
     };
     let ledger = Chunk { first: 1024, rows: vec![Arc::new(row)] };
     let golden = "fb00040404201000000000000010020000001000000000200000000080000000040080000000";
@@ -392,6 +404,8 @@ fn chunk_summaries_have_golden_bytes() {
         backordered: None,
         commits: false,
         is_recorded: false,
+        credit: None,
+        source: Default::default(),
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

@@ -81,7 +81,8 @@ impl Shop {
     fn apply(&mut self, command: Command) {
         let index = self.state().applied().map_or(0, |index| index + 1);
         let mut effects = Effects::default();
-        let proposal = Proposal { stamp_ms: self.now, key: None, command };
+        let proposal =
+            Proposal { stamp_ms: self.now, key: None, command, author: Default::default() };
         apply(&mut self.apply_state, index, &proposal, &mut effects);
         self.dirty.take(&mut effects);
         for id in self.orders.len() as u64 + 1..=self.state().order_count() {
@@ -127,6 +128,7 @@ impl Shop {
                 reason: StockReason::Correction,
                 reference: reference.map(str::to_owned),
                 precondition: Precondition::None,
+                fact: Default::default(),
             }));
             self.moved(item, delta, StockReason::Correction, reference);
             return;

@@ -161,6 +161,13 @@ pub struct ShipOrder {
     /// `true`: the parcel has left, so units that wait for stock are accepted, too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub already_shipped: bool,
+    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
+    /// `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl ShipOrder {
@@ -202,6 +209,20 @@ pub struct CancelBody {
     #[serde(default, deserialize_with = "given_lines", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, min_items = 1, max_items = 1000))]
     pub lines: Option<Vec<LineUnits>>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
+    /// `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 /// Refuses null, because a program that has found no lines must not cancel the whole order.
@@ -267,6 +288,20 @@ pub struct ReturnBody {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reason: Option<String>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
+    /// `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl ReturnBody {
@@ -334,6 +369,13 @@ pub struct RefundOrder {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reference: Option<String>,
+    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
+    /// `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl RefundOrder {
@@ -351,4 +393,42 @@ impl RefundOrder {
 pub struct UnshipOrder {
     /// The `index` of one of the order's `shipments`.
     pub shipment: u64,
+}
+
+/// `POST /v1/returns`: goods that come back without a known sale.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct NewReturn {
+    /// The returned units, each by `item` or `sku`.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
+    pub lines: Vec<LineUnits>,
+    /// `true`: the units go back to the stock.
+    pub restock: bool,
+    /// The refunded amount, in cents.
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub refund_cents: u64,
+    /// The tax in it, in cents; 0 if left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub tax_cents: Option<u64>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+    /// `true`: refused with `reference_taken` if such a return has this `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// The sales channel; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub channel: Option<String>,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }

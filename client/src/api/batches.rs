@@ -92,6 +92,13 @@ pub struct NewBatchOrderBody {
     /// As in a single order; not in an atomic batch.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
+    /// The sales channel; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub channel: Option<String>,
+    /// With `already_sold`: the time of the sale, RFC 3339 with an offset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl NewBatchOrderBody {
@@ -112,6 +119,8 @@ impl NewBatchOrderBody {
             already_sold: order.already_sold,
             handed_over: order.handed_over,
             unique_reference: order.unique_reference,
+            channel: order.channel,
+            happened_at: order.happened_at,
         }
     }
 
@@ -131,6 +140,8 @@ impl NewBatchOrderBody {
             already_sold: self.already_sold,
             handed_over: self.handed_over,
             unique_reference: self.unique_reference,
+            channel: self.channel,
+            happened_at: self.happened_at,
         };
         (order, self.idempotency_key)
     }

@@ -29,6 +29,15 @@ pub struct JournalRow {
     pub currency_decimals: Option<u8>,
     /// Log index: the `Pygmy-Index` of the write.
     pub index: u64,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// The sales channel.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 /// `GET /v1/journal`.

@@ -25,13 +25,15 @@ mod prices;
 mod problem;
 mod purge;
 mod reservations;
+mod sales;
 mod stock;
+mod stock_sheets;
 mod tokens;
 
 use serde::{Deserialize, Serialize};
 
 pub use amendments::{
-    CancelBody, LineUnits, PatchOrder, RefundOrder, ReturnBody, ShipOrder, UnshipOrder,
+    CancelBody, LineUnits, NewReturn, PatchOrder, RefundOrder, ReturnBody, ShipOrder, UnshipOrder,
 };
 pub use batches::{
     NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
@@ -72,7 +74,9 @@ pub use reservations::{
     ExtendReservation, NewReservationBody, ReservationDetails, ReservationDetailsPage,
     ReservationLines,
 };
-pub use stock::{ChangeStock, LedgerPage, LedgerRow, StockPolicy};
+pub use sales::{SalesReport, SalesRow};
+pub use stock::{ChangeStockBody, LedgerDetailsPage, LedgerRowDetails, StockPolicy};
+pub use stock_sheets::{StockReport, StockReportLine, StockSheet, StockSheetLine};
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 pub use closed::{
@@ -86,6 +90,7 @@ pub use closed::{
     orders::{NewOrder, NewOrderLine, Order, OrderLine, OrderPage},
     problem::Problem,
     reservations::{NewReservation, Reservation, ReservationPage},
+    stock::{ChangeStock, LedgerPage, LedgerRow},
 };
 
 /// Names of the headers that the API adds to those of HTTP, in lower case as `http` requires.

@@ -75,6 +75,13 @@ pub struct NewOrderBody {
     /// `true`: refuse it with `reference_taken` if any order has this `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
+    /// The sales channel; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub channel: Option<String>,
+    /// With `already_sold`: the time of the sale, RFC 3339 with an offset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl NewOrderBody {

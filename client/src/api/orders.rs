@@ -100,6 +100,24 @@ pub struct OrderDetails {
     /// The shipments that were taken back, oldest first. Missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipments_taken_back: Vec<OrderShipment>,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// The sales channel.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
+    /// The name of the token that has cancelled it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_actor: Option<String>,
+    /// The caller's own reference of the cancellation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_reference: Option<String>,
+    /// When it was cancelled, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_happened_at: Option<String>,
 }
 
 /// One line of an order or a reservation.
@@ -194,6 +212,12 @@ pub struct OrderShipment {
     /// In `shipments_taken_back`: the log time of that, RFC 3339 UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_back_at: Option<String>,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 /// Units of a line in a shipment or a refund.
@@ -246,6 +270,12 @@ pub struct OrderReturn {
     /// The reference, if the request had one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl OrderReturn {

@@ -41,6 +41,10 @@ pub struct NewReservationBody {
     /// merged.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub separate_lines: bool,
+    /// The sales channel; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub channel: Option<String>,
 }
 
 impl NewReservationBody {
@@ -55,6 +59,7 @@ impl NewReservationBody {
             reference: None,
             metadata: None,
             separate_lines: false,
+            channel: None,
         }
     }
 
@@ -133,6 +138,12 @@ pub struct ReservationDetails {
     /// Log index of the last change; the reservation's ETag. Missing from an earlier version.
     #[serde(default, skip_serializing_if = "super::is_zero")]
     pub version: u64,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// The sales channel.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
 }
 
 /// `GET /v1/reservations` with all fields of the reservations.

@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 /// `POST /v1/items/{id}/stock`: either `delta` or `set`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ChangeStock))]
 #[serde(deny_unknown_fields)]
-pub struct ChangeStock {
+#[non_exhaustive]
+pub struct ChangeStockBody {
     /// Units to add, or to remove if negative.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
@@ -31,22 +32,31 @@ pub struct ChangeStock {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reference: Option<String>,
+    /// `true`: refused with `reference_taken` if the item has a change with this `reason` and
+    /// `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 /// `GET /v1/items/{id}/ledger`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct LedgerPage {
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = LedgerPage))]
+#[non_exhaustive]
+pub struct LedgerDetailsPage {
     /// The rows, newest first.
-    pub rows: Vec<LedgerRow>,
+    pub rows: Vec<LedgerRowDetails>,
     /// The `cursor` of the next page; null on the last page.
     pub next_cursor: Option<String>,
 }
 
 /// A change of an item's stock.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct LedgerRow {
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = LedgerRow))]
+#[non_exhaustive]
+pub struct LedgerRowDetails {
     /// Added units; removed ones if negative.
     pub delta: i64,
     /// `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or
@@ -65,6 +75,18 @@ pub struct LedgerRow {
     pub index: u64,
     /// Log time of the change, RFC 3339 UTC.
     pub at: String,
+    /// The name of the token that has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// The sales channel.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
+    /// For a count: the units that it has found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counted: Option<u64>,
 }
 
 /// `/v1/policy/stock`: when sold units leave the shelf.

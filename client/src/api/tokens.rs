@@ -26,6 +26,8 @@ pub enum Scope {
     Monitoring,
     /// Download backups.
     Backup,
+    /// Read items, and see and change the reservations and orders of one channel.
+    Channel,
 }
 
 /// Released clients that were generated from the document refuse further values of `Scope`, so the
@@ -42,7 +44,9 @@ mod schema {
     pub(super) struct NarrowScope;
 
     fn names(is_narrow: bool, description: &str) -> RefOr<Schema> {
-        let scopes = Scope::ALL.iter().filter(|scope| scope.is_narrow() == is_narrow);
+        let scopes = Scope::ALL
+            .iter()
+            .filter(|scope| scope.is_narrow() == is_narrow && **scope != Scope::Channel);
         let schema = ObjectBuilder::new().schema_type(Type::String).description(Some(description));
         schema.enum_values(Some(scopes.map(|scope| scope.as_str()))).into()
     }
@@ -74,6 +78,7 @@ impl Scope {
         Self::Checkout,
         Self::Monitoring,
         Self::Backup,
+        Self::Channel,
     ];
 
     /// The name in JSON.
@@ -87,6 +92,7 @@ impl Scope {
             Self::Checkout => "checkout",
             Self::Monitoring => "monitoring",
             Self::Backup => "backup",
+            Self::Channel => "channel",
         }
     }
 
@@ -101,8 +107,10 @@ impl Scope {
             || self == Self::Admin
             || match other {
                 Self::Read | Self::Monitoring => !self.is_narrow(),
-                Self::Catalog => !self.is_narrow() || self == Self::Checkout,
-                Self::Checkout => self == Self::Order,
+                Self::Catalog => {
+                    !self.is_narrow() || matches!(self, Self::Checkout | Self::Channel)
+                }
+                Self::Checkout | Self::Channel => self == Self::Order,
                 Self::Order | Self::Stock | Self::Admin | Self::Backup => false,
             }
     }
@@ -112,6 +120,14 @@ impl Scope {
     pub fn is_narrow(self) -> bool {
         !matches!(self, Self::Read | Self::Order | Self::Stock | Self::Admin)
     }
+}
+
+/// The wide scopes, the narrow ones, and whether there is `channel`. Released programs refuse that
+/// name in both lists.
+fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, bool) {
+    let listed = all.iter().filter(|scope| **scope != Scope::Channel);
+    let (narrow, wide) = listed.partition(|scope| scope.is_narrow());
+    (wide, narrow, all.contains(&Scope::Channel))
 }
 
 /// `POST /v1/tokens`.
@@ -134,6 +150,13 @@ pub struct CreateToken {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 315_360_000))]
     pub ttl_seconds: Option<u64>,
+    /// The channel of the reservations and orders that it makes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub channel: Option<String>,
+    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub channel_only: bool,
 }
 
 impl CreateToken {
@@ -145,8 +168,15 @@ impl CreateToken {
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        let (narrow_scopes, scopes) = scopes.into_iter().partition(|scope| scope.is_narrow());
-        Self { name: name.into(), scopes, narrow_scopes, ttl_seconds: None }
+        let (scopes, narrow_scopes, channel_only) = divide(scopes);
+        Self {
+            name: name.into(),
+            scopes,
+            narrow_scopes,
+            ttl_seconds: None,
+            channel: None,
+            channel_only,
+        }
     }
 }
 
@@ -192,13 +222,19 @@ pub struct Token {
     /// The time at which it expires, RFC 3339 UTC; missing for never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<String>,
+    /// The channel of the reservations and orders that it makes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub channel_only: bool,
 }
 
 impl Token {
     #[doc(hidden)]
     pub fn new(name: String, scopes: Vec<Scope>, created_at: String) -> Self {
-        let (narrow_scopes, scopes) = scopes.into_iter().partition(|scope| scope.is_narrow());
-        Self { name, scopes, created_at, narrow_scopes, expires_at: None }
+        let (scopes, narrow_scopes, channel_only) = divide(scopes);
+        Self { name, scopes, created_at, narrow_scopes, channel_only, ..Self::default() }
     }
 }
 
@@ -234,6 +270,12 @@ pub struct Identity {
     /// The time at which it expires, RFC 3339 UTC; missing for never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<String>,
+    /// The channel of the reservations and orders that it makes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub channel_only: bool,
 }
 
 impl Identity {
@@ -242,7 +284,8 @@ impl Identity {
         let includes = |all: &[Scope], scope: Scope| all.iter().any(|one| one.includes(scope));
         let held = || Scope::ALL.iter().copied().filter(|scope| includes(granted, *scope));
         let scopes: Vec<_> = held().filter(|scope| !scope.is_narrow()).collect();
-        let narrow_scopes = held().filter(|scope| !includes(&scopes, *scope)).collect();
-        Self { name, scopes, narrow_scopes, expires_at: None }
+        let (_, narrow_scopes, channel_only) =
+            divide(held().filter(|scope| !includes(&scopes, *scope)).collect());
+        Self { name, scopes, narrow_scopes, channel_only, ..Self::default() }
     }
 }

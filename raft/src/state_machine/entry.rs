@@ -99,6 +99,7 @@ impl Head {
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
+            | Outcome::StockBooked(_)
             | Outcome::RegistryChanged(())
             | Outcome::NumbersSkipped(())
             | Outcome::Ticked

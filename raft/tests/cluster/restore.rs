@@ -195,7 +195,7 @@ fn backup_with_jump(now_ms: LogTimeMs, ahead_ms: u64) -> Vec<u8> {
     let mut last = None;
     for (index, (stamp_ms, key, command)) in (0..).zip(entries) {
         let key = key.map(|key| KeyClaim::new(key, &command));
-        let proposal = Proposal { stamp_ms, key, command };
+        let proposal = Proposal { stamp_ms, key, command, author: Default::default() };
         apply(&mut state, index, &proposal, &mut Effects::default());
         last = Some(LogId::new(LeaderId { term: 1, node_id: 1 }, index));
     }

@@ -115,7 +115,7 @@ fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
     let meta = SnapshotMeta { last_log_id: Some(log_id(10)), last_membership: stored_membership() };
     let claim = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
     let proposed = [None, Some(claim), Some(KeyClaim { since: Some(3), ..claim })]
-        .map(|key| Proposed { key, command: Command::Tick });
+        .map(|key| Proposed { key, command: Command::Tick, author: Default::default() });
     let change = |action| R::Change(MemberChange { action, member: "n1".into(), force: true });
     vec![
         ("append", R::Append(append, None, None)),

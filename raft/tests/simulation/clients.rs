@@ -205,6 +205,7 @@ pub(crate) async fn supply(cluster: Arc<SimCluster>, ledger: Arc<Ledger>, until:
             reason: if is_loss { StockReason::Damaged } else { StockReason::Received },
             reference: None,
             precondition: Precondition::None,
+            fact: Default::default(),
         });
         change(&cluster, &chance, &ledger, 3, &format!("supply-{number}"), command).await;
     }

@@ -127,6 +127,7 @@ impl Clerk {
                     reason: StockReason::Count,
                     reference: None,
                     precondition: Precondition::None,
+                    fact: Default::default(),
                 }),
                 9 => Command::Purge(()),
                 10..=12 => {

@@ -69,50 +69,55 @@ table! {
     SKU = "/v1/skus/{sku}": write("PATCH", &[Stock], Shown, WithKey, &[Versioned]);
     SKU_STOCK = "/v1/skus/{sku}/stock":
         write("POST", &[Stock], Shown, WithKey, &[Versioned]);
+    DELIVERIES = "/v1/deliveries": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    COUNTS = "/v1/counts": write("POST", &[Stock], All, WithKey, &[Sheet]);
     TOPICS = "/v1/topics":
         read(&[Read, Catalog], CATALOG, All, &[]);
 
     ORDERS = "/v1/orders":
-        read(&[Read], ORDER, NO, &[]),
-        write("POST", &[Order, Checkout], Ordered, WithKey, &[]);
+        read(&[Read, Channel], ORDER, NO, &[]),
+        write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[]);
     ORDER = "/v1/orders/{id}":
-        read(&[Read], ORDER, NO, &[]),
-        write("PATCH", &[Order], NO, WithKey, &[Versioned]);
+        read(&[Read, Channel], ORDER, NO, &[]),
+        write("PATCH", &[Order, Channel], NO, WithKey, &[Versioned]);
     ORDERS_BATCH = "/v1/orders/batch":
-        write("POST", &[Order], Ordered, WithKey, &[]);
+        write("POST", &[Order, Channel], Ordered, WithKey, &[]);
     ORDERS_IMPORT = "/v1/orders/import":
         write("POST", &[Admin], NO, WithKey, &[Private]);
     ORDER_CANCEL = "/v1/orders/{id}/cancel":
-        write("POST", &[Order], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_RETURN = "/v1/orders/{id}/return":
-        write("POST", &[Order], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_SHIP = "/v1/orders/{id}/ship":
-        write("POST", &[Order], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_UNSHIP = "/v1/orders/{id}/unship":
-        write("POST", &[Order], Ordered, WithKey, &[Versioned]);
-    ORDER_REFUND = "/v1/orders/{id}/refund": write("POST", &[Order], NO, WithKey, &[Versioned]);
+        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
+    ORDER_REFUND = "/v1/orders/{id}/refund":
+        write("POST", &[Order, Channel], NO, WithKey, &[Versioned]);
+    RETURNS = "/v1/returns": write("POST", &[Order, Channel], Ordered, WithKey, &[]);
     ORDER_ERASE = "/v1/orders/{id}/erase":
         write("POST", &[Admin], NO, WithKey, &[]);
     CUSTOMERS_ERASE = "/v1/customers/erase":
         write("POST", &[Admin], NO, WithKey, &[Private]);
     JOURNAL = "/v1/journal":
         read(&[Read], ORDER, NO, &[]);
+    SALES = "/v1/sales": read(&[Read], ORDER, NO, &[Slow]);
     JOURNAL_DAYS = "/v1/journal/days":
         read(&[Read], ORDER, NO, &[Slow]);
 
     RESERVATIONS = "/v1/reservations":
-        read(&[Read], ORDER, NO, &[]),
-        write("POST", &[Order, Checkout], Ordered, WithKey, &[]);
+        read(&[Read, Channel], ORDER, NO, &[]),
+        write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[]);
     RESERVATION = "/v1/reservations/{id}":
-        read(&[Read], ORDER, NO, &[]),
-        write("DELETE", &[Order, Checkout], Ordered, WithKey, &[Versioned]);
+        read(&[Read, Channel], ORDER, NO, &[]),
+        write("DELETE", &[Order, Checkout, Channel], Ordered, WithKey, &[Versioned]);
     RESERVATION_CONFIRM = "/v1/reservations/{id}/confirm":
-        write("POST", &[Order, Checkout], Ordered, WithKey, &[Versioned]);
+        write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[Versioned]);
     RESERVATION_EXTEND = "/v1/reservations/{id}/extend":
-        write("POST", &[Order, Checkout], NO, WithKey, &[Versioned]);
+        write("POST", &[Order, Checkout, Channel], NO, WithKey, &[Versioned]);
     // The reply does not show the items that it has removed.
     RESERVATION_LINES = "/v1/reservations/{id}/lines":
-        write("PUT", &[Order, Checkout], All, WithKey, &[Versioned]);
+        write("PUT", &[Order, Checkout, Channel], All, WithKey, &[Versioned]);
 
     CHANGES = "/v1/changes":
         read(&[Read], CATALOG, NO, &[Feed, Polled, Observes]);
@@ -160,7 +165,7 @@ table! {
         read(&[Read, Catalog], ANY, NO, &[]),
         write("PUT", &[Admin], NO, WithKey, &[]);
     IDENTITY = "/v1/identity":
-        read(&[Read, Catalog, Checkout, Monitoring, Backup], ANY, NO, &[Stale, Polled]);
+        read(&[Read, Catalog, Checkout, Channel, Monitoring, Backup], ANY, NO, &[Stale, Polled]);
     TOKENS = "/v1/tokens":
         read(&[Admin], ANY, NO, &[]),
         write("POST", &[Admin], NO, WithKey, &[]);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
-    model::{Change, ChangeKind, ChangePage, Changes, LogIndex},
+    model::{ChangeKind, ChangePage, ChangeRow, Changes, Event, LogIndex, Source, SourceFilter},
     query::View,
 };
 
@@ -28,6 +28,23 @@ impl Kinds {
     }
 }
 
+/// The changes that a client wants, and the form of their ids.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Selection {
+    pub(crate) kinds: Kinds,
+    pub(crate) source: SourceFilter,
+    /// Follows the log index in the id of an event.
+    pub(crate) id_suffix: String,
+}
+
+impl Selection {
+    /// Each copy of an order must learn of its erasure, which does not know the channel.
+    pub(crate) fn has(&self, row: &ChangeRow) -> bool {
+        let is_of_source = self.source.matches(row.source.as_deref().unwrap_or(&Source::default()));
+        self.kinds.has(row.kind) && (is_of_source || row.event == Some(Event::Erased))
+    }
+}
+
 impl FromIterator<ChangeKind> for Kinds {
     fn from_iter<I: IntoIterator<Item = ChangeKind>>(kinds: I) -> Self {
         Self(kinds.into_iter().fold(0, |bits, kind| bits | Self::bit(kind)))
@@ -39,8 +56,8 @@ pub(crate) async fn read_changes(
     node: &Arc<Node>,
     after: LogIndex,
     limit: usize,
-) -> Result<ChangePage, ApiError> {
-    read(node, after, move |view| view.changes(after, limit)).await
+) -> Result<ChangePage<ChangeRow>, ApiError> {
+    read(node, after, move |view| view.change_rows(after, limit)).await
 }
 
 /// Reads at most `limit` changes after an index, without the first `skip` of them.
@@ -49,15 +66,15 @@ pub(super) async fn read_slice(
     after: LogIndex,
     skip: u64,
     limit: usize,
-) -> Result<ChangePage, ApiError> {
-    read(node, after, move |view| view.change_slice(after, skip, limit)).await
+) -> Result<ChangePage<ChangeRow>, ApiError> {
+    read(node, after, move |view| view.change_row_slice(after, skip, limit)).await
 }
 
 async fn read(
     node: &Arc<Node>,
     after: LogIndex,
-    query: impl FnOnce(&View) -> pygmy_storage::Result<Changes> + Send + 'static,
-) -> Result<ChangePage, ApiError> {
+    query: impl FnOnce(&View) -> pygmy_storage::Result<Changes<ChangeRow>> + Send + 'static,
+) -> Result<ChangePage<ChangeRow>, ApiError> {
     crate::errors::check_divergence(node)?;
     let view = node.view();
     let is_in_memory = view.state.changes_are_in_memory(after);
@@ -91,20 +108,22 @@ impl Renderer {
     /// `complete`. Returns the first index, or `None` if no change is of these kinds.
     pub(super) fn render(
         &mut self,
-        changes: &[Change],
-        kinds: Kinds,
+        changes: &[ChangeRow],
+        wanted: &Selection,
         complete: LogIndex,
         bytes: &mut Vec<u8>,
     ) -> Option<LogIndex> {
         let mut first_index = None;
-        for change in changes.iter().filter(|change| kinds.has(change.kind)) {
+        for change in changes.iter().filter(|change| wanted.has(change)) {
             first_index = first_index.or(Some(change.index));
             if self.open == Some(change.index) {
                 bytes.push(b',');
             } else {
                 self.end_event(bytes);
                 self.open = Some(change.index);
-                bytes.extend_from_slice(format!("id: {}\ndata: [", change.index).as_bytes());
+                bytes.extend_from_slice(
+                    format!("id: {}{}\ndata: [", change.index, wanted.id_suffix).as_bytes(),
+                );
             }
             serde_json::to_writer(&mut *bytes, &render::change(change))
                 .expect("a change has string keys and plain values, and a Vec accepts every write");

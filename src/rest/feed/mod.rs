@@ -21,13 +21,13 @@ use futures_util::stream;
 use parking_lot::Mutex;
 use pygmy_client::api::PAGE_LIMIT_MAX;
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::model::LogIndex;
+use pygmy_storage::model::{LogIndex, SourceFilter};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, watch},
     time::{Instant, sleep, sleep_until},
 };
 
-pub(super) use self::events::{Kinds, read_changes};
+pub(super) use self::events::{Kinds, Selection, read_changes};
 use self::{
     events::{Renderer, read_slice},
     gzip::{Checksum, Compressor},
@@ -49,6 +49,8 @@ const SEGMENT_BYTES_MAX: usize = 256 << 10;
 /// The most changes that a subscriber reads from the history at a time, also within one event. It
 /// keeps them until its client has read them, in less than 100 bytes each.
 const SLICE_CHANGES: usize = 256;
+/// Each filter by actor or channel has a task and a window of its own.
+const FILTERED_MAX: usize = 32;
 
 /// Feeds end after this time without a quorum, or after two election timeouts if that is longer.
 /// The other members may be applying changes meanwhile.
@@ -68,9 +70,9 @@ pub(super) struct Feeds {
 }
 
 /// The options of a subscriber.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct FeedOptions {
-    pub(super) kinds: Kinds,
+    pub(super) wanted: Selection,
     /// Whether the stream is compressed.
     pub(super) gzip: bool,
 }
@@ -118,7 +120,7 @@ impl Feeds {
         };
         // If the history no longer has the index, the reply is an error instead of a feed.
         read_changes(&self.node, after, 1).await?;
-        let (channel, wake) = self.join(options);
+        let (channel, wake) = self.join(&options)?;
         let comments = *wake.borrow();
         let subscriber = Subscriber {
             node: Arc::clone(&self.node),
@@ -160,16 +162,28 @@ impl Feeds {
 
     /// Returns the channel for these options. Creates it and starts its task for the first
     /// subscriber.
-    fn join(self: &Arc<Self>, options: FeedOptions) -> (Arc<Channel>, watch::Receiver<u64>) {
+    fn join(
+        self: &Arc<Self>,
+        options: &FeedOptions,
+    ) -> Result<(Arc<Channel>, watch::Receiver<u64>), ApiError> {
         let mut channels = self.channels.lock();
-        let channel = channels.entry(options).or_insert_with(|| {
+        let is_filtered = |one: &&FeedOptions| one.wanted.source != SourceFilter::default();
+        if is_filtered(&options)
+            && channels.keys().filter(is_filtered).count() >= FILTERED_MAX
+            && !channels.contains_key(options)
+        {
+            let detail = "This node is at its limit of different filters for live feeds. Follow \
+                          the changes without actor and channel, or in pages.";
+            return Err(ApiError::new(Code::Overloaded, detail));
+        }
+        let channel = channels.entry(options.clone()).or_insert_with(|| {
             let newest = self.node.view().index();
             let window = Mutex::new(Window::new(newest));
             let channel = Arc::new(Channel { window, wake: watch::Sender::new(0) });
-            tokio::spawn(Arc::clone(self).run(options, Arc::clone(&channel), newest));
+            tokio::spawn(Arc::clone(self).run(options.clone(), Arc::clone(&channel), newest));
             channel
         });
-        (Arc::clone(channel), channel.wake.subscribe())
+        Ok((Arc::clone(channel), channel.wake.subscribe()))
     }
 
     /// The task of a channel: appends new events to its window. Ends after the last subscriber has
@@ -203,7 +217,7 @@ impl Feeds {
                     return self.end(options, &channel, End::Draining);
                 }
             }
-            let next = self.next_segment(options.kinds, position, compressor.as_mut()).await;
+            let next = self.next_segment(&options.wanted, position, compressor.as_mut()).await;
             let (segment, is_full) = match next {
                 Ok(found) => found,
                 Err(error) => {
@@ -232,7 +246,7 @@ impl Feeds {
     /// Renders the changes after an index, and whether the segment has reached its maximum size.
     async fn next_segment(
         &self,
-        kinds: Kinds,
+        wanted: &Selection,
         after: LogIndex,
         compressor: Option<&mut Compressor>,
     ) -> Result<(Segment, bool), ApiError> {
@@ -241,7 +255,7 @@ impl Feeds {
         let is_full = loop {
             let page = read_changes(&self.node, segment.last, PAGE_LIMIT_MAX).await?;
             segment.last = page.next_after;
-            let index = Renderer::default().render(&page.changes, kinds, segment.last, &mut bytes);
+            let index = Renderer::default().render(&page.changes, wanted, segment.last, &mut bytes);
             first = first.or(index);
             let is_full = bytes.len() >= SEGMENT_BYTES_MAX;
             if is_full || page.changes.len() < PAGE_LIMIT_MAX {
@@ -269,8 +283,8 @@ impl Feeds {
 }
 
 /// A comment and an id without an event: it only moves the position from which a client resumes.
-fn comment(position: LogIndex) -> String {
-    format!(":\nid: {position}\n\n")
+fn comment(position: LogIndex, wanted: &Selection) -> String {
+    format!(":\nid: {position}{}\n\n", wanted.id_suffix)
 }
 
 /// The last event of a feed that ends with an error.
@@ -324,7 +338,7 @@ impl Subscriber {
             Stage::Opening => {
                 self.stage = Stage::CatchingUp;
                 let header = if self.options.gzip { gzip::header() } else { Bytes::new() };
-                let comment = self.encode(comment(self.position).as_bytes());
+                let comment = self.encode(comment(self.position, &self.options.wanted).as_bytes());
                 return Some([header, comment].concat().into());
             }
             Stage::CatchingUp | Stage::Live => {}
@@ -349,7 +363,9 @@ impl Subscriber {
                 // A comment keeps the connection open and moves the position to resume from.
                 Next::UpToDate(last) if is_comment_due => {
                     self.position = self.position.max(last);
-                    return Some(self.encode(comment(self.position).as_bytes()));
+                    return Some(
+                        self.encode(comment(self.position, &self.options.wanted).as_bytes()),
+                    );
                 }
                 Next::UpToDate(_) => {
                     self.stage = Stage::Live;
@@ -403,7 +419,7 @@ impl Subscriber {
         }
         self.skip += slice.changes.iter().filter(|change| change.index > complete).count() as u64;
         let mut bytes = Vec::new();
-        self.renderer.render(&slice.changes, self.options.kinds, complete, &mut bytes);
+        self.renderer.render(&slice.changes, &self.options.wanted, complete, &mut bytes);
         if bytes.is_empty() {
             tokio::task::yield_now().await;
             return None;

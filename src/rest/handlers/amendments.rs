@@ -5,9 +5,7 @@ use std::time::Instant;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{
-    self, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, REFERENCE_BYTES_MAX, WriteOutcome,
-};
+use pygmy_client::api::{self, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, WriteOutcome};
 use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
@@ -78,9 +76,9 @@ pub(super) async fn patch(
         check_customer_and_reference(name, text, "", &mut validator);
         validator.finish()?;
         let metadata = metadata.map(|patch| patch.map(Into::into));
-        Ok(OrderChange::Patch { label, metadata, customer, reference })
+        Ok(ChangeOrder::new(id, None, OrderChange::Patch { label, metadata, customer, reference }))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
 /// `POST /v1/orders/{id}/ship`
@@ -99,7 +97,7 @@ pub(super) async fn patch(
         (status = 200, description = "The order after the shipment", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::FactConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -117,16 +115,17 @@ pub(crate) async fn ship(
         let OptionalJson(body) = body?;
         let mut validator = Validator::default();
         let lines = line_names::with_units(&body.lines, &mut validator);
-        if let Some(reference) = &body.reference {
-            validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
-        }
+        let fact =
+            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
+
         validator.finish()?;
-        Ok(match body.already_shipped {
+        let change = match body.already_shipped || fact.happened_ms.is_some() {
             true => OrderChange::RecordShipment { lines, reference: body.reference },
             false => OrderChange::Ship { lines, reference: body.reference },
-        })
+        };
+        Ok(fact.about(id, change, None))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
 /// `POST /v1/orders/{id}/unship`
@@ -159,9 +158,9 @@ pub(super) async fn unship(
     let change = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        Ok(OrderChange::Unship { shipment: body.shipment })
+        Ok(ChangeOrder::new(id, None, OrderChange::Unship { shipment: body.shipment }))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
 /// `POST /v1/orders/{id}/cancel`
@@ -180,7 +179,7 @@ pub(super) async fn unship(
         (status = 200, description = "The order after the change", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::FactConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -202,13 +201,16 @@ pub(super) async fn cancel(
         let lines = body.lines.map(|lines| line_names::with_units(&lines, &mut validator));
         let detail = "must have a line; leave it out to cancel the whole order";
         validator.check(!lines.as_ref().is_some_and(Vec::is_empty), "/lines", detail);
+        let fact =
+            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
         validator.finish()?;
-        Ok(match lines {
+        let change = match lines {
             Some(lines) => OrderChange::CancelUnits { lines, refund, reason: body.reason },
             None => OrderChange::Cancel { refund, reason: body.reason },
-        })
+        };
+        Ok(fact.about(id, change, body.reference))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
 /// `POST /v1/orders/{id}/return`
@@ -230,7 +232,7 @@ pub(super) async fn cancel(
         (status = 200, description = "The order after the return", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::FactConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -257,11 +259,17 @@ pub(super) async fn return_units(
         validator.check(!lines.is_empty() || body.refund_cents > Some(0), "/lines", detail);
         let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
         check_refund(refund, body.reason.as_deref(), &mut validator);
+        let fact =
+            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
         validator.finish()?;
         let restock = body.restock == Some(true) && !lines.is_empty();
-        Ok(OrderChange::Return { lines, restock, refund, reason: body.reason })
+        Ok(fact.about(
+            id,
+            OrderChange::Return { lines, restock, refund, reason: body.reason },
+            body.reference,
+        ))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
 /// `POST /v1/orders/{id}/refund`
@@ -278,7 +286,7 @@ pub(super) async fn return_units(
         (status = 200, description = "The order after the refund", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::FactConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -302,14 +310,46 @@ pub(super) async fn refund(
         let detail = "must be at least 1; it may be left out with `lines` or `shipping`";
         validator.check(is_enough, "/refund_cents", detail);
         check_refund(refund, reason.as_deref(), &mut validator);
-        check_customer_and_reference(None, reference.as_deref(), "", &mut validator);
+        let fact =
+            Fact::check(&reference, body.unique_reference, &body.happened_at, &mut validator);
+
         validator.finish()?;
-        Ok(OrderChange::Refund { lines, has_shipping, reference, refund, reason })
+        Ok(fact.about(
+            id,
+            OrderChange::Refund { lines, has_shipping, reference, refund, reason },
+            None,
+        ))
     })?;
-    write(&api, &headers, id, change).await
+    write(&api, &headers, change).await
 }
 
-fn check_refund(refund: RefundAmounts, reason: Option<&str>, validator: &mut Validator) {
+/// Whether a change is booked once for its reference, and when it has happened.
+struct Fact {
+    is_unique: bool,
+    happened_ms: Option<u64>,
+}
+
+impl Fact {
+    fn check(
+        reference: &Option<String>,
+        is_unique: bool,
+        happened_at: &Option<String>,
+        validator: &mut Validator,
+    ) -> Self {
+        validator.check_reference(reference.as_deref(), is_unique, "");
+        Self { is_unique, happened_ms: validator.happened_ms(happened_at.as_deref(), "") }
+    }
+
+    /// `reference` is for a change that has no field for it.
+    fn about(self, id: OrderId, change: OrderChange, reference: Option<String>) -> ChangeOrder {
+        let mut request = ChangeOrder::new(id, None, change);
+        (request.reference, request.is_unique, request.happened_ms) =
+            (reference, self.is_unique, self.happened_ms);
+        request
+    }
+}
+
+pub(super) fn check_refund(refund: RefundAmounts, reason: Option<&str>, validator: &mut Validator) {
     check_amount(refund.cents, format_args!("/refund_cents"), validator);
     check_amount(refund.tax_cents, format_args!("/tax_cents"), validator);
     if let Some(reason) = reason {
@@ -321,14 +361,14 @@ fn check_refund(refund: RefundAmounts, reason: Option<&str>, validator: &mut Val
 async fn write(
     api: &Api,
     headers: &HeaderMap,
-    id: OrderId,
-    change: OrderChange,
+    mut change: ChangeOrder,
 ) -> Result<Response, ApiError> {
+    let id = change.order;
     idempotency_key(headers).map_err(not_applied)?;
     let deadline = Instant::now() + api.timeout(headers).map_err(not_applied)?;
     let current = |view: &View| Some(view.full_order(id).ok()??.version());
-    let version = api.required_version(headers, current).await.map_err(not_applied)?;
-    let change = ChangeOrder::new(id, version, change);
+    change.version = api.required_version(headers, current).await.map_err(not_applied)?;
+
     let mut earlier = None;
     if api.node.level() < STOCK_AND_MONEY {
         // The facts of a sale never change, so the command can be built from any view that has it.

@@ -14,13 +14,13 @@ use pygmy_client::api;
 use pygmy_http::{
     endpoints::paths,
     event_stream::{self, CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
-    problem::ApiError,
+    problem::{ApiError, Code},
 };
 use pygmy_storage::model::{ChangeKind, LogIndex};
 
 use crate::{
     extract::Params,
-    feed::{FeedOptions, Kinds, read_changes},
+    feed::{FeedOptions, Kinds, Selection, read_changes},
     node_api::Api,
     openapi,
     render::{self, json_reply},
@@ -55,7 +55,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
         The `id` of an event is a log index, its data the list of changes at this index. \
         `Last-Event-ID` resumes a feed without gaps or duplicates. A feed does not accept `limit` \
         and `wait_ms`.",
-    params(openapi::Changes),
+    params(openapi::Changes, openapi::Source),
     responses(
         (status = 200, description = "A page. It may be empty although later pages are not.",
             content((api::ChangeDetailsPage = "application/json"), (String = "text/event-stream"))),
@@ -69,10 +69,14 @@ pub(super) async fn changes(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let after = params.number("after", 0..=u64::MAX);
-    let kinds = requested_kinds(&mut params);
+    let wanted = Selection {
+        kinds: requested_kinds(&mut params),
+        source: params.source(),
+        id_suffix: String::new(),
+    };
     let mut response = match event_stream::is_wanted(&headers) {
-        true => feed(&api, &headers, params, after, kinds).await,
-        false => page(&api, params, after, kinds).await,
+        true => feed(&api, &headers, params, after, wanted).await,
+        false => page(&api, params, after, wanted).await,
     }?;
     // A restored store has other changes at the same positions.
     if let Some(Ok(id)) = api.node.cluster().map(|id| id.to_string().parse()) {
@@ -85,7 +89,7 @@ async fn page(
     api: &Api,
     mut params: Params,
     after: Option<LogIndex>,
-    kinds: Kinds,
+    wanted: Selection,
 ) -> Result<Response, ApiError> {
     let wait_ms = params.number("wait_ms", 0..=openapi::WAIT_MS_MAX).unwrap_or(0);
     let limit = params.limit();
@@ -108,7 +112,7 @@ async fn page(
         Ok(page) => page,
         Err(error) => return Ok(error_reply(api, error)),
     };
-    let changes = page.changes.iter().filter(|change| kinds.has(change.kind));
+    let changes = page.changes.iter().filter(|change| wanted.has(change));
     let mut body = api::ChangeDetailsPage::default();
     (body.changes, body.next_after) = (changes.map(render::change).collect(), page.next_after);
     Ok(with_index(json_reply(StatusCode::OK, &body), page.next_after))
@@ -141,11 +145,24 @@ async fn feed(
     headers: &HeaderMap,
     mut params: Params,
     after: Option<LogIndex>,
-    kinds: Kinds,
+    mut wanted: Selection,
 ) -> Result<Response, ApiError> {
+    let cluster = api.node.cluster().map(|id| id.to_string());
+    if params.choice("ids", &["index", "cluster"]) == "cluster" {
+        let cluster = cluster.as_ref().ok_or_else(|| {
+            ApiError::new(Code::NoLeader, "This node belongs to no cluster yet. Retry.")
+        })?;
+        wanted.id_suffix = format!("@{cluster}");
+    }
     let last_seen = match headers.get(LAST_EVENT_ID) {
         Some(value) if !value.is_empty() => {
-            let index = value.to_str().ok().and_then(|text| text.parse().ok());
+            let mut parts = value.to_str().unwrap_or_default().splitn(2, '@');
+            let index = parts.next().and_then(|text| text.parse().ok());
+            if parts.next().zip(cluster).is_some_and(|(named, own)| named != own) {
+                let detail = "The last event is from another cluster: the store was restored or \
+                              replaced. Read the current state, and begin a new feed.";
+                return Ok(error_reply(api, ApiError::new(Code::HistoryGone, detail)));
+            }
             if index.is_none() {
                 params.refuse("Last-Event-ID", "is not a log index");
             }
@@ -159,7 +176,7 @@ async fn feed(
         Err(error) => return Ok(error_reply(api, error)),
     };
     let gzip = event_stream::takes_gzip(headers);
-    let body = match api.feeds.subscribe(FeedOptions { kinds, gzip }, after).await {
+    let body = match api.feeds.subscribe(FeedOptions { wanted, gzip }, after).await {
         Ok(body) => body,
         Err(error) => return Ok(error_reply(api, error)),
     };

@@ -14,7 +14,7 @@ use pygmy_http::{
 };
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    model::{Command, DeleteItem, Outcome},
+    model::{Command, DeleteItem, Item, Outcome},
     query::View,
 };
 
@@ -53,7 +53,8 @@ pub(crate) async fn list(
         return cart_reply(&api, freshness, &cart).await;
     }
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
-    let is_active = params.form_flag("active");
+    let [is_active, is_low] = ["active", "reorder"].map(|name| params.form_flag(name));
+    let is_narrowed = is_active.or(is_low).is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
@@ -61,9 +62,15 @@ pub(crate) async fn list(
     let read = {
         let (view, listing) = (reply.view.clone(), listing.clone());
         move || {
-            let wanted = (&listing, query.as_deref().map(str::trim), is_active);
-            let read =
-                |limit| view.narrowed_listing(index.as_deref(), wanted, after.as_ref(), limit);
+            let wanted = (&listing, query.as_deref().map(str::trim));
+            let holds = |item: &Item| {
+                is_active != Some(item.is_inactive)
+                    && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
+            };
+            let condition = is_narrowed.then_some(&holds as _);
+            let read = |limit| {
+                view.listing_where(index.as_deref(), wanted, condition, after.as_ref(), limit)
+            };
             let page = read(limit);
             match render::items_of_page(&page.rows) {
                 fitting if fitting < page.rows.len() => read(fitting),
@@ -71,7 +78,7 @@ pub(crate) async fn list(
             }
         }
     };
-    let page = match listing.may_be_slow() || is_active.is_some() {
+    let page = match listing.may_be_slow() || is_narrowed {
         false => read(),
         true => compute(read).await?,
     };

@@ -8,7 +8,7 @@ use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
-    model::{EntryKind, LogTimeMs},
+    model::{EntryKind, LogTimeMs, SourceFilter},
     query::{
         View,
         journal::{Entry, ImportedPosition, JournalReader, Position},
@@ -20,12 +20,16 @@ use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi, re
 /// After this many rows, a page of days ends with the day that it has reached.
 const SUMMED_ROWS_MAX: usize = 500_000;
 
+/// A page of rows ends after this many, even if its filter has selected none.
+const SCANNED_ROWS_MAX: usize = 65_536;
+
 /// The parameters of a page.
 struct PageQuery {
     period_ms: Range<LogTimeMs>,
     zone: TimeZone,
     position: Cursor,
     limit: usize,
+    source: SourceFilter,
 }
 
 /// Answers a request with the page that `read` makes.
@@ -36,9 +40,7 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     read: fn(&View, PageQuery) -> pygmy_storage::Result<T>,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(headers, Consistency::Linearizable);
-    let (zone, limit) = (params.time_zone(), params.limit());
-    let from_ms = params.time_in("from", &zone).unwrap_or(0);
-    let period_ms = from_ms..params.time_in("to", &zone).unwrap_or(LogTimeMs::MAX);
+    let ((period_ms, zone), limit, source) = (params.period(), params.limit(), params.source());
     let position = params.form_field("cursor").and_then(|text| {
         let position = Cursor::parse(&text);
         if position.is_none() {
@@ -50,7 +52,8 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     params.finish()?;
     let reply = api.read(freshness).await?;
     api.require_stock_and_money(Some(&reply.view))?;
-    let (view, query) = (reply.view.clone(), PageQuery { period_ms, zone, position, limit });
+    let (view, query) =
+        (reply.view.clone(), PageQuery { period_ms, zone, position, limit, source });
     Ok(reply.json(&read_blocking(move || read(&view, query)).await?))
 }
 
@@ -93,6 +96,7 @@ pub(super) fn row(entry: &Entry) -> api::JournalRow {
     let mut row = api::JournalRow::default();
     (row.id, row.kind) = (entry.kind.id(entry.order), entry.kind.as_str().to_owned());
     (row.at, row.order, row.index) = (render::time(entry.at_ms), entry.order, entry.index);
+    [row.actor, row.channel, row.happened_at] = render::source(&entry.source);
     row.amount_cents = sign * i128::from(entry.money.cents);
     row.tax_cents = sign * i128::from(entry.money.tax_cents);
     row.currency = entry.currency.map(|currency| currency.as_str().to_owned());
@@ -115,7 +119,7 @@ pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
     summary = "Lists all sales, returns, refunds and cancellations, oldest first",
     description = "Each has its own date and amount. Rows are only added, so only an import of \
         orders changes the sums of a past period.",
-    params(openapi::Period, openapi::Page, openapi::Read),
+    params(openapi::Period, openapi::Source, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::JournalPage),
         openapi::WrongStateErrors,
@@ -130,12 +134,13 @@ pub(super) async fn list(
     answer(&api, &headers, params, |view, query| {
         let mut journal = query.position.read(view, query.period_ms)?;
         let (mut page, mut position) = (api::JournalPage::default(), Cursor::of(&journal));
-        while let Some(entry) = journal.read()? {
-            if page.rows.len() == query.limit {
+        for scanned in 0.. {
+            let Some(entry) = journal.read()? else { break };
+            if page.rows.len() == query.limit || scanned == SCANNED_ROWS_MAX {
                 page.next_cursor = Some(position.text());
                 break;
             }
-            page.rows.push(row(&entry));
+            page.rows.extend(query.source.matches(&entry.source).then(|| row(&entry)));
             position = Cursor::of(&journal);
         }
         Ok(page)
@@ -151,7 +156,7 @@ pub(super) async fn list(
     tag = "orders",
     summary = "Adds up the journal by day and currency",
     description = "`limit` counts days. A page of busy days may have fewer, and still a next one.",
-    params(openapi::Period, openapi::Page, openapi::Read),
+    params(openapi::Period, openapi::Source, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::JournalDays),
         openapi::WrongStateErrors,
@@ -182,6 +187,10 @@ fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::Journal
             (today, days) = (Some(date), days + 1);
             places.clear();
         }
+        (position, rows) = (Cursor::of(&journal), rows + 1);
+        if !query.source.matches(&entry.source) {
+            continue;
+        }
         let known = places.iter().find(|(currency, _)| *currency == entry.currency);
         let place = known.map_or(page.days.len(), |(_, place)| *place);
         if place == page.days.len() {
@@ -192,7 +201,6 @@ fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::Journal
             page.days.push(day);
         }
         add(&mut page.days[place], &entry);
-        (position, rows) = (Cursor::of(&journal), rows + 1);
     }
     Ok(page)
 }

@@ -35,7 +35,10 @@ mod past_orders;
 mod policy;
 mod purge;
 pub(crate) mod reservations;
+mod returns;
+mod sales;
 mod stock;
+mod stock_sheets;
 mod tokens;
 mod ui;
 
@@ -100,7 +103,10 @@ handlers! {
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
     purge: get, start;
     reservations: list, create, get, release, confirm, extend, replace_lines;
+    returns: create;
+    sales: get;
     stock: change, change_of_sku, ledger, get_policy, put_policy;
+    stock_sheets: receive, count;
     tokens: identity, list, create, revoke;
     ui: page, file;
 }

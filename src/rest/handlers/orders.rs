@@ -27,6 +27,7 @@ use crate::{
     checkout::{self, Customer},
     errors,
     extract::{self, Id, Json, Params, parse_write},
+    facts::confine_filter,
     node_api::{Api, ReadReply},
     openapi,
     render::{self, versioned_reply, with_location},
@@ -153,6 +154,9 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
             false => RecordedSale::Promised,
         }),
         unique: order.unique_reference.then(Default::default),
+        channel: order.channel,
+        happened_ms: Validator::default().happened_ms(order.happened_at.as_deref(), ""),
+        credit: None,
     }
 }
 
@@ -171,8 +175,15 @@ pub(super) fn to_command_lines(lines: Vec<api::NewOrderLineBody>) -> Vec<PlaceOr
 pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mut Validator) {
     check_lines(&order.lines, place, validator);
     let (customer, reference) = (order.customer.as_deref(), order.reference.as_deref());
-    check_customer_and_reference(customer, reference, place, validator);
-    check_unique(order.unique_reference, reference, place, validator);
+    check_customer_and_reference(customer, None, place, validator);
+    validator.check_reference(reference, order.unique_reference, place);
+    validator.check_channel(order.channel.as_deref(), place);
+    let has_time = validator.happened_ms(order.happened_at.as_deref(), place).is_some();
+    validator.check(
+        order.already_sold || !has_time,
+        format_args!("{place}/happened_at"),
+        "needs `already_sold`",
+    );
     validator.check(
         order.already_sold || !order.handed_over,
         format_args!("{place}/handed_over"),
@@ -182,20 +193,6 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
     if let Some(metadata) = &order.metadata {
         validator.check_metadata(metadata, format_args!("{place}/metadata"));
     }
-}
-
-/// Checks that the sale at `place` has the reference that is to be unique.
-pub(super) fn check_unique(
-    is_unique: bool,
-    reference: Option<&str>,
-    place: &str,
-    validator: &mut Validator,
-) {
-    validator.check(
-        !is_unique || reference.is_some(),
-        format_args!("{place}/unique_reference"),
-        "needs a `reference` in this request",
-    );
 }
 
 /// Checks the lines of the order or reservation at `place`.
@@ -275,7 +272,10 @@ pub(super) async fn get(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
     let reply = api.read(freshness).await?;
-    let Some(order) = find(&reply, id).await? else {
+    let author = api.author(&headers)?;
+    let Some(order) =
+        find(&reply, id).await?.filter(|row| author.sees(row.order.source.channel.as_deref()))
+    else {
         return Ok(reply.error(no_such_order(id)));
     };
     Ok(reply.versioned(&headers, order.version(), || render::order(&order)))
@@ -301,7 +301,7 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
     operation_id = "list_orders",
     tag = "orders",
     summary = "Lists orders by number",
-    params(openapi::Orders, openapi::Page, openapi::Read),
+    params(openapi::Orders, openapi::Source, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::OrderDetailsPage),
         openapi::ReadErrors,
@@ -317,7 +317,7 @@ pub(super) async fn list(
     let kind = if newest_first { 'n' } else { 'o' };
     let (limit, after) = (params.limit(), params.cursor(kind));
     let mut listing = OrderListing::from(order_filter(&mut params));
-    listing.newest_first = newest_first;
+    (listing.newest_first, listing.source) = (newest_first, params.source());
     listing.fulfillment = fulfillment(&mut params);
     listing.customer_contains = customer_contains(&mut params);
     let is_scan = listing.customer_contains.is_some();
@@ -327,6 +327,7 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
+    confine_filter(&api.author(&headers)?, &mut listing.source)?;
     let view = reply.view.clone();
     if let Some(sku) = sku {
         let Some(item) = view.item_with_sku(&sku) else {

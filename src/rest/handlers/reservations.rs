@@ -25,6 +25,7 @@ use crate::{
     checkout::{self, Customer},
     errors::{self, not_applied},
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
+    facts::confine_filter,
     node_api::Api,
     openapi,
     render::{self, json_reply, versioned_reply, with_location},
@@ -74,6 +75,7 @@ pub(crate) async fn create(
             reference: body.reference,
             metadata: body.metadata.unwrap_or_default().into_iter().collect(),
             separate_lines: body.separate_lines,
+            channel: body.channel,
         }))
     })?;
     let reply = api.write(&headers, command).await?;
@@ -86,6 +88,7 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
     charges::refuse_for_reservation(&new.lines, &mut validator);
     let (customer, reference) = (new.customer.as_deref(), new.reference.as_deref());
     orders::check_customer_and_reference(customer, reference, "", &mut validator);
+    validator.check_channel(new.channel.as_deref(), "");
     validator.check(new.ttl_seconds >= 1, "/ttl_seconds", "must be at least 1");
     if let Some(metadata) = &new.metadata {
         validator.check_metadata(metadata, "/metadata");
@@ -171,8 +174,8 @@ pub(crate) async fn confirm(
         let OptionalJson(body) = body?;
         let mut validator = Validator::default();
         let (customer, reference) = (body.customer.as_deref(), body.reference.as_deref());
-        orders::check_customer_and_reference(customer, reference, "", &mut validator);
-        orders::check_unique(body.unique_reference, reference, "", &mut validator);
+        orders::check_customer_and_reference(customer, None, "", &mut validator);
+        validator.check_reference(reference, body.unique_reference, "");
         if let Some(metadata) = &body.metadata {
             validator.check_metadata(metadata, "/metadata");
         }
@@ -348,7 +351,8 @@ pub(super) async fn get(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
     let reply = api.read(freshness).await?;
-    Ok(match reply.view.reservation(id) {
+    let author = api.author(&headers)?;
+    Ok(match reply.view.reservation(id).filter(|row| author.sees(row.source.channel.as_deref())) {
         Some(row) => reply.versioned(&headers, row.version(), || render::reservation(row)),
         None => {
             let detail = format!("There is no reservation {id}.");
@@ -364,7 +368,7 @@ pub(super) async fn get(
     operation_id = "list_reservations",
     tag = "reservations",
     summary = "Lists reservations by number",
-    params(openapi::Reservations, openapi::Page, openapi::Read),
+    params(openapi::Reservations, openapi::Source, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::ReservationDetailsPage),
         openapi::ReadErrors,
@@ -378,6 +382,7 @@ pub(super) async fn list(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, after) = (params.limit(), params.cursor('r'));
     let mut filter = ReservationFilter::default();
+    filter.source = params.source();
     (filter.status, filter.customer) = (params.form_field("status"), params.text("customer"));
     (filter.reference, filter.is_short) = (params.text("reference"), params.form_flag("short"));
     if let Some(name) = &filter.status
@@ -388,6 +393,7 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
+    confine_filter(&api.author(&headers)?, &mut filter.source)?;
     let view = reply.view.clone();
     let read = move || {
         let mut page = view.list_reservations(&filter, after, limit);

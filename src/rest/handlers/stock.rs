@@ -2,10 +2,13 @@
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, policy_range};
+use pygmy_client::api::{self, AMOUNT_MAX, Consistency, policy_range};
 use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
-    model::{ChangeStock, Command, Outcome, Precondition, StockChange, StockPolicy, StockReason},
+    model::{
+        ChangeStock, Command, Outcome, Precondition, StockChange, StockFact, StockPolicy,
+        StockReason,
+    },
     query::View,
 };
 
@@ -38,12 +41,12 @@ use crate::{
         openapi::IfMatch,
         openapi::Write,
     ),
-    request_body = api::ChangeStock,
+    request_body = api::ChangeStockBody,
     responses(
         (status = 200, description = "Changed", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::ConflictErrors,
+        openapi::StockConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -54,7 +57,7 @@ pub(super) async fn change(
     Id(id): Id,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::ChangeStock>, ApiError>,
+    body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
@@ -72,12 +75,12 @@ pub(super) async fn change(
     summary = "Changes the stock of the item with a SKU",
     description = "Like `POST /v1/items/{id}/stock`.",
     params(("sku" = String, Path, description = "The SKU"), openapi::IfMatch, openapi::Write),
-    request_body = api::ChangeStock,
+    request_body = api::ChangeStockBody,
     responses(
         (status = 200, description = "Changed", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::ConflictErrors,
+        openapi::StockConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -88,7 +91,7 @@ pub(super) async fn change_of_sku(
     PathText(sku): PathText,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::ChangeStock>, ApiError>,
+    body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
@@ -103,17 +106,26 @@ pub(super) async fn change_of_sku(
 fn to_command(
     item: u64,
     params: Params,
-    body: Result<Json<api::ChangeStock>, ApiError>,
+    body: Result<Json<api::ChangeStockBody>, ApiError>,
     precondition: Result<Precondition, ApiError>,
 ) -> Result<ChangeStock, ApiError> {
     params.finish()?;
     let Json(body) = body?;
-    let (change, reason) = check_change(&body)?;
-    Ok(ChangeStock { item, change, reason, reference: body.reference, precondition: precondition? })
+    let (change, reason, fact) = check_change(&body)?;
+    Ok(ChangeStock {
+        item,
+        change,
+        reason,
+        reference: body.reference,
+        precondition: precondition?,
+        fact,
+    })
 }
 
 /// Checks a change of stock: its reason, and whether the reason allows this kind of change.
-fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason), ApiError> {
+fn check_change(
+    change: &api::ChangeStockBody,
+) -> Result<(StockChange, StockReason, StockFact), ApiError> {
     let mut validator = Validator::default();
     let reason = StockReason::parse(&change.reason);
     validator.check(
@@ -121,9 +133,11 @@ fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason),
         "/reason",
         "must be one of received, count, damaged, returned, correction",
     );
-    if let Some(reference) = &change.reference {
-        validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
-    }
+    validator.check_reference(change.reference.as_deref(), change.unique_reference, "");
+    let fact = StockFact::new(
+        validator.happened_ms(change.happened_at.as_deref(), ""),
+        change.unique_reference,
+    );
     let kind = match (change.delta, change.set) {
         (Some(delta), None) => {
             validator.check(delta != 0, "/delta", "must not be 0");
@@ -163,7 +177,7 @@ fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason),
     };
     validator.finish()?;
     // An unknown reason was refused above.
-    Ok((kind, reason.unwrap_or(StockReason::Correction)))
+    Ok((kind, reason.unwrap_or(StockReason::Correction), fact))
 }
 
 /// `GET /v1/items/{id}/ledger`
@@ -173,9 +187,12 @@ fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason),
     operation_id = "get_item_ledger",
     tag = "items",
     summary = "Lists the stock movements of an item, newest first; also of a deleted item",
-    params(("id" = u64, Path, description = "The item number"), openapi::Page, openapi::Read),
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::Source, openapi::Page, openapi::Read,
+    ),
     responses(
-        (status = 200, description = "A page", body = api::LedgerPage),
+        (status = 200, description = "A page", body = api::LedgerDetailsPage),
         openapi::NotFoundErrors,
         openapi::ReadErrors,
     ),
@@ -187,18 +204,19 @@ pub(super) async fn ledger(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, before) = (params.limit(), params.ledger_cursor());
+    let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.source());
     params.finish()?;
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
-    let page = read_blocking(move || view.ledger(id, before, limit)).await?;
+    let page = read_blocking(move || view.ledger_rows((id, &source), before, limit)).await?;
     let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
     if has_no_rows && reply.view.item(id).is_none() {
         return Ok(reply.error(no_such_item(id)));
     }
-    let rows = page.rows.iter().map(render::movement).collect();
-    let next_cursor = page.next.map(extract::ledger_cursor);
-    Ok(reply.json(&api::LedgerPage { rows, next_cursor }))
+    let mut shown = api::LedgerDetailsPage::default();
+    shown.rows = page.rows.iter().map(render::movement).collect();
+    shown.next_cursor = page.next.map(extract::ledger_cursor);
+    Ok(reply.json(&shown))
 }
 
 /// `GET /v1/policy/stock`

@@ -16,10 +16,11 @@ use pygmy_storage::{
 };
 
 use crate::{
-    authentication::{TOKEN_PREFIX, authenticate, scopes},
+    authentication::{TOKEN_PREFIX, authenticate},
     errors,
     extract::{Json, Params, PathText, parse_write},
-    node_api::Api,
+    facts::is_name,
+    node_api::{Api, clients::scopes},
     openapi,
     render::{json_reply, time, with_write_headers},
     validation::Validator,
@@ -67,6 +68,7 @@ pub(super) async fn list(
     let tokens = reply.view.state.tokens().list().into_iter();
     let tokens = tokens.map(|token| {
         let mut shown = api::Token::new(token.name.clone(), scopes(token), time(token.created_ms));
+        shown.channel.clone_from(&token.channel);
         shown.expires_at = token.expires_ms.map(time);
         shown
     });
@@ -97,11 +99,21 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (CreateToken { name, scopes, ttl_seconds, .. }, timeout) = parse_write(|| {
+    let (CreateToken { name, scopes, ttl_seconds, channel, .. }, timeout) = parse_write(|| {
         params.finish()?;
         let Json(mut new) = body?;
         new.scopes.append(&mut new.narrow_scopes);
+        new.scopes.extend(new.channel_only.then_some(Scope::Channel));
         let mut validator = Validator::default();
+        validator.check_channel(new.channel.as_deref(), "");
+        if new.scopes.contains(&Scope::Channel) {
+            validator.check(new.channel.is_some(), "/channel", "is needed with the scope channel");
+            validator.check(
+                new.scopes.iter().all(|scope| Scope::Channel.includes(*scope)),
+                "/scopes",
+                "cannot have others beside channel, which they would widen",
+            );
+        }
         validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
         validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
         let max = CreateToken::TTL_SECONDS_MAX;
@@ -122,7 +134,13 @@ pub(super) async fn create(
     let with_secret = |secret: &str| {
         let (name, scopes, hash) = (name.clone(), scopes.clone(), TokenHash::of(secret));
         let ttl_ms = ttl_seconds.map(|seconds| seconds * 1000);
-        Command::ChangeToken(TokenChange::Create { name, scopes, hash, ttl_ms })
+        Command::ChangeToken(TokenChange::Create {
+            name,
+            scopes,
+            hash,
+            ttl_ms,
+            channel: channel.clone(),
+        })
     };
     // Each attempt has another secret.
     let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;
@@ -176,9 +194,4 @@ pub(super) async fn revoke(
         }
         _ => errors::refused(&reply),
     })
-}
-
-fn is_name(text: &str) -> bool {
-    (1..=CreateToken::NAME_BYTES_MAX).contains(&text.len())
-        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }

@@ -6,14 +6,15 @@ mod shapes;
 
 pub(super) use self::{
     parameters::{
-        Changes, DryRun, Export, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import, Items,
-        Orders, Page, Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
+        Changes, DryRun, Export, Groups, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import,
+        Items, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet, Source,
+        WAIT_MS_MAX, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,
-        CustomerConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors,
+        CustomerConflictErrors, FactConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors,
         OrderConflictErrors, PreconditionErrors, ReadErrors, SaleConflictErrors, StatelessErrors,
-        WriteErrors, WrongStateErrors,
+        StockConflictErrors, WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},
 };

@@ -42,6 +42,28 @@ macro_rules! parameters {
 }
 
 parameters! {
+    /// The filters by origin.
+    Source:
+        query("actor", "Only what the token with this name has written.", text()),
+        query("channel", "Only what belongs to this sales channel.", text());
+    /// The rows of a report of sales.
+    Groups:
+        query(
+            "by",
+            "What sales are grouped by, separated by commas. Default: `item`.",
+            text().pattern(Some("^(item|channel|day)(,(item|channel|day))*$")),
+        );
+    /// A delivery or a count in a file.
+    Sheet:
+        query("reference", "For a file: the field `reference`.", text()),
+        query("happened_at", "For a file: the field `happened_at`.", time()),
+        query(
+            "map",
+            "The columns of a file, as in `Code=sku,Found=quantity`.",
+            text().max_length(Some(IMPORT_MAP_BYTES_MAX)),
+        ),
+        query("encoding", "The encoding of a file, such as `windows-1252`.", text()),
+        query("decimal", "The mark before decimals.", text().enum_values(Some(DecimalMark::NAMES)));
     /// The freshness of a read. Default: linearizable.
     Read:
         query("consistency", LEVEL, level(Consistency::Linearizable)),
@@ -80,6 +102,7 @@ parameters! {
              and accents are ignored. Also the item with exactly this SKU.",
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
+        query("reorder", "Only items at or below their reorder point, or only the others.", flag()),
         query("in_stock", "Only items that have available units, or only those without.", flag()),
         query(
             "available_below",
@@ -148,6 +171,12 @@ parameters! {
         ),
         limit(),
         query(
+            "ids",
+            "For a live feed. With `cluster`, the id of an event also names the cluster, so that \
+             a restored store refuses to resume the feed.",
+            text().enum_values(Some(["index", "cluster"])),
+        ),
+        query(
             "wait_ms",
             "If there is no change yet: the time to wait for one, in milliseconds.",
             number(0, Some(WAIT_MS_MAX)),
@@ -197,7 +226,7 @@ parameters! {
             "what",
             "The exported collection.",
             text()
-                .enum_values(Some(["items", "orders", "journal", "ledger"]))
+                .enum_values(Some(["items", "orders", "journal", "ledger", "sales"]))
                 .default(Some(json!("items"))),
         ),
         query("from", "Only orders, or rows of journal or ledger, from this time on.", time()),

@@ -93,6 +93,10 @@ macro_rules! further_conflicts {
 }
 
 further_conflicts! {
+    /// Facts about orders.
+    FactConflictErrors: WrongStateErrors, REFERENCE_TAKEN;
+    /// Changes of stock.
+    StockConflictErrors: ConflictErrors, REFERENCE_TAKEN;
     /// Writes that can give an order its customer.
     CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
     /// The confirmation of a reservation.

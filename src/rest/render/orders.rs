@@ -7,7 +7,7 @@ use pygmy_storage::model::{
     Charged, EntryKind, FullOrder, Order, OrderLine, OrderStatus, Reservation, Return, Shipment,
 };
 
-use super::{currency_decimals, metadata_bytes, time};
+use super::{currency_decimals, metadata_bytes, source, time};
 
 /// The estimated JSON size of an order or a reservation without its lines.
 const ROW_BYTES: usize = 256;
@@ -52,6 +52,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     };
     let mut details = api::OrderDetails::default();
     details.id = order.id;
+    [details.actor, details.channel, details.happened_at] = source(&order.source);
     details.total_cents = order.total_cents;
     details.status = status.as_str().to_owned();
     details.customer = row.customer().map(str::to_owned);
@@ -100,6 +101,7 @@ fn line_units(order: &Order, lines: &[(u32, u64)]) -> Vec<api::OrderShipmentLine
 fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
     let mut shown = api::OrderShipment::default();
     shown.lines = line_units(order, &one.lines);
+    [shown.actor, _, shown.happened_at] = source(&one.source);
     shown.taken_back_at = one.taken_back.map(|(_, at_ms)| time(at_ms));
     shown.reference = one.reference.as_deref().map(str::to_owned);
     (shown.shipped_at, shown.index) = (time(one.at_ms), one.index);
@@ -114,6 +116,12 @@ fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
     if let (Some(cancellation), Some(refund)) = (&row.cancellation, row.cancel_refund()) {
         details.cancelled_at = Some(time(cancellation.date_ms()));
         details.cancel_reason = cancellation.reason.as_deref().map(str::to_owned);
+        [details.cancel_actor, _, details.cancel_happened_at] = source(&cancellation.source);
+        details.cancel_reference = row
+            .amendment
+            .as_ref()
+            .and_then(|row| row.cancel_reference.as_deref())
+            .map(str::to_owned);
         details.cancel_refund_cents = Some(refund.cents);
         details.cancel_tax_cents = has_tax.then_some(refund.tax_cents);
     }
@@ -129,6 +137,7 @@ fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
         shown.reason = one.reason.as_deref().map(str::to_owned);
         shown.id = EntryKind::of_return(number, !one.lines.is_empty()).id(row.order.id);
         shown.index = one.index;
+        [shown.actor, _, shown.happened_at] = source(&one.source);
         shown.cancelled_lines = line_units(&row.order, &one.subject.cancelled);
         shown.refunded_lines = line_units(&row.order, &one.subject.refunded);
         shown.shipping = one.subject.has_shipping;
@@ -181,6 +190,7 @@ fn line(line: &OrderLine) -> api::OrderLineDetails {
 pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails {
     let mut details = api::ReservationDetails::default();
     details.id = reservation.id;
+    [details.actor, details.channel, _] = source(&reservation.source);
     details.lines = reservation.lines.iter().map(line).collect();
     for (line, missing) in details.lines.iter_mut().zip(reservation.missing_by_line()) {
         [line.backordered, line.short] = [missing.waiting, missing.lost].map(if_any);

@@ -9,6 +9,7 @@ use crate::{
 /// Gives the units that an item no longer owes to the orders that wait for them. Units that are
 /// owed to no known order are older, so they were served first.
 pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
+    let mut left_shelf = 0;
     while item.waiting > item.owed {
         let order =
             state.orders.amendments().oldest_waiting(item.id).expect("waiting units have an order");
@@ -21,14 +22,17 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
             if amendment.commits && !line.skips_shipment {
                 line.allocated += units;
                 item.allocate(units);
+            } else {
+                left_shelf += i128::from(units);
             }
         }
         amendment.open.retain(OpenLine::is_open);
         let waits = amendment.fulfillment() == Some(Fulfillment::Waiting);
         let event = if waits { Event::Allocated } else { Event::Ready };
-        state.push_change(ChangeKind::Order, order, event);
+        state.push_change_in(&amendment.channel, (ChangeKind::Order, order), event);
         state.amend(amendment);
     }
+    state.note_shelf(item.id, -left_shelf, None);
 }
 
 /// Takes allocated units back into the stock, for a count or a sale that removes them. Their orders
@@ -48,7 +52,7 @@ pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
             line.waiting += units;
             missing -= units;
         }
-        state.push_change(ChangeKind::Order, amendment.order, Event::Waiting);
+        state.push_change_in(&amendment.channel, (ChangeKind::Order, order), Event::Waiting);
         state.amend(amendment);
     }
 }

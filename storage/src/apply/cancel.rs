@@ -7,8 +7,8 @@ use super::{changing::Changing, taken_back::Restocked};
 use crate::{
     disk::level::JOURNAL,
     model::{
-        Cancellation, Event, LineName, OpenLine, RefundAmounts, RefundSubject, Rejection, Return,
-        StockReason, WrongState,
+        Amendment, Cancellation, Event, LineName, Money, OpenLine, RefundAmounts, RefundSubject,
+        Rejection, Return, StockReason, WrongState,
     },
 };
 
@@ -27,19 +27,21 @@ pub(super) fn cancel(
         return Err(WrongState::OrderShipped { order }.into());
     }
     let left = sale.left(amendment, false);
+    let before = sale.undone(&progress, false);
     let share = match keeps_goods {
-        true => sale.due_for_goods(
+        true => sale.due_for_unshipped(
             amendment,
-            &sale.undone(&progress, false),
-            &sale.undone(&progress, true),
-        ),
-        false => left,
+            (&before, &sale.undone(&progress, true)),
+            amounts.cents,
+        )?,
+        false => left.minus(kept_fees(amendment)),
     };
     let refund = left.refund(amounts, share)?;
     let units: Vec<_> = lines().map(|(at, line)| (at, sale.cancelled_units(at, line))).collect();
     let restocked = free(changing, &units)?;
     // Nothing is refused from here on.
-    let Changing { state, sale, amendment, .. } = changing;
+    let Changing { state, sale, amendment, reference, .. } = changing;
+    amendment.cancel_reference = reference.take();
     let refund = Some(refund).filter(|_| state.level() >= JOURNAL);
     let cancellation = Cancellation {
         order,
@@ -50,6 +52,7 @@ pub(super) fn cancel(
         refund,
         currency: sale.currency(),
         imported_ms: None,
+        source: state.source().clone(),
     };
     state.orders.push_cancellation(Arc::new(cancellation));
     if refund.is_some() {
@@ -58,6 +61,14 @@ pub(super) fn cancel(
     }
     restocked.store(changing.state, StockReason::Cancelled, true);
     Ok(Event::Cancelled)
+}
+
+/// The fees of earlier returns and cancellations, unless a later refund has waived them.
+fn kept_fees(amendment: &Amendment) -> Money {
+    amendment.returns.iter().fold(Money::default(), |fees, one| {
+        let is_amount_alone = one.line_count() == 0 && !one.subject.has_shipping;
+        if is_amount_alone { fees.minus(one.refund(fees)) } else { fees.plus(one.fee) }
+    })
 }
 
 /// Cancels some units. The order stays placed, even if none is left.
@@ -78,7 +89,7 @@ pub(super) fn cancel_units(
         units.push((at, requested));
     }
     changing.check_refunds(units.len())?;
-    let refund = changing.refund_for(units.iter().copied(), amounts)?;
+    let (refund, fee) = changing.refund_for(units.iter().copied(), amounts, true)?;
     let restocked = free(changing, &units)?;
 
     // Nothing is refused from here on.
@@ -87,7 +98,7 @@ pub(super) fn cancel_units(
         cancelled: units.into_iter().map(stored).collect(),
         ..RefundSubject::default()
     };
-    changing.store_refund(Return { subject, ..Return::default() }, refund, reason);
+    changing.store_refund(Return { subject, fee, ..Return::default() }, refund, reason);
     restocked.store(changing.state, StockReason::Cancelled, true);
     Ok(Event::UnitsCancelled)
 }
@@ -107,10 +118,9 @@ fn free(
             open.allocated -= allocated;
         }
         if sale.is_tracked(at)
-            && let Some(item) = restocked.item(state, sale.sold.lines[at].item, units)?
+            && let Some(back) = restocked.item(state, sale.sold.lines[at].item, units)?
         {
-            item.close(allocated, waiting);
-            item.take_back(units).ok_or(Rejection::Overflow)?;
+            back.restock(units, (allocated, waiting))?;
         }
     }
     amendment.open.retain(OpenLine::is_open);

@@ -35,7 +35,12 @@ pub(super) fn replace_lines(
     let missing = plan_missing(state, &plan.lines, Some(&held));
     let after = tracked_units(&plan.lines);
     for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
-        free_units(state, item, had - units(&after, item), Event::Released);
+        free_units(
+            state,
+            item,
+            (had - units(&after, item), held.missing_of(item).waiting),
+            Event::Released,
+        );
     }
     for (&item, &has) in after.iter().filter(|(item, has)| **has > units(&before, **item)) {
         hold_units(state, item, has - units(&before, item));

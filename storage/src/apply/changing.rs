@@ -1,8 +1,9 @@
 //! What all changes of an order share: its sale, a copy of its amendment, and the names of lines.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
+    disk::level::RENAMED_SKUS,
     model::{Amendment, ItemId, LineName, OrderLine, Rejection, Sale, WrongState},
     state::State,
 };
@@ -14,6 +15,8 @@ pub(super) struct Changing<'a> {
     /// A copy. [`Changing::store`] stores it.
     pub(super) amendment: Amendment,
     pub(super) is_cancelled: bool,
+    /// The client's own reference of a return or a cancellation.
+    pub(super) reference: Option<Arc<str>>,
 }
 
 impl Changing<'_> {
@@ -63,11 +66,14 @@ pub(super) fn find_line(
         LineName::Sku(sku) => state.catalog.skus().get(sku.as_str()).copied(),
         LineName::Item(_) | LineName::Position(_) => None,
     };
+    let is_new_sku = |sku: &str| {
+        state.level() >= RENAMED_SKUS && lines.iter().all(|line| line.sku() != Some(sku))
+    };
     let mut named = items.enumerate().filter(|(position, item)| match name {
         LineName::Item(wanted) => wanted == item,
         LineName::Position(wanted) => *wanted as usize == *position,
         LineName::Sku(wanted) => match lines.get(*position).and_then(OrderLine::sku) {
-            Some(sold) => sold == wanted,
+            Some(sold) => sold == wanted || owner == Some(*item) && is_new_sku(wanted),
             // The line is older than the SKU, or than SKUs in lines.
             None => owner == Some(*item),
         },

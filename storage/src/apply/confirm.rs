@@ -103,6 +103,8 @@ pub(super) fn confirm(
             backordered: shortfall.take(&held.lines),
             imported: None,
             is_recorded: false,
+            source: state.source().clone(),
+            credit: None,
         },
     );
     finish(state, held, ReservationStatus::Confirmed(order));

@@ -249,7 +249,7 @@ mod tests {
         let (mut target, mut index) = (ApplyState::new(state), 0);
         let mut run = |command| {
             index += 1;
-            let proposal = Proposal { stamp_ms: 1, key: None, command };
+            let proposal = Proposal { stamp_ms: 1, key: None, command, author: Default::default() };
             apply(&mut target, index, &proposal, &mut Effects::default()).outcome
         };
         run(Command::RaiseLevel(Level::LATEST));

@@ -5,14 +5,15 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::past_orders::search::find;
+use super::{past_orders::search::find, stock_search};
 use crate::{
     Result,
     disk::level::COLD_AMENDMENTS,
     model::{
-        Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId, ReferenceSearch, Rejection,
+        Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId, Proposal, ReferenceSearch,
+        Rejection, StockSearch,
     },
-    packed::{CHUNK_ROWS, History, cold_amendments::cold_page_of},
+    packed::{History, cold_amendments::cold_page_of},
     state::{ChunkChange, State, Subjects},
 };
 
@@ -28,12 +29,15 @@ pub(super) struct Fetched {
     /// The idempotency records that it erases data from.
     pub(super) keys: Vec<ChunkChange>,
     /// The order that has the reference which it requires to be unique.
-    namesake: Option<OrderId>,
+    namesake: ReferenceSearch,
+    /// For a change of stock with its own time or a unique reference.
+    pub(super) stock: Option<StockSearch>,
 }
 
 /// Below the level [`COLD_AMENDMENTS`], commands carry the facts of the sale, and all amendments
 /// are in memory.
-pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetched>> {
+pub(super) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fetched>> {
+    let command = &proposal.command;
     let order = match command {
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
         _ if state.level() < COLD_AMENDMENTS => return Ok(None),
@@ -41,11 +45,17 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
             let imported = find(state, state.history().as_deref(), orders, None)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
+        _ if command.stock_fact().is_some() => {
+            return Ok(Some(Fetched {
+                stock: stock_search::finish(state, command)?,
+                ..Fetched::default()
+            }));
+        }
         _ => command.order(),
     };
     let Some(order) = order else {
         let Some((reference, search)) = command.unique_reference() else { return Ok(None) };
-        let namesake = continue_search(state, reference, search)?;
+        let namesake = continue_search(state, proposal, reference, search)?;
         return Ok(Some(Fetched { namesake, ..Fetched::default() }));
     };
     let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
@@ -61,30 +71,33 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
 /// reference.
 fn continue_search(
     state: &State,
+    Proposal { command, author, .. }: &Proposal,
     reference: &str,
-    search: ReferenceSearch,
-) -> Result<Option<OrderId>> {
-    if search.found.is_some() {
-        return Ok(search.found);
+    mut search: ReferenceSearch,
+) -> Result<ReferenceSearch> {
+    if search.found.is_none() {
+        state.walk_orders(state.history().as_deref(), (search.rows, &|_| true), &mut |order| {
+            if order.reference.as_deref() == Some(reference)
+                && state.is_same_sale(command, author, order)
+            {
+                search.offer(order, author);
+            }
+            Ok(())
+        })?;
     }
-    let (sales, first) = (state.orders.sales(), state.orders.numbers().of_row(search.rows));
-    let has_it =
-        |order: &&Arc<Order>| order.id >= first && order.reference.as_deref() == Some(reference);
-    for number in search.rows / CHUNK_ROWS..sales.base() / CHUNK_ROWS {
-        let chunk = History::required(state.history())?.order_chunk(number)?;
-        if let Some(order) = state.orders.without_erased(chunk).rows.iter().find(has_it) {
-            return Ok(Some(order.id));
-        }
-    }
-    Ok(sales.from(search.rows).find(has_it).map(|order| order.id))
+    Ok(search)
 }
 
 /// Refuses a sale whose reference is not unique, if it must be.
 #[inline]
 pub(super) fn check_reference(fetched: Option<&Fetched>) -> std::result::Result<(), Rejection> {
-    fetched
-        .and_then(|fetched| fetched.namesake)
-        .map_or(Ok(()), |order| Err(Rejection::ReferenceTaken { order }))
+    match fetched.map(|fetched| fetched.namesake) {
+        Some(ReferenceSearch { is_hidden: true, .. }) => Err(Rejection::AlreadyBooked(())),
+        Some(ReferenceSearch { found: Some(order), .. }) => {
+            Err(Rejection::ReferenceTaken { order })
+        }
+        _ => Ok(()),
+    }
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {

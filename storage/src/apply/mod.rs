@@ -8,15 +8,18 @@
 mod allocation;
 mod apply_state;
 mod batch;
+pub(crate) mod book_stock;
 mod cancel;
 mod cart;
 mod changing;
 mod confirm;
 mod cost;
+mod credit;
 mod currency;
 mod customer_limits;
 mod erase;
 mod expiry;
+pub(crate) mod facts;
 mod fetch;
 mod hold_allocation;
 mod idempotency;
@@ -33,6 +36,7 @@ mod returns;
 mod ship;
 mod skip_time;
 mod stock;
+pub(crate) mod stock_search;
 mod taken_back;
 
 use std::sync::Arc;
@@ -49,9 +53,9 @@ use crate::{
         level::{DATED_CLAIMS, JOURNAL, WAITING_HOLDS},
     },
     model::{
-        Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, LogIndex, Outcome,
-        PlaceOrderOfBatch, Policy, Proposal, Rejection, ReservationChange, ReservationId,
-        SKIPPED_NUMBER_MAX, Sale,
+        Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS, LogIndex,
+        Outcome, PlaceOrderOfBatch, Policy, Proposal, Rejection, ReservationChange, ReservationId,
+        SKIPPED_NUMBER_MAX, Sale, Source,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -104,7 +108,7 @@ pub fn try_apply(
 ) -> crate::Result<Applied> {
     idempotency::fetch(target, proposal)?;
     let state = &mut target.state;
-    let fetched = fetch::fetch(state, &proposal.command)?;
+    let fetched = fetch::fetch(state, proposal)?;
     debug_assert!(
         state.applied().is_none_or(|applied| applied < index),
         "entries are applied in log order"
@@ -123,7 +127,10 @@ pub fn try_apply(
         None => {
             let mut attempt = 0;
             let outcome = loop {
-                let outcome = execute(target, &proposal.command, fetched.as_ref());
+                let outcome = match facts::begin(&mut target.state, proposal, fetched.as_ref()) {
+                    Ok(()) => execute(target, &proposal.command, fetched.as_ref()),
+                    Err(reason) => Outcome::Rejected(reason),
+                };
                 match &outcome {
                     Outcome::Rejected(reason) if expiry::after(target, reason, attempt) => {
                         attempt += 1;
@@ -138,6 +145,7 @@ pub fn try_apply(
         }
     };
     hold_allocation::share_marked(&mut target.state);
+    target.state.set_source(Source::default());
     prune(target, &before);
     target.state.take_dirty(effects);
     target.state.finish_entry();
@@ -178,10 +186,16 @@ fn prune(target: &mut ApplyState, before: &RecordCounts) {
 
 fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>) -> Outcome {
     let state = &mut target.state;
+    let stock_search = || fetched?.stock.as_ref();
     let result = match command {
         Command::PlaceOrder(order)
         | Command::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. }) => {
-            fetch::check_reference(fetched).and_then(|()| orders::place_order(state, order))
+            fetch::check_reference(fetched)
+                .and_then(|()| facts::check_time(state, order.happened_ms, FACT_AGE_DAYS))
+                .and_then(|()| match &order.credit {
+                    Some(refund) => credit::take_back(state, order, refund),
+                    None => orders::place_order(state, order),
+                })
         }
         Command::PlaceOrders(batch) => Ok(batch::place_orders(target, batch)),
         Command::PutItem(put) => items::put(state, put),
@@ -192,9 +206,12 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
         }
         Command::DeleteItem(delete) => items::delete(state, delete),
         Command::PutItems(import) => Ok(items::put_many(state, import)),
-        Command::ChangeStock(change) => stock::change(state, change.item, change),
+        Command::ChangeStock(change) => book_stock::one(state, change.item, change, stock_search()),
+        Command::BookStock(request) => {
+            book_stock::many(state, request, stock_search()).map(Arc::new).map(Outcome::StockBooked)
+        }
         Command::ChangeStockOfSku { sku, change } => {
-            with_sku(state, sku).and_then(|id| stock::change(state, id, change))
+            with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
         Command::Restock => Ok(stock::restock(state)),
         Command::ChangeOrder(change) => {

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::{
-    cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata, refund,
-    returns, ship,
+    cancel, changing::Changing, customer_limits, facts, fetch::Fetched, items::patched_metadata,
+    refund, returns, ship,
 };
 use crate::{
     model::{
@@ -29,11 +29,19 @@ pub(super) fn change_order(
     let unamended = cancelled.map_or(sale.sold.index, |cancellation| cancellation.index);
     let amendment = state.orders.amendment_of(order);
     let current = amendment.index.max(unamended);
+    if request.is_unique && is_booked(request, &amendment) {
+        return Err(Rejection::AlreadyBooked(()));
+    }
+    if let Some(sold) = &sale.order {
+        facts::check_time_after(state, request.happened_ms, sold)?;
+    }
     if request.version.is_some_and(|version| version != current) {
         return Err(Rejection::VersionMismatch { current: Some(current) });
     }
     let is_cancelled = state.orders.cancelled().contains_key(&order);
-    let mut changing = Changing { state, sale, amendment, is_cancelled };
+    let (sale, reference) =
+        (Sale { level: state.level(), ..sale }, request.reference.as_deref().map(Arc::from));
+    let mut changing = Changing { state, sale, amendment, is_cancelled, reference };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
             let moved = customer.as_ref().and_then(Option::as_deref).map(|customer| {
@@ -81,6 +89,33 @@ pub(super) fn change_order(
     let amendment = state.amendment(order).map_or(&unchanged, Arc::as_ref);
     let version = amendment.index.max(current);
     Ok(Outcome::OrderChanged(Arc::new(Revision::of(amendment, version))))
+}
+
+/// Whether an order has a change of this kind with this reference. One receipt can have several
+/// kinds. A shipment counts even if it was taken back, or a repeated file would ship again.
+fn is_booked(request: &ChangeOrder, amendment: &Amendment) -> bool {
+    let is = |wanted: &Option<String>, known: &Option<Arc<str>>| {
+        wanted.is_some() && wanted.as_deref() == known.as_deref()
+    };
+    let has_refund = |wanted, has_goods: bool, cancels: bool| {
+        amendment.returns.iter().any(|one| {
+            is(wanted, &one.subject.reference)
+                && one.lines.is_empty() != has_goods
+                && one.subject.cancelled.is_empty() != cancels
+        })
+    };
+    match &request.change {
+        OrderChange::Ship { reference, .. } | OrderChange::RecordShipment { reference, .. } => {
+            amendment.shipments.iter().any(|one| is(reference, &one.reference))
+        }
+        OrderChange::Return { lines, .. } => {
+            has_refund(&request.reference, !lines.is_empty(), false)
+        }
+        OrderChange::Refund { reference, .. } => has_refund(reference, false, false),
+        OrderChange::CancelUnits { .. } => has_refund(&request.reference, false, true),
+        OrderChange::Cancel { .. } => is(&request.reference, &amendment.cancel_reference),
+        OrderChange::Patch { .. } | OrderChange::Unship { .. } => false,
+    }
 }
 
 impl Changing<'_> {

@@ -44,7 +44,7 @@ pub(super) struct Plan {
     pub(super) lines: Vec<OrderLine>,
     pub(super) total_cents: u64,
     /// The amounts that the shop gives, if it does.
-    charged: Option<Box<Charged>>,
+    pub(super) charged: Option<Box<Charged>>,
     pub(super) counts: NewCounts,
     /// Whether all units are certain to be on the shelf.
     pub(super) is_in_stock: bool,
@@ -76,7 +76,12 @@ impl Shortfall {
     fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
         let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
         let terms = SaleTerms { spares_reserved: false, ..terms };
+        let has_left = how == RecordedSale::HandedOver || !terms.commits;
         match how {
+            _ if has_left && state.is_before_count(&item) && item.has_room_for(line.quantity) => {
+                item.sell_counted(line.quantity);
+                state.correct_count(&item, line.quantity.cast_signed());
+            }
             RecordedSale::Promised => {
                 let owed = item.sell(line.quantity, terms);
                 self.0.extend(terms.is_queued.then_some((item.id, owed)));
@@ -240,6 +245,13 @@ pub(super) fn add_order(
 ) -> OrderId {
     let id = state.next_order_number();
     plan.counts.store(state, Owner::order(id));
+    // Each order of an atomic batch can have its own channel.
+    let mut source = state.source().clone();
+    if let Some(name) = order.channel.as_deref()
+        && source.channel.as_deref() != Some(name)
+    {
+        source.channel = Some(name.into());
+    }
     push_order(
         state,
         Order {
@@ -258,13 +270,15 @@ pub(super) fn add_order(
             backordered,
             imported: None,
             is_recorded: order.recorded.is_some(),
+            source,
+            credit: order.credit.clone(),
         },
     );
     id
 }
 
 pub(super) fn push_order(state: &mut State, order: Order) {
-    state.push_change(ChangeKind::Order, order.id, Event::Placed);
+    state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), Event::Placed);
     if let Some(amendment) = Amendment::of_sale(&order) {
         state.amend(amendment);
     }

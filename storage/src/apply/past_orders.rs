@@ -15,11 +15,11 @@ use super::{IMPORT_REFUSALS_MAX, orders};
 use crate::{
     disk::level::OVERLAPPING_IMPORTS,
     model::{
-        Amendment, Cancellation, ChangeKind, ChargedLine, EntryKind, Event, Imported, ImportedKind,
-        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Money, Order, OrderId,
-        OrderLine, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefund,
-        PastRefusal, RETURNS_MAX, Rejection, Return, Sale, StoredOrder, check_total, same_dates,
-        text_bytes,
+        Amendment, Cancellation, ChangeKind, ChargedLine, DAY_MS, EntryKind, Event, Imported,
+        ImportedKind, ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Money,
+        Order, OrderId, OrderLine, OrdersImported, Outcome, PastChange, PastLine, PastOrder,
+        PastRefund, PastRefusal, RETURNS_MAX, Rejection, Return, Sale, StoredOrder, check_total,
+        same_dates, text_bytes,
     },
     state::State,
 };
@@ -72,9 +72,10 @@ pub(crate) fn plan_import(
     for (position, past) in (0u32..).zip(orders) {
         let id = outcome.first + u64::from(outcome.created);
         let new = plan_order(state, stamp, id, past).and_then(|whole| {
-            match missing(past, &whole.order, matches.get(position as usize), &shifts)? {
+            let known = matches.get(position as usize);
+            match missing(past, &whole.order, known, &shifts)? {
                 Missing::Nothing => Ok(None),
-                Missing::All => Ok(Some(whole)),
+                Missing::All => check_namesake(&whole.order, known).map(|()| Some(whole)),
                 Missing::Sale(sale) => plan_order(state, stamp, id, &sale).map(Some),
                 Missing::Refunds(note) => {
                     let note = plan_order(state, stamp, id, &note)?;
@@ -175,6 +176,7 @@ fn plan_order(
                 refund: Some(money),
                 currency: order.currency,
                 imported_ms: Some(at_ms),
+                source: order.source.clone(),
             });
             EntryKind::Cancellation
         } else {
@@ -187,6 +189,7 @@ fn plan_order(
                 at_ms,
                 positions: change.lines.iter().map(|(at, _)| *at).collect(),
                 tax_cents: Some(money.tax_cents),
+                source: order.source.clone(),
                 ..Return::default()
             });
             let number = u32::try_from(amendment.returns.len()).expect("it is limited");
@@ -240,6 +243,8 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         backordered: None,
         imported: None,
         is_recorded: false,
+        source: state.source().clone(),
+        credit: None,
     };
     check_total(past.expected_total_cents, order.paid_cents())?;
     Ok(order)
@@ -294,4 +299,18 @@ fn refund(
     };
     let share = if change.is_cancellation { left } else { sale.share_between(&before, &after) };
     Ok(left.refund(change.refund, share)?)
+}
+
+/// Refuses a sale that the store may have booked when it happened. Shops use numbers again, so the
+/// amount or the date must agree, too.
+fn check_namesake(new: &Order, known: &Known) -> Result<(), PastRefusal> {
+    let is_alike = |booked: &&StoredOrder| {
+        booked.payments.0.cents == new.paid_cents()
+            || booked.date_ms.abs_diff(new.date_ms()) <= DAY_MS
+    };
+    known
+        .namesake
+        .iter()
+        .find(is_alike)
+        .map_or(Ok(()), |booked| Err(PastRefusal::MayBeBooked(booked.id)))
 }

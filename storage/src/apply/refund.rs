@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::changing::Changing;
 use crate::{
-    disk::level::JOURNAL,
+    disk::level::{JOURNAL, KEPT_REFUNDS},
     model::{
         Amendment, Event, LISTED_LINES_MAX, LineName, Money, RETURNS_MAX, RefundAmounts, RefundRow,
         RefundSubject, Rejection, Return, SoldLine, WrongState,
@@ -60,24 +60,35 @@ impl Changing<'_> {
         }
     }
 
-    /// The refund for further returned or cancelled units, given by the position of their line.
+    /// The refund for further returned or cancelled units, given by the position of their line, and
+    /// the fee that the shop keeps. Without a refund, their money is still to follow.
     pub(super) fn refund_for(
         &self,
         units: impl Iterator<Item = (usize, u64)>,
         amounts: RefundAmounts,
-    ) -> Result<Money, Rejection> {
+        is_unshipped: bool,
+    ) -> Result<(Money, Money), Rejection> {
         let Self { sale, amendment, is_cancelled, .. } = self;
         let before = sale.undone(&sale.progress(amendment), *is_cancelled);
         let mut after = before.clone();
         units.for_each(|(at, units)| after[at] = after[at].saturating_add(units));
-        sale.left(amendment, *is_cancelled)
-            .refund(amounts, sale.due_for_goods(amendment, &before, &after))
+        let due = match is_unshipped {
+            true => sale.due_for_unshipped(amendment, (&before, &after), amounts.cents)?,
+            false => sale.due_for_goods(amendment, &before, &after),
+        };
+        let left = sale.left(amendment, *is_cancelled);
+        let refund = left.refund(amounts, due)?;
+        let fee = due.at_most(left).minus(refund);
+        let has_fee = refund.cents > 0 && fee.cents > 0 && sale.level >= KEPT_REFUNDS;
+        Ok((refund, if has_fee { fee } else { Money::default() }))
     }
 
     /// Adds a refund for these `goods` to the order and to the journal, and stores the amendment.
-    pub(super) fn store_refund(&mut self, goods: Return, money: Money, reason: Option<&str>) {
+    pub(super) fn store_refund(&mut self, mut goods: Return, money: Money, reason: Option<&str>) {
         let has_books = self.state.level() >= JOURNAL;
+        goods.subject.reference = goods.subject.reference.or(self.reference.take());
         let one = Return {
+            source: self.state.source().clone(),
             refund_cents: money.cents,
             tax_cents: has_books.then_some(money.tax_cents),
             reason: reason.map(Arc::from),

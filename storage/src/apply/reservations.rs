@@ -9,9 +9,10 @@ use super::{
     orders::plan,
 };
 use crate::{
+    disk::level::ONE_QUEUE,
     model::{
-        Event, Item, ItemId, LogIndex, LogTimeMs, OrderLine, Outcome, Rejection, Reservation,
-        ReservationId, ReservationStatus, Reserve, WrongState,
+        Event, Item, ItemId, LogIndex, LogTimeMs, Outcome, Rejection, Reservation, ReservationId,
+        ReservationStatus, Reserve, Source, WrongState,
     },
     state::{Owner, State},
 };
@@ -48,6 +49,7 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
         currency: state.policy().currency,
         metadata: request.metadata.clone(),
         changed: None,
+        source: state.source().clone(),
         missing,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
@@ -117,16 +119,19 @@ pub(super) fn set_expiry(
 /// Releases the reserved units.
 pub(super) fn release(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    free_lines(state, &held.lines, Event::Released);
+    free_lines(state, &held, Event::Released);
     Ok(Outcome::Reservation(finish(state, &held, ReservationStatus::Released)))
 }
 
 /// Ends a held reservation as expired. Returns the number of its lines.
 pub(super) fn expire(state: &mut State, id: ReservationId) -> usize {
     let held = find_held(state, id).expect("expiries are derived from the reservations");
-    free_lines(state, &held.lines, Event::Expired);
+    // An expiry is no act of the client whose entry it precedes.
+    let of_entry = state.set_source(Source { actor: None, ..held.source.clone() });
+    free_lines(state, &held, Event::Expired);
     finish(state, &held, ReservationStatus::Expired);
     hold_allocation::share_marked(state);
+    state.set_source(of_entry);
     held.lines.len()
 }
 
@@ -155,14 +160,22 @@ pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
     }
 }
 
-fn free_lines(state: &mut State, lines: &[OrderLine], event: Event) {
-    for line in lines.iter().filter(|line| !line.is_untracked) {
-        free_units(state, line.item, line.quantity, event);
+fn free_lines(state: &mut State, held: &Reservation, event: Event) {
+    let missing = held.missing_by_line();
+    for (at, line) in held.lines.iter().enumerate().filter(|(_, line)| !line.is_untracked) {
+        let waiting = missing.get(at).map_or(0, |missing| missing.waiting);
+        free_units(state, line.item, (line.quantity, waiting), event);
     }
 }
 
-/// Frees reserved units: for waiting reservations first, and then for waiting orders.
-pub(super) fn free_units(state: &mut State, id: ItemId, units: u64, event: Event) {
+/// Frees reserved units, of which some are `waiting`. The others serve waiting orders first, and
+/// then waiting reservations.
+pub(super) fn free_units(
+    state: &mut State,
+    id: ItemId,
+    (units, waiting): (u64, u64),
+    event: Event,
+) {
     // The item exists, because an item with reserved units cannot be deleted.
     let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
     else {
@@ -170,7 +183,7 @@ pub(super) fn free_units(state: &mut State, id: ItemId, units: u64, event: Event
     };
     let mut item = Item::clone(short);
     release_units(&mut item, units);
-    item.deliver_available();
+    item.deliver(if state.level() >= ONE_QUEUE { units.saturating_sub(waiting) } else { 0 });
     update_item(state, item, event);
 }
 

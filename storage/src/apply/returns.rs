@@ -36,13 +36,14 @@ pub(super) fn take_back(
     changing.check_refunds(lines.as_ref().map_or(0, Vec::len))?;
     let lines = lines?;
     let units = lines.iter().filter_map(|line| Some((line.position?, line.units)));
-    let refund = changing.refund_for(units, amounts)?;
+    let (refund, fee) = changing.refund_for(units, amounts, false)?;
     let (restocked, not_restocked) = move_units(changing, &lines, restock)?;
     // Nothing is refused from here on.
     let positions = lines.iter().filter_map(|line| u32::try_from(line.position?).ok());
     let one = Return {
         lines: lines.iter().map(|line| (line.item, line.units)).collect(),
         restocked: restock,
+        fee,
 
         positions: positions.filter(|_| has_books).collect(),
 
@@ -75,7 +76,7 @@ fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Retur
 /// Takes the units from the order. Returns the items after that, and the numbers of those that
 /// cannot get them.
 fn move_units(
-    Changing { state, sale, amendment, is_cancelled }: &mut Changing<'_>,
+    Changing { state, sale, amendment, is_cancelled, .. }: &mut Changing<'_>,
     lines: &[Returned],
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
@@ -104,14 +105,16 @@ fn move_units(
             return Err(refuse(if units > left { left } else { delivered }));
         }
         let item = if sale.is_tracked(at) { restocked.item(state, id, units)? } else { None };
-        let Some(item) = item else {
+        let Some(back) = item else {
             missing.push(id);
             continue;
         };
-        item.close(0, given_up);
+
         match restock {
-            true => item.take_back(units).ok_or(Rejection::Overflow)?,
-            false => item.write_off_sold(units).ok_or_else(|| refuse(item.delivered()))?,
+            true => back.restock(units, (0, given_up))?,
+            false => {
+                back.item.write_off_sold(units).ok_or_else(|| refuse(back.item.delivered()))?
+            }
         }
         if let Some(open) = amendment.open_line(at) {
             open.waiting -= given_up;

@@ -9,9 +9,13 @@ use super::{
     orders::check_open_orders,
     taken_back::Restocked,
 };
-use crate::model::{
-    Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, OpenLine, Rejection,
-    SHIPMENTS_MAX, Shipment, WrongState,
+use crate::{
+    disk::{Level, level::ONE_QUEUE},
+    model::{
+        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, OpenLine, Rejection,
+        SHIPMENTS_MAX, Shipment, WrongState,
+    },
+    state::State,
 };
 
 /// A parcel that `has_left` takes its waiting units as a sale at a till would.
@@ -63,7 +67,14 @@ pub(super) fn ship(
     let reference = reference.map(Arc::from);
     // Most orders have one shipment.
     amendment.shipments.reserve_exact(1);
-    amendment.shipments.push(Shipment { lines, reference, index, at_ms, taken_back: None });
+    amendment.shipments.push(Shipment {
+        lines,
+        reference,
+        index,
+        at_ms,
+        taken_back: None,
+        source: changing.state.source().clone(),
+    });
     // The shipment that completes an order may exceed the limits.
     if to_ship(amendment).next().is_some() {
         check_shipments(amendment)?;
@@ -71,18 +82,29 @@ pub(super) fn ship(
 
     // Nothing is refused from here on.
     changing.store();
-    for (&id, &(allocated, waiting)) in &items {
-        if waiting == 0 {
-            update_counts(changing.state, id, Event::Shipped, |item| item.close(allocated, 0));
-            continue;
-        }
-        let mut item = Item::clone(changing.state.item(id).expect("it owes units"));
-        item.close(allocated, waiting);
-        item.take_back(waiting).expect("waiting units are sold");
-        hand_over(changing.state, &mut item, waiting);
-        update_item(changing.state, item, Event::Shipped);
+    for (&id, &units) in &items {
+        take_from_shelf(changing.state, id, units);
     }
     Ok(Event::Shipped)
+}
+
+fn take_from_shelf(state: &mut State, id: ItemId, (allocated, waiting): (u64, u64)) {
+    let (units, happened_ms) = (allocated + waiting, state.source().happened_ms);
+    if happened_ms.is_some() {
+        state.note_shelf(id, -i128::from(units), happened_ms);
+    } else if waiting == 0 {
+        return update_counts(state, id, Event::Shipped, |item| item.close(allocated, 0));
+    }
+    let mut item = Item::clone(state.item(id).expect("it has committed units"));
+    item.close(allocated, waiting);
+    if state.is_before_count(&item) && item.has_room_for(units) {
+        item.receive(units).expect("it has room");
+        state.correct_count(&item, units.cast_signed());
+    } else {
+        item.take_back(waiting).expect("waiting units are sold");
+        hand_over(state, &mut item, waiting);
+    }
+    update_item(state, item, Event::Shipped);
 }
 
 /// The lines with units that need a shipment.
@@ -110,7 +132,7 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     let (found, order) =
         found.zip(sale.order.as_ref()).ok_or(WrongState::UnknownShipment { shipment })?;
     let mut arrived =
-        Shipment { lines: Vec::new(), reference: None, index: state.index(), ..*found };
+        Shipment { lines: Vec::new(), reference: None, index: state.index(), ..found.clone() };
     found.taken_back = Some((state.index(), state.log_time_ms()));
     if amendment.open.is_empty() {
         check_open_orders(state)?;
@@ -125,7 +147,9 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         let Some(units) = Some(units - returned).filter(|units| *units > 0) else { continue };
         let waiting = match sold.is_untracked {
             true => Some(0),
-            false => restocked.item(state, sold.item, units)?.and_then(|item| item.unship(units)),
+            false => restocked
+                .item(state, sold.item, units)?
+                .and_then(|back| unship_units(&mut back.item, units, state.level())),
         };
         let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;
         let line = open.entry(position).or_insert_with(|| OpenLine::of(position, sold));
@@ -139,8 +163,22 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
 
     // Nothing is refused from here on.
     changing.store();
-    for item in restocked.into_items() {
+    for (item, units) in restocked.into_items() {
+        changing.state.note_shelf(item.id, units.into(), None);
         update_item(changing.state, item, Event::Unshipped);
     }
     Ok(Event::Unshipped)
+}
+
+/// Puts shipped units on the shelf, and returns how many of them their order waits for. If others
+/// wait, it takes its place in their queue, because the shipment may have taken their units.
+fn unship_units(item: &mut Item, units: u64, level: Level) -> Option<u64> {
+    let has_queue = item.waiting > 0 && level >= ONE_QUEUE;
+    let waiting = item.unship(units)?;
+    if !has_queue {
+        return Some(waiting);
+    }
+    item.unallocate(units - waiting);
+    item.deliver(units - waiting);
+    Some(units)
 }

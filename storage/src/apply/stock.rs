@@ -4,13 +4,11 @@ use std::sync::Arc;
 
 use super::{
     allocation::withdraw,
-    item_change::{check, existing, update_item},
+    item_change::{existing, update_item},
 };
 use crate::{
-    disk::level::{SHORT_COUNTS, TRUE_COUNTS},
-    model::{
-        ChangeStock, Event, Item, ItemId, LedgerRow, Outcome, Rejection, StockChange, StockReason,
-    },
+    disk::level::{FACTS, TRUE_COUNTS},
+    model::{Event, Item, LedgerRow, Outcome, Rejection, StockReason},
     state::State,
 };
 
@@ -31,9 +29,45 @@ pub(super) struct StockMove {
     reference: Option<Arc<str>>,
     /// Whether it replaces the units on hand, and so includes the unbooked ones.
     is_total: bool,
+    /// The units that a count has found.
+    counted: Option<u64>,
+    /// Whether it gets a row even without a difference, so that its reference is known.
+    is_reported: bool,
 }
 
 impl StockMove {
+    pub(super) fn by(delta: i64, reason: StockReason) -> Self {
+        Self {
+            delta,
+            shortage: Shortage::Refused,
+            reason,
+            reference: None,
+            is_total: false,
+            counted: None,
+            is_reported: false,
+        }
+    }
+
+    pub(super) fn with_reference(self, reference: Option<Arc<str>>) -> Self {
+        Self { reference, ..self }
+    }
+
+    /// Gives a count its row even without a difference.
+    pub(super) fn with_row(self) -> Self {
+        Self { is_reported: self.counted.is_some(), ..self }
+    }
+
+    /// A count of a shelf on which the books `expected` some units. `None` after a later count.
+    pub(super) fn reported_count(
+        counted: u64,
+        expected: Option<i128>,
+        reason: StockReason,
+    ) -> Result<Self, Rejection> {
+        let delta = expected.map_or(0, |units| i128::from(counted) - units);
+        let plain = Self::by(i64::try_from(delta).map_err(|_| Rejection::Overflow)?, reason);
+        Ok(Self { shortage: Shortage::Owed, counted: Some(counted), is_reported: true, ..plain })
+    }
+
     /// The change after which an item has these units on hand.
     pub(super) fn count(
         state: &State,
@@ -56,64 +90,77 @@ impl StockMove {
             delta += i128::from(item.unbooked);
         }
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
-        Ok(Self { delta, shortage, reason, reference: None, is_total })
+        let is_count = is_total && matches!(reason, StockReason::Count | StockReason::Correction);
+        let counted = (is_count && state.level() >= FACTS).then_some(on_hand);
+        Ok(Self { shortage, is_total, counted, ..Self::by(delta, reason) })
     }
 
-    /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
-    pub(super) fn apply(self, state: &mut State, item: &mut Item) -> Result<(), Rejection> {
-        let Self { delta, shortage, reason, reference, is_total } = self;
-        let units = delta.unsigned_abs();
-        let is_count = shortage == Shortage::Owed;
-        let reserved = if is_count { item.take_reserved() } else { 0 };
-        if delta >= 0 {
-            item.receive(units).ok_or(Rejection::Overflow)?;
-        } else {
-            // Unsold units are missing first.
-            let sold = if is_count { units.saturating_sub(item.unsold()) } else { 0 };
-            item.write_off(units - sold).ok_or(Rejection::StockTooLow {
+    /// Refuses what [`apply`](Self::apply) would refuse.
+    pub(super) fn check(&self, state: &State, item: &Item) -> Result<(), Rejection> {
+        let units = self.delta.unsigned_abs();
+        let fits = if self.is_reported || state.is_before_count(item) {
+            item.has_room_for(units)
+        } else if self.delta >= 0 {
+            item.clone().receive(units).is_some()
+        } else if self.shortage == Shortage::Refused && units > item.available() {
+            return Err(Rejection::StockTooLow {
                 item: item.id,
                 stock: item.on_hand(),
                 reserved: item.reserved.saturating_add(item.allocated),
                 requested: units,
-            })?;
-            withdraw(state, item, sold);
-            item.write_off(sold).expect("they are in the stock now");
+            });
+        } else {
+            true
+        };
+        if fits { Ok(()) } else { Err(Rejection::Overflow) }
+    }
+
+    /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
+    pub(super) fn apply(self, state: &mut State, item: &mut Item) -> Result<(), Rejection> {
+        self.check(state, item)?;
+        let (delta, counted) = (self.delta, self.counted);
+        let row = LedgerRow {
+            reference: self.reference.clone(),
+            counted,
+            ..state.ledger_row(item.id, delta, self.reason)
+        };
+        let count_ms =
+            (row.is_count() && state.level() >= FACTS).then(|| row.source.time(row.at_ms));
+        if delta != 0 || self.is_reported {
+            state.catalog.push_ledger(row);
         }
-        if is_total {
+        if !state.is_before_count(item) {
+            self.move_units(state, item);
+            item.counted_ms = count_ms.or(item.counted_ms);
+        } else if delta != 0 {
+            item.explain_count(delta.unsigned_abs());
+            state.correct_count(item, -delta);
+        }
+        Ok(())
+    }
+
+    fn move_units(&self, state: &mut State, item: &mut Item) {
+        let (units, is_count) = (self.delta.unsigned_abs(), self.shortage == Shortage::Owed);
+        let reserved = if is_count { item.take_reserved() } else { 0 };
+        if self.delta >= 0 {
+            item.receive(units).expect("it was checked");
+            if self.is_reported {
+                item.limit_unbooked(item.unbooked.saturating_sub(units));
+            }
+        } else {
+            // Unsold units are missing first.
+            let on_hand = units.min(item.on_hand());
+            withdraw(state, item, on_hand.saturating_sub(item.unsold()));
+            item.write_off(on_hand).expect("they are in the stock now");
+            item.write_off_unbooked(units - on_hand);
+        }
+        if self.is_total {
             item.limit_unbooked(0);
         }
         if is_count {
             item.reserve_counted(reserved);
         }
-        if delta != 0 {
-            let (item, index, at_ms, order) = (item.id, state.index(), state.log_time_ms(), None);
-            let row = LedgerRow { item, delta, reason, reference, index, at_ms, order };
-            state.catalog.push_ledger(row);
-        }
-        Ok(())
     }
-}
-
-pub(super) fn change(
-    state: &mut State,
-    id: ItemId,
-    request: &ChangeStock,
-) -> Result<Outcome, Rejection> {
-    let mut item = Arc::unwrap_or_clone(existing(state, id)?);
-    check(request.precondition, Some(&item))?;
-    let (reason, reference) = (request.reason, request.reference.as_deref().map(Arc::from));
-    let change = match request.change {
-        StockChange::Delta(delta) => {
-            StockMove { delta, shortage: Shortage::Refused, reason, reference, is_total: false }
-        }
-        StockChange::Set(units) => {
-            let is_true = state.level() >= SHORT_COUNTS;
-            let shortage = if is_true { Shortage::Owed } else { Shortage::Refused };
-            StockMove { reference, ..StockMove::count(state, &item, units, shortage, reason)? }
-        }
-    };
-    change.apply(state, &mut item)?;
-    Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
 }
 
 pub(super) fn restock(state: &mut State) -> Outcome {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::item_change::update_item;
 use crate::{
+    disk::level::FACTS,
     model::{Event, Item, ItemId, LedgerRow, LogIndex, OrderId, Rejection, StockReason},
     state::State,
 };
@@ -12,9 +13,33 @@ use crate::{
 pub(super) struct Restocked {
     order: OrderId,
     placed_index: LogIndex,
-    /// Each item with its units, in the order of the lines.
-    items: Vec<(Item, i64)>,
+    /// In the order of the lines.
+    items: Vec<TakenBack>,
     places: BTreeMap<ItemId, usize>,
+}
+
+pub(super) struct TakenBack {
+    pub(super) item: Item,
+    units: i64,
+    /// Those of them that had not left the shelf.
+    unshipped: i64,
+    /// Whether the last count has seen the others.
+    is_counted: bool,
+}
+
+impl TakenBack {
+    /// Makes units unsold again, some of which were allocated or waiting.
+    pub(super) fn restock(
+        &mut self,
+        units: u64,
+        (allocated, waiting): (u64, u64),
+    ) -> Result<(), Rejection> {
+        let counted = if self.is_counted { units - allocated - waiting } else { 0 };
+        self.unshipped += (allocated + waiting).cast_signed();
+        self.item.write_off_sold(counted).ok_or(Rejection::Overflow)?;
+        self.item.close(allocated, waiting);
+        self.item.take_back(units - counted).ok_or(Rejection::Overflow)
+    }
 }
 
 impl Restocked {
@@ -29,36 +54,49 @@ impl Restocked {
         state: &State,
         id: ItemId,
         units: u64,
-    ) -> Result<Option<&mut Item>, Rejection> {
+    ) -> Result<Option<&mut TakenBack>, Rejection> {
         let sold = state.item(id).filter(|item| item.created_index <= self.placed_index);
         let Some(sold) = sold else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
-            self.items.push((Item::clone(sold), 0));
+            self.items.push(TakenBack {
+                item: Item::clone(sold),
+                units: 0,
+                unshipped: 0,
+                is_counted: state.is_before_count(sold),
+            });
             self.items.len() - 1
         });
-        let (item, sum) = &mut self.items[place];
-        *sum = sum.checked_add_unsigned(units).ok_or(Rejection::Overflow)?;
-        Ok(Some(item))
+        let back = &mut self.items[place];
+        back.units = back.units.checked_add_unsigned(units).ok_or(Rejection::Overflow)?;
+        Ok(Some(back))
     }
 
     /// Stores the items and their ledger rows. Units that are not `sellable` are written off.
     pub(super) fn store(self, state: &mut State, reason: StockReason, is_sellable: bool) {
-        let (index, at_ms, order) = (state.index(), state.log_time_ms(), Some(self.order));
+        let order = Some(self.order);
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
-        for (item, units) in self.items {
-            let rows = [(units, reason), (-units, StockReason::Damaged)];
-            for (delta, reason) in rows.into_iter().take(if is_sellable { 1 } else { 2 }) {
-                let (item, reference) = (item.id, None);
-                let row = LedgerRow { item, delta, reason, reference, index, at_ms, order };
-                state.catalog.push_ledger(row);
+        for TakenBack { item, units, unshipped, is_counted } in self.items {
+            let shelf = (state.level() >= FACTS).then_some(units - unshipped);
+            state.catalog.push_ledger(LedgerRow {
+                order,
+                shelf,
+                ..state.ledger_row(item.id, units, reason)
+            });
+            if !is_sellable {
+                state.catalog.push_ledger(LedgerRow {
+                    order,
+                    ..state.ledger_row(item.id, -units, StockReason::Damaged)
+                });
+            } else if is_counted && units > unshipped {
+                state.correct_count(&item, unshipped - units);
             }
             update_item(state, item, event);
         }
     }
 
-    /// The items, for units that stay sold and so have no ledger rows.
-    pub(super) fn into_items(self) -> impl Iterator<Item = Item> {
-        self.items.into_iter().map(|(item, _)| item)
+    /// The items with their units, if these stay sold.
+    pub(super) fn into_items(self) -> impl Iterator<Item = (Item, i64)> {
+        self.items.into_iter().map(|back| (back.item, back.units))
     }
 }

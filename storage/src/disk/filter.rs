@@ -55,6 +55,10 @@ impl Filter {
         self.blocks[self.block_of(key)].iter().zip(bits(key)).all(|(word, bit)| word & bit != 0)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        *self.blocks == [Block::default()]
+    }
+
     /// Bytes in memory and on disk.
     pub fn bytes(&self) -> usize {
         self.blocks.len() * BLOCK_BYTES

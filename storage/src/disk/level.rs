@@ -72,6 +72,16 @@ pub(crate) const KEPT_INACTIVE: Level = Level(14);
 /// An item says whether it needs a shipment.
 pub const SHIPPING_FLAGS: Level = Level(14);
 
+/// Writes have an author, facts have their own time, and items have that of their last count.
+#[doc(hidden)]
+pub const FACTS: Level = Level(15);
+/// Units that a reservation frees, or that are unshipped, serve the oldest waiting order first.
+pub(crate) const ONE_QUEUE: Level = Level(15);
+/// A cancellation takes back no earlier reduction or fee.
+pub(crate) const KEPT_REFUNDS: Level = Level(15);
+/// The present SKU of an item names the lines that were sold with an earlier one.
+pub(crate) const RENAMED_SKUS: Level = Level(15);
+
 // The rules of the crates above this one.
 
 /// A heartbeat has its age.

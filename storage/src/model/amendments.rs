@@ -8,8 +8,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Currency, Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money, OpenLine,
-    Order, OrderId, PersonalFields, Shipment, customer_key, label_key, reference_key,
+    Credit, Currency, Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money,
+    OpenLine, Order, OrderId, PersonalFields, Shipment, Source, customer_key, label_key,
+    reference_key,
 };
 use crate::disk::Since;
 
@@ -46,6 +47,14 @@ pub struct Amendment {
     /// The amounts that its cancellation has refunded.
     #[serde(with = "Since::<8>")]
     pub cancel_refund: Option<Money>,
+    /// The channel of an order that was open, for the same reason as `commits`.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub channel: Option<Arc<str>>,
+    /// The client's own reference of the cancellation.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub cancel_reference: Option<Arc<str>>,
 }
 
 /// Units that a customer has returned, or a refund without any.
@@ -76,6 +85,14 @@ pub struct Return {
     /// What it pays back, if it has no returned units.
     #[serde(with = "Since::<14>")]
     pub subject: RefundSubject,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
+    /// What the shop has kept of the value of its units.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub fee: Money,
 }
 
 /// What a refund without returned units is for. The default is an amount alone.
@@ -95,6 +112,20 @@ pub struct RefundSubject {
 }
 
 impl Return {
+    fn of_credit(order: &Order, credit: &Credit) -> Self {
+        Self {
+            lines: order.lines.iter().map(|line| (line.item, line.quantity)).collect(),
+            positions: (0..).take(order.lines.len()).collect(),
+            restocked: credit.restock,
+            refund_cents: credit.refund.cents,
+            tax_cents: Some(credit.refund.tax_cents),
+            index: order.index,
+            at_ms: order.placed_ms,
+            source: order.source.clone(),
+            ..Self::default()
+        }
+    }
+
     /// The number of lines that it names.
     pub fn line_count(&self) -> usize {
         self.lines.len() + self.subject.cancelled.len() + self.subject.refunded.len()
@@ -122,6 +153,10 @@ impl Return {
 impl Amendment {
     /// The amendment with which an order begins; `None` if all of its units have left the shelf.
     pub(crate) fn of_sale(order: &Order) -> Option<Self> {
+        if let Some(credit) = &order.credit {
+            let returns = vec![Return::of_credit(order, credit)];
+            return Some(Self { order: order.id, index: order.index, returns, ..Self::default() });
+        }
         if !order.commits && order.backordered.is_none() {
             return None;
         }
@@ -133,8 +168,9 @@ impl Amendment {
         });
         let mut open = Vec::with_capacity(order.lines.len());
         open.extend(lines.filter(OpenLine::is_open));
+        let channel = order.source.channel.clone();
         let (order, index, commits) = (order.id, order.index, order.commits);
-        Some(Self { order, index, commits, open, ..Self::default() })
+        Some(Self { order, index, commits, open, channel, ..Self::default() })
     }
 
     /// The shipments that were not taken back.
@@ -214,6 +250,9 @@ pub(crate) struct RefundRow {
     pub(crate) amounts: Option<(Money, Option<Currency>)>,
     pub(crate) index: LogIndex,
     pub(crate) at_ms: LogTimeMs,
+    /// Its actor, channel and own time.
+    #[serde(with = "Since::<15>")]
+    pub(crate) source: Source,
 }
 
 impl RefundRow {
@@ -227,6 +266,14 @@ impl RefundRow {
         let cents = one.refund_cents;
         let amounts = one.tax_cents.map(|tax_cents| (Money { cents, tax_cents }, currency));
         let has_goods = !one.lines.is_empty();
-        Self { order, number, has_goods, amounts, index: one.index, at_ms: one.at_ms }
+        Self {
+            order,
+            number,
+            has_goods,
+            amounts,
+            index: one.index,
+            at_ms: one.at_ms,
+            source: one.source.clone(),
+        }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId};
+use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId, Source};
 use crate::disk::Since;
 
 /// An item.
@@ -81,6 +81,14 @@ pub struct Item {
     /// The owed units that customers have taken already, although the books did not have them.
     #[serde(with = "Since::<14>")]
     pub unbooked: u64,
+    /// The time of its last count. The shelf has no further movements from before it.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub counted_ms: Option<LogTimeMs>,
+    /// The available units at or below which the shop wants to order more.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub reorder_point: Option<u64>,
 }
 
 impl Item {
@@ -97,6 +105,19 @@ impl Item {
     /// Sold units that have not left the shelf, or have not arrived on it.
     pub fn committed(&self) -> u64 {
         self.allocated.saturating_add(self.owed)
+    }
+
+    /// The shelf according to the books; negative with unbooked units.
+    pub(crate) fn shelf(&self) -> i128 {
+        i128::from(self.on_hand()) - i128::from(self.unbooked)
+    }
+
+    /// Whether it is for sale, and has reached its reorder point.
+    #[doc(hidden)]
+    pub fn needs_reorder(&self) -> bool {
+        !self.is_inactive
+            && !self.is_untracked
+            && self.reorder_point.is_some_and(|units| self.available() <= units)
     }
 
     /// Whether an automatic restock fills it up.
@@ -168,6 +189,31 @@ impl Item {
         self.stock -= units;
         self.written_off += units;
         Some(())
+    }
+
+    /// Writes off units that an empty shelf does not have. Later sales have taken them.
+    pub(crate) fn write_off_unbooked(&mut self, units: u64) {
+        self.owed += units;
+        self.unbooked += units;
+        self.written_off += units;
+    }
+
+    /// Books a delivery or a loss that a count has seen, with the correction of that count.
+    pub(crate) fn explain_count(&mut self, units: u64) {
+        self.received += units;
+        self.written_off += units;
+    }
+
+    /// Sells units that a count has missed already, and corrects that count.
+    pub(crate) fn sell_counted(&mut self, units: u64) {
+        self.received += units;
+        self.sold += units;
+    }
+
+    /// Whether its counters, and a row of the ledger, can take a movement of these units.
+    pub(crate) fn has_room_for(&self, units: u64) -> bool {
+        let total = self.received.saturating_add(self.owed);
+        total.checked_add(units).is_some() && i64::try_from(units).is_ok()
     }
 
     /// Sells units: those in stock, then those to be delivered later. Returns the number of the
@@ -278,9 +324,10 @@ impl Item {
         Some(taken)
     }
 
-    /// Gives available units to the customers that wait for them.
-    pub(crate) fn deliver_available(&mut self) {
-        let units = self.available().min(self.owed);
+    /// Gives available units to the customers that wait for them, and these `freed` ones even if
+    /// reservations lack some.
+    pub(crate) fn deliver(&mut self, freed: u64) {
+        let units = self.available().max(freed.min(self.stock)).min(self.owed);
         self.stock -= units;
         self.owed -= units;
     }
@@ -372,6 +419,30 @@ pub struct LedgerRow {
     pub at_ms: LogTimeMs,
     /// The order whose cancellation returned the units, or whose units a customer returned.
     pub order: Option<OrderId>,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
+    /// The units that a count has found.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub counted: Option<u64>,
+    /// The change of the shelf, where `delta` does not tell it: unshipped units stay there when
+    /// they are cancelled.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub shelf: Option<i64>,
+}
+
+impl LedgerRow {
+    /// Whether readers see it. The other rows only date a movement of units that stay sold.
+    pub(crate) fn is_listed(&self) -> bool {
+        self.delta != 0 || self.counted.is_some()
+    }
+
+    pub(crate) fn is_count(&self) -> bool {
+        self.reason == StockReason::Count || self.counted.is_some()
+    }
 }
 
 /// The optional fields that at least one item has.

@@ -1,8 +1,10 @@
 //! The rows of the change history.
 
+use std::{ops::Deref, sync::Arc};
+
 use serde::{Deserialize, Serialize};
 
-use super::{LogIndex, RecordKind, record_hash};
+use super::{LogIndex, RecordKind, Source, record_hash};
 use crate::disk::{Since, codec};
 
 /// A change of an item, an order, a reservation or the policy.
@@ -21,15 +23,36 @@ pub struct Change {
     pub event: Option<Event>,
 }
 
-impl Change {
+/// A change as the history stores it. [`Change`] is `Copy`, so it cannot have texts.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChangeRow {
+    pub change: Change,
+    /// Shared by the rows of an entry. It has no time.
+    #[serde(with = "Since::<15>")]
+    pub source: Option<Arc<Source>>,
+}
+
+impl Deref for ChangeRow {
+    type Target = Change;
+
+    fn deref(&self) -> &Change {
+        &self.change
+    }
+}
+
+impl ChangeRow {
     /// The hash of the row. A checkout adds nine rows, so those with an event are not encoded.
     pub(crate) fn hash(&self) -> u128 {
-        let Some(event) = self.event else { return record_hash(RecordKind::Change, self) };
+        let Some(event) = self.event else { return record_hash(RecordKind::Change, &self.change) };
         let mut bytes = [0; 19];
         bytes[..8].copy_from_slice(&self.index.to_le_bytes());
         bytes[8..16].copy_from_slice(&self.id.to_le_bytes());
         bytes[16..].copy_from_slice(&[self.kind as u8, self.action as u8, event as u8]);
-        codec::hash128(RecordKind::Event as u8, &bytes)
+        let names =
+            self.source.as_ref().map_or(0, |source| source.keys().fold(0, u64::wrapping_add));
+        codec::hash128(RecordKind::Event as u8, &bytes) ^ u128::from(names)
     }
 }
 
@@ -195,21 +218,33 @@ impl ChangeAction {
 
 /// A page of the change history.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ChangePage {
+pub struct ChangePage<T = Change> {
     /// The changes, in log order.
-    pub changes: Vec<Change>,
+    pub changes: Vec<T>,
     /// The next page starts after this index. All changes up to it have been returned.
     pub next_after: LogIndex,
 }
 
 /// The result of a request for changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Changes {
+pub enum Changes<T = Change> {
     /// A page of changes.
-    Page(ChangePage),
+    Page(ChangePage<T>),
     /// Some of the requested changes were pruned.
     Gone {
         /// The lowest index after which all changes are retained.
         oldest: LogIndex,
     },
+}
+
+impl Changes<ChangeRow> {
+    pub(crate) fn without_sources(self) -> Changes {
+        match self {
+            Self::Page(ChangePage { changes, next_after }) => Changes::Page(ChangePage {
+                changes: changes.iter().map(|row| row.change).collect(),
+                next_after,
+            }),
+            Self::Gone { oldest } => Changes::Gone { oldest },
+        }
+    }
 }

@@ -10,6 +10,7 @@ mod items;
 mod outcome;
 mod past_orders;
 mod searched;
+mod stock;
 mod unique;
 
 use serde::{Deserialize, Serialize};
@@ -26,12 +27,13 @@ pub use self::{
         Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     },
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
+    stock::{BookStock, StockBooked, StockFact},
     unique::ReferenceSearch,
 };
-pub(crate) use self::{items::*, searched::*};
+pub(crate) use self::{items::*, searched::*, stock::*};
 use super::{
-    Charges, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, PersonalFields, Policy,
-    RegistryChange, ReservationId, StockPolicy, TokenChange,
+    Author, Charges, Credit, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId,
+    PersonalFields, Policy, RegistryChange, ReservationId, StockPolicy, TokenChange,
 };
 use crate::{
     Result,
@@ -48,12 +50,16 @@ pub struct Proposal {
     pub key: Option<KeyClaim>,
     /// The command.
     pub command: Command,
+    /// The token that has sent it.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub author: Author,
 }
 
 impl Proposal {
     /// The bytes of a log entry.
     pub fn encode(&self) -> Vec<u8> {
-        Self::encode_parts(self.stamp_ms, self.key.as_ref(), &self.command)
+        Self::encode_with(self.stamp_ms, self.key.as_ref(), &self.command, &self.author)
     }
 
     /// The least log time after its entry. Internal.
@@ -67,9 +73,29 @@ impl Proposal {
 
     /// The bytes of a proposal with these fields.
     pub fn encode_parts(stamp_ms: LogTimeMs, key: Option<&KeyClaim>, command: &Command) -> Vec<u8> {
+        Self::encode_with(stamp_ms, key, command, &Author::default())
+    }
+
+    /// Like [`encode_parts`](Self::encode_parts), with an author.
+    #[doc(hidden)]
+    pub fn encode_with(
+        stamp_ms: LogTimeMs,
+        key: Option<&KeyClaim>,
+        command: &Command,
+        author: &Author,
+    ) -> Vec<u8> {
+        struct Late<'a>(&'a Author);
+        impl Serialize for Late<'_> {
+            fn serialize<S: serde::Serializer>(
+                &self,
+                to: S,
+            ) -> std::result::Result<S::Ok, S::Error> {
+                Since::<15>::serialize(self.0, to)
+            }
+        }
         let mut bytes = Vec::new();
         // The fields in their order.
-        let level = codec::encode_after(1, &(stamp_ms, key, command), &mut bytes);
+        let level = codec::encode_after(1, &(stamp_ms, key, command, Late(author)), &mut bytes);
         bytes[0] = level.number();
         bytes
     }
@@ -219,6 +245,9 @@ pub enum Command {
     /// Moves log time forward to this time after a jump of the clocks. Reservations and idempotency
     /// keys do not age by that.
     SkipTime(#[serde(with = "Added::<15>")] LogTimeMs),
+    /// Books a delivery or a count of many items: all, or none.
+    #[doc(hidden)]
+    BookStock(#[serde(with = "Added::<15>")] BookStock),
 }
 
 impl Command {
@@ -260,6 +289,7 @@ impl Command {
             | Self::ChangeReservationIf { .. }
             | Self::ChangeStockOfSku { .. }
             | Self::PatchItemOfSku { .. }
+            | Self::BookStock(_)
             | Self::ImportOrders(_)
             | Self::ReplaceLines(_)
             | Self::Erase(_) => false,
@@ -287,6 +317,24 @@ impl Command {
             Self::ConfirmCharged(confirm) => Some(confirm.id),
             Self::ReplaceLines(request) => Some(request.id),
             _ => None,
+        }
+    }
+
+    /// The single order that it places.
+    pub(crate) fn new_order(&self) -> Option<&PlaceOrder> {
+        match self {
+            Self::PlaceOrder(order) => Some(order),
+            Self::PlaceOrderOfBatch(one) => Some(&one.order),
+            _ => None,
+        }
+    }
+
+    /// The time that the client has given to its fact.
+    pub(crate) fn happened_ms(&self) -> Option<LogTimeMs> {
+        match self {
+            Self::ChangeOrder(change) => change.happened_ms,
+            Self::PlaceOrder(_) | Self::PlaceOrderOfBatch(_) => self.new_order()?.happened_ms,
+            _ => self.stock_fact()?.happened_ms,
         }
     }
 }
@@ -318,6 +366,18 @@ pub struct PlaceOrder {
     /// Refuses it if an order has its `reference`.
     #[serde(with = "Since::<14>")]
     pub unique: Option<ReferenceSearch>,
+    /// The channel; `None` for the author's.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub channel: Option<String>,
+    /// When it has happened; `None` for now.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub happened_ms: Option<LogTimeMs>,
+    /// Makes it a return without a receipt.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub credit: Option<Box<Credit>>,
 }
 
 /// A sale that has happened elsewhere. No rule of an item refuses it.
@@ -420,6 +480,10 @@ pub struct Reserve {
     /// Whether lines of the same item stay apart.
     #[serde(with = "Since::<8>")]
     pub separate_lines: bool,
+    /// The channel; `None` for the author's.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub channel: Option<String>,
 }
 
 /// See [`Command::ConfirmCharged`].

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::disk::Since;
 
 /// An ISO 4217 code of three capital letters, with the decimals of its amounts.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Currency {
     code: [u8; 3],
     #[serde(with = "Since::<8>")]
@@ -16,7 +16,7 @@ pub struct Currency {
 }
 
 /// An enum, so that a damaged record cannot hold another number.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Decimals {
     #[default]
     Two,

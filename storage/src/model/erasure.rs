@@ -36,6 +36,7 @@ impl Amendment {
         }
         self.customer.take_if(|_| fields.customer);
         self.reference.take_if(|_| fields.reference);
+        self.cancel_reference.take_if(|_| fields.reference);
         self.metadata.take_if(|_| fields.metadata);
         for one in &mut self.shipments {
             one.reference.take_if(|_| fields.reference);

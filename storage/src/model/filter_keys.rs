@@ -22,3 +22,17 @@ pub fn reference_key(reference: &str) -> u64 {
 pub(crate) fn label_key(label: &str) -> u64 {
     codec::hash64(4, label.as_bytes())
 }
+
+/// Two keys of a reference. A filter has both by chance once in a million times, so a search for a
+/// thousand references still reads few chunks.
+pub(crate) fn reference_keys(reference: &str) -> [u64; 2] {
+    [reference_key(reference), codec::hash64(16, reference.as_bytes())]
+}
+
+pub(crate) fn actor_key(actor: &str) -> u64 {
+    codec::hash64(17, actor.as_bytes())
+}
+
+pub(crate) fn channel_key(channel: &str) -> u64 {
+    codec::hash64(18, channel.as_bytes())
+}

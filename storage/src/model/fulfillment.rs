@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, OrderLine};
+use super::{ItemId, LogIndex, LogTimeMs, OrderLine, Source};
 use crate::disk::Since;
 
 /// The most shipments of one order, besides the one that completes it. Part of the effect of
@@ -71,6 +71,10 @@ pub struct Shipment {
     /// Log index and log time at which it was taken back. It does not count from then on.
     #[serde(with = "Since::<14>")]
     pub taken_back: Option<(LogIndex, LogTimeMs)>,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
 }
 
 /// How far an order is on its way.

@@ -55,7 +55,8 @@ impl Revision {
 impl FullOrder {
     /// An order as it was at its sale.
     pub fn as_placed(order: Arc<Order>) -> Self {
-        let amendment = order.backordered.as_ref().and_then(|_| Amendment::of_sale(&order));
+        let is_amended = order.backordered.is_some() || order.credit.is_some();
+        let amendment = is_amended.then(|| Amendment::of_sale(&order)).flatten();
         Self { order, amendment: amendment.map(Arc::new), cancellation: None }
     }
 

@@ -3,7 +3,8 @@
 //! A shop may move goods and money in separate steps, in either sequence. These accounts keep the
 //! second step from paying again. They are derived from the returns, and never stored.
 
-use super::{Amendment, Money, RefundSubject, Sale, money::proportion};
+use super::{Amendment, LogIndex, Money, RefundSubject, Rejection, Sale, money::proportion};
+use crate::disk::level::KEPT_REFUNDS;
 
 /// One line, or the shipping as a line of one unit.
 struct Account {
@@ -13,6 +14,8 @@ struct Account {
     /// Returned and cancelled units.
     undone: u64,
     refunded: Money,
+    /// The units that the customer had at the last refund of this line, and still has.
+    kept: u64,
 }
 
 impl Account {
@@ -29,6 +32,12 @@ impl Account {
     fn due_for_goods(&self, units: u64) -> Money {
         let unrefunded = self.value_of(self.undone.saturating_add(units)).minus(self.refunded);
         self.value_after(self.undone, units).at_most(unrefunded)
+    }
+
+    /// What it owes for cancelled units, if earlier refunds were for units that the customer keeps.
+    fn due_for_unshipped(&self, units: u64) -> Money {
+        let all = self.undone.saturating_add(self.kept).saturating_add(units);
+        self.value_after(self.undone, units).at_most(self.value_of(all).minus(self.refunded))
     }
 
     /// The most units whose value has been refunded.
@@ -61,26 +70,42 @@ impl Accounts {
     fn of(sale: &Sale, amendment: &Amendment) -> Self {
         let lines = &sale.sold.lines;
         let values = lines.iter().map(|line| line.quantity).chain([1]).zip(sale.values());
-        let open =
-            |(quantity, value)| Account { quantity, value, undone: 0, refunded: Money::default() };
+        let open = |(quantity, value)| Account {
+            quantity,
+            value,
+            undone: 0,
+            kept: 0,
+            refunded: Money::default(),
+        };
         let mut accounts = Self(values.map(open).collect());
         let mut cancellation = amendment.cancel_refund.map(|money| {
             let progress = sale.progress(amendment);
             (added(&sale.undone(&progress, false), &sale.undone(&progress, true)), money)
         });
+        let mut returned = vec![0u64; lines.len()];
         for one in &amendment.returns {
             if let Some((units, money)) = cancellation.take_if(|_| one.subject.follows_cancellation)
             {
-                accounts.undo(&units, money);
+                accounts.cancel(&units, money);
             }
-            let mut goods = positions(&one.subject.cancelled);
-            goods.extend(one.by_position(lines.iter().map(|line| line.item)));
+            let goods: Units = one.by_position(lines.iter().map(|line| line.item)).collect();
             let money = one.refund(sale.paid());
-            accounts.undo(&goods, money);
+            accounts.cancel(&positions(&one.subject.cancelled), money);
+            accounts.undo(&goods, money, Account::due_for_goods);
+            for (at, units) in goods {
+                returned[at] += units;
+                accounts.0[at].kept = accounts.0[at].kept.saturating_sub(units);
+            }
+            if sale.level >= KEPT_REFUNDS && !one.subject.refunded.is_empty() {
+                let shipped = shipped_before(amendment, one.index, lines.len());
+                for (at, _) in positions(&one.subject.refunded) {
+                    accounts.0[at].kept = shipped[at].saturating_sub(returned[at]);
+                }
+            }
             accounts.pay(&accounts.named_by(&one.subject), money);
         }
         if let Some((units, money)) = cancellation {
-            accounts.undo(&units, money);
+            accounts.cancel(&units, money);
         }
         accounts
     }
@@ -100,14 +125,24 @@ impl Accounts {
 
     /// Books goods. Any refund settles them, because the shop may keep a fee. Without one, their
     /// money is still to follow.
-    fn undo(&mut self, units: &Units, money: Money) {
+    fn undo(&mut self, units: &Units, money: Money, due: Amount) {
         for &(at, units) in units {
             let account = &mut self.0[at];
             if money.cents > 0 {
-                account.refunded = account.refunded.plus(account.due_for_goods(units));
+                account.refunded = account.refunded.plus(due(account, units));
             }
             account.undone += units;
         }
+    }
+
+    /// Books cancelled units. Their refund shows which units the earlier ones were for.
+    fn cancel(&mut self, units: &Units, money: Money) {
+        let is_more = money.cents > self.sum(units, Account::due_for_goods).cents;
+        self.undo(
+            units,
+            money,
+            if is_more { Account::due_for_unshipped } else { Account::due_for_goods },
+        );
     }
 
     /// Books a refund in proportion to what was due. Anything above that is goodwill.
@@ -128,6 +163,14 @@ fn share(paid: Money, own: Money, all: Money) -> Money {
     let cents = proportion(paid.cents, own.cents.into(), all.cents.into());
     let tax_cents = proportion(paid.tax_cents, own.tax_cents.into(), all.tax_cents.into());
     Money { cents, tax_cents }.at_most(own)
+}
+
+/// The units of each line that were shipped before a log index.
+fn shipped_before(amendment: &Amendment, index: LogIndex, lines: usize) -> Vec<u64> {
+    let mut shipped = vec![0; lines];
+    let earlier = amendment.valid_shipments().filter(|one| one.index < index);
+    earlier.flat_map(|one| &one.lines).for_each(|&(at, units)| shipped[at as usize] += units);
+    shipped
 }
 
 fn positions(lines: &[(u32, u64)]) -> Units {
@@ -160,6 +203,34 @@ impl Sale {
             }
         }
         self.share_between(before, after)
+    }
+
+    /// Like [`due_for_goods`](Self::due_for_goods) for a cancellation. A reduction was for the
+    /// units that the customer had. The price of a whole unit may have been for either, so the shop
+    /// must give the amount.
+    pub(crate) fn due_for_unshipped(
+        &self,
+        amendment: &Amendment,
+        (before, after): (&[u64], &[u64]),
+        given_cents: Option<u64>,
+    ) -> Result<Money, Rejection> {
+        let least = self.due_for_goods(amendment, before, after);
+        if amendment.shipments.is_empty() || given_cents.is_some_and(|cents| cents <= least.cents) {
+            return Ok(least);
+        }
+        let (accounts, mut most, mut is_unclear) = (Accounts::of(self, amendment), least, false);
+        for (at, units) in added(before, after) {
+            let line = &accounts.0[at];
+            let further = line.due_for_unshipped(units).minus(line.due_for_goods(units));
+            is_unclear |= further.cents >= line.value_of(1).cents.max(1);
+            most = most.plus(further);
+        }
+        match is_unclear && given_cents.is_none() {
+            true => {
+                Err(Rejection::RefundUnclear { least_cents: least.cents, most_cents: most.cents })
+            }
+            false => Ok(most),
+        }
     }
 
     /// What is still unrefunded of the units and the shipping that a refund names. If the shop

@@ -27,27 +27,29 @@ mod refunds;
 mod registry;
 mod rejection;
 mod reservations;
+mod source;
 mod state_hash;
 mod tokens;
 mod used_fields;
 
 pub(crate) use self::{
     amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
-    idempotency::*, imported::*, lines::*, order_numbers::*, refunds::*, state_hash::*,
+    idempotency::*, imported::*, lines::*, order_numbers::*, refunds::*, source::*, state_hash::*,
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
     catalog::{Item, LedgerRow, StockReason, UsedItemFields},
-    changes::{Change, ChangeAction, ChangeKind, ChangePage, Changes, Event},
+    changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
     command::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
-        CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem, DeleteItem,
-        Erase, ErasedOrder, ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags,
-        KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine,
-        PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
+        BookStock, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
+        DeleteItem, Erase, ErasedOrder, ImportOutcome, ImportRefusal, ImportStock, ImportedSums,
+        ItemFlags, KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange,
+        PastLine, PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
         PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
-        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockChange,
+        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked,
+        StockChange, StockFact,
     },
     currency::Currency,
     filter_keys::{customer_key, item_key, reference_key},
@@ -60,14 +62,15 @@ pub use self::{
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
     money::{EntryKind, Money, RefundAmounts},
     order_numbers::SKIPPED_NUMBER_MAX,
-    orders::{Cancellation, Order, OrderStatus},
+    orders::{Cancellation, Credit, Order, OrderStatus},
     personal_fields::PersonalFields,
     policy::{Policy, StockPolicy},
     prices::{LOWEST_WINDOW_MS, PriceHistory, PricePeriod, PriceSpan, Prices},
     refunds::{Sold, SoldLine},
     registry::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
-    rejection::{RefusedLine, Rejection, TOKENS_MAX, TokenRefusal, WrongState},
+    rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
     reservations::{MissingUnits, Reservation, ReservationStatus},
+    source::{Author, Source, SourceFilter},
     state_hash::StateHash,
     tokens::{Token, TokenChange, TokenHash, Tokens},
     used_fields::UsedFields,

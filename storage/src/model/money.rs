@@ -26,14 +26,14 @@ impl Money {
     }
 
     /// Amount and tax × `part` / `whole`, rounded down.
-    pub(super) fn part(self, part: u128, whole: u128) -> Self {
+    pub(crate) fn part(self, part: u128, whole: u128) -> Self {
         let [cents, tax_cents] =
             [self.cents, self.tax_cents].map(|cents| proportion(cents, part, whole));
         Self { cents, tax_cents }
     }
 
     /// The lower amount with the lower tax.
-    pub(super) fn at_most(self, limit: Self) -> Self {
+    pub(crate) fn at_most(self, limit: Self) -> Self {
         Self { cents: self.cents.min(limit.cents), tax_cents: self.tax_cents.min(limit.tax_cents) }
     }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Charged, Currency, Imported, ImportedKind, LogIndex, LogTimeMs, Metadata, Money, OrderId,
-    OrderLine, ReservationId,
+    OrderLine, ReservationId, Source,
 };
 use crate::disk::Since;
 
@@ -79,6 +79,24 @@ pub struct Order {
     /// Whether it had happened before the store heard of it.
     #[serde(with = "Since::<14>")]
     pub is_recorded: bool,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
+    /// The refund, if it is a return without a receipt. Its lines are then untracked and free.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub credit: Option<Box<Credit>>,
+}
+
+/// A return of goods whose sale is unknown.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Credit {
+    /// Whether the units go back to the stock.
+    pub restock: bool,
+    pub refund: Money,
 }
 
 impl Order {
@@ -87,13 +105,14 @@ impl Order {
         self.imported.as_ref().map_or(self.placed_ms, |imported| imported.placed_ms)
     }
 
-    /// Whether it is the imported refund of a sale that the store does not have.
+    /// Whether it is the refund of a sale that the store does not have.
     pub(crate) fn is_credit_note(&self) -> bool {
-        self.imported.as_ref().is_some_and(|imported| match imported.kind {
-            ImportedKind::Sale => false,
-            ImportedKind::CreditNote => true,
-            ImportedKind::Draft => self.paid_cents() == 0 && !imported.refunds.is_empty(),
-        })
+        self.credit.is_some()
+            || self.imported.as_ref().is_some_and(|imported| match imported.kind {
+                ImportedKind::Sale => false,
+                ImportedKind::CreditNote => true,
+                ImportedKind::Draft => self.paid_cents() == 0 && !imported.refunds.is_empty(),
+            })
     }
 
     /// The total that the customer pays, in cents.
@@ -128,6 +147,10 @@ pub struct Cancellation {
     /// Its own date, if it was imported with its order.
     #[serde(with = "Since::<9>")]
     pub imported_ms: Option<LogTimeMs>,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
 }
 
 impl Cancellation {

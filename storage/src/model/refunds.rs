@@ -16,6 +16,7 @@ use super::{
     Amendment, Currency, ItemId, LineProgress, LogIndex, Metadata, Money, Order, Return,
     money::proportion,
 };
+use crate::disk::Level;
 
 /// The facts of a sale that a return depends on. They never change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,12 +84,14 @@ pub(crate) struct Sale {
     /// `None` if the facts are from a command. Such an order has no taxes by line, and its units
     /// have left the shelf.
     pub(crate) order: Option<Arc<Order>>,
+    /// The level whose rules apply to its refunds.
+    pub(crate) level: Level,
 }
 
 impl Sale {
     pub(crate) fn of(order: &Arc<Order>) -> Self {
         let (sold, metadata) = (Sold::of(order), order.metadata.clone());
-        Self { sold, metadata, order: Some(Arc::clone(order)) }
+        Self { sold, metadata, order: Some(Arc::clone(order)), level: Level::FIRST }
     }
 
     pub(crate) fn currency(&self) -> Option<Currency> {
@@ -183,7 +186,7 @@ impl Sale {
     }
 
     /// What the customer has paid for each line, and then for the shipping.
-    pub(super) fn values(&self) -> Vec<Money> {
+    pub(crate) fn values(&self) -> Vec<Money> {
         let lines = &self.sold.lines;
         let goods = self.share(&lines.iter().map(|line| line.quantity).collect::<Vec<_>>());
         let charged = self.order.as_ref().and_then(|order| order.charged.as_deref());

@@ -382,6 +382,38 @@ pub enum Rejection {
     /// An atomic batch has a recorded sale or a unique reference.
     #[error("a sale that has happened or has a unique reference cannot be in an atomic batch")]
     NotAtomic(#[serde(with = "Added::<14>")] ()),
+    /// A fact with a unique reference was reported before.
+    #[doc(hidden)]
+    #[error("this reference is booked already")]
+    AlreadyBooked(#[serde(with = "Added::<15>")] ()),
+    /// A delivery or a count was reported before with another number.
+    #[doc(hidden)]
+    #[error(
+        "this reference has booked {booked} units of {}, not {requested}",
+        describe_item(*.item, .sku.as_deref())
+    )]
+    BookedOtherwise {
+        #[serde(with = "Added::<15>")]
+        item: ItemId,
+        sku: Option<Arc<str>>,
+        booked: i64,
+        requested: i64,
+    },
+    /// The time of a fact cannot be right.
+    #[doc(hidden)]
+    #[error("{0}")]
+    Time(#[serde(with = "Added::<15>")] TimeRefusal),
+    /// An earlier refund may have been for the cancelled units, or for shipped ones.
+    #[doc(hidden)]
+    #[error(
+        "an earlier refund does not say which unit it was for: {most_cents} cents are due if it \
+         was for a shipped unit, and {least_cents} if it was for a unit that is cancelled now"
+    )]
+    RefundUnclear {
+        #[serde(with = "Added::<15>")]
+        least_cents: u64,
+        most_cents: u64,
+    },
 }
 
 impl Rejection {
@@ -486,6 +518,10 @@ fn describe_lines(lines: &[RefusedLine]) -> String {
         0 => text,
         more => format!("{text}; and {more} more"),
     }
+}
+
+fn describe_item(item: ItemId, sku: Option<&str>) -> String {
+    sku.map_or_else(|| format!("item {item}"), str::to_owned)
 }
 
 fn describe_version(current: Option<LogIndex>) -> String {
@@ -619,3 +655,16 @@ pub enum TokenRefusal {
 
 /// The most tokens of a store. Each checkpoint writes all of them.
 pub const TOKENS_MAX: usize = 1000;
+
+/// Why the time of a fact cannot be right.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum TimeRefusal {
+    #[error("the time is {minutes} minutes in the future")]
+    Future { minutes: u64 },
+    #[error("the time is {days} days ago, and at most {limit} are allowed")]
+    Old { days: u64, limit: u64 },
+    #[error("the time is {minutes} minutes before the sale")]
+    BeforeSale { minutes: u64 },
+}

@@ -5,7 +5,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId};
+use super::{
+    Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId, Source,
+};
 use crate::disk::Since;
 
 /// Units of items, held at the titles and prices of the time of the reservation.
@@ -43,6 +45,10 @@ pub struct Reservation {
     /// The items of which it holds units that are not on the shelf, sorted. Empty after its end.
     #[serde(with = "Since::<14>")]
     pub missing: Vec<MissingUnits>,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub source: Source,
 }
 
 /// The units of an item that a reservation waits for.

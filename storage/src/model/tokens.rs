@@ -31,6 +31,10 @@ pub struct Token {
     /// The time at which it ends; `None` for never.
     #[serde(with = "Since::<10>")]
     pub expires_ms: Option<LogTimeMs>,
+    /// The channel of its reservations and orders.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub channel: Option<String>,
 }
 
 /// See [`Command::ChangeToken`](crate::model::Command::ChangeToken).
@@ -47,6 +51,10 @@ pub enum TokenChange {
         /// The time from its creation to its end; `None` for no end.
         #[serde(with = "Since::<10>")]
         ttl_ms: Option<u64>,
+        /// See [`Token::channel`].
+        #[doc(hidden)]
+        #[serde(with = "Since::<15>")]
+        channel: Option<String>,
     },
     /// Removes the token with this name.
     Revoke(String),
@@ -84,12 +92,13 @@ impl Tokens {
             (TokenChange::Revoke(_), Some(hash)) => self.0.remove(&hash),
             (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
             _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
-            (TokenChange::Create { scopes, hash, ttl_ms, .. }, None) => {
+            (TokenChange::Create { scopes, hash, ttl_ms, channel, .. }, None) => {
                 let expires_ms = ttl_ms.map(|ttl_ms| now.saturating_add(ttl_ms));
                 let token = Token {
                     name: name.clone(),
                     scopes: scopes.clone(),
                     created_ms: now,
+                    channel: channel.clone(),
                     expires_ms,
                 };
                 self.0.insert(*hash, Arc::new(token))
@@ -109,6 +118,7 @@ mod tests {
             scopes: Vec::new(),
             hash: TokenHash::of(name),
             ttl_ms: None,
+            channel: None,
         }
     }
 

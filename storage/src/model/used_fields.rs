@@ -36,6 +36,10 @@ pub struct UsedFields {
     /// [`RefundSubject::cancelled`](super::RefundSubject::cancelled).
     #[serde(with = "Since::<14>")]
     pub cancelled_units: bool,
+    /// A source, in any record.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub sources: bool,
 }
 
 impl UsedFields {
@@ -66,6 +70,6 @@ impl UsedFields {
     pub(crate) fn include(self, current: Self) -> bool {
         let metadata = self.metadata || current.metadata;
         let label = self.label || current.label;
-        self == Self { metadata, label, ..current }
+        self == Self { metadata, label, sources: self.sources, ..current }
     }
 }

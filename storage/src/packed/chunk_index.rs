@@ -21,8 +21,13 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{CHUNK_ROWS, Chunk, Packed, Sequence};
 use crate::{
     Error, Result,
-    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob, level::INDEXED_REFERENCES},
-    model::{Imported, LedgerRow, LogTimeMs, Order, customer_key, item_key, reference_key},
+    disk::{
+        Batch, Engine, Filter, Key, Level, Record, Since, blob,
+        level::{FACTS, INDEXED_REFERENCES},
+    },
+    model::{
+        Imported, LedgerRow, LogTimeMs, Order, Source, customer_key, item_key, reference_keys,
+    },
 };
 
 /// Bytes of rebuilt summaries in one batch.
@@ -52,6 +57,12 @@ pub trait Indexed: DeserializeOwned {
 
     /// Its own dates, if it is from the time before the store.
     fn imported(&self) -> Option<&Imported> {
+        None
+    }
+
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    fn source(&self) -> Option<&Source> {
         None
     }
 }
@@ -84,6 +95,10 @@ impl Indexed for Order {
     fn reference(&self) -> Option<&str> {
         self.reference.as_deref()
     }
+
+    fn source(&self) -> Option<&Source> {
+        Some(&self.source)
+    }
 }
 
 impl Indexed for LedgerRow {
@@ -108,6 +123,10 @@ impl Indexed for LedgerRow {
     fn reference(&self) -> Option<&str> {
         self.reference.as_deref()
     }
+
+    fn source(&self) -> Option<&Source> {
+        Some(&self.source)
+    }
 }
 
 /// The summary of a full chunk.
@@ -127,60 +146,87 @@ pub struct Summary {
     /// The dates of its imported orders.
     #[serde(with = "Since::<9>")]
     pub imported: Option<ImportedSpan>,
+    /// Whether `filter` has both keys of each reference.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub has_both_keys: bool,
+    /// The earliest time that a client has given to one of the rows.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub happened_ms: Option<LogTimeMs>,
 }
 
 impl Summary {
     /// The summary of a chunk as in the first release, without references.
     pub fn of<T: Indexed>(chunk: &Chunk<Arc<T>>) -> Self {
-        Self::build(chunk, false)
+        Self::build(chunk, 0)
     }
 
     /// The summary of a chunk in a cluster of this feature level.
     pub fn for_level<T: Indexed>(chunk: &Chunk<Arc<T>>, level: Level) -> Self {
-        Self::build(chunk, T::HAS_REFERENCES && level >= INDEXED_REFERENCES)
+        Self::build(chunk, keys_per_reference::<T>(level))
+    }
+
+    fn keys_per_reference(&self) -> usize {
+        usize::from(self.has_references) + usize::from(self.has_both_keys)
+    }
+
+    /// Whether a row may have the reference with these keys.
+    pub(crate) fn may_have_reference(&self, keys: [u64; 2]) -> bool {
+        keys[..self.keys_per_reference()].iter().all(|key| self.filter.may_contain(*key))
     }
 
     /// Whether it is the summary of a chunk.
     pub(crate) fn is_of<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
-        *self == Self::build(chunk, self.has_references)
+        *self == Self::build(chunk, self.keys_per_reference())
     }
 
     /// The summary of the same chunk after its rows have changed.
     pub(crate) fn rebuilt<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> Self {
-        Self::build(chunk, self.has_references)
+        Self::build(chunk, self.keys_per_reference())
     }
 
     /// Whether a scan finds all rows of a chunk with this summary. It may have further keys.
     pub(crate) fn covers<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
-        let keys = Self::keys(chunk, self.has_references);
+        let keys = Self::keys(chunk, self.keys_per_reference());
         let Self { first, first_ms, last_ms, imported, .. } = self.rebuilt(chunk);
         (self.first, self.first_ms, self.last_ms) == (first, first_ms, last_ms)
             && self.imported == imported
             && keys.iter().all(|key| self.filter.may_contain(*key))
     }
 
-    fn keys<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Vec<u64> {
-        let mut keys = Vec::new();
+    fn keys<T: Indexed>(chunk: &Chunk<Arc<T>>, per_reference: usize) -> Vec<u64> {
+        let (mut keys, mut source) = (Vec::new(), None);
         for row in &chunk.rows {
             row.add_keys(&mut keys);
-            if has_references {
-                keys.extend(row.reference().map(reference_key));
+            if let Some(reference) = row.reference() {
+                keys.extend(&reference_keys(reference)[..per_reference]);
+            }
+            if row.source() != source {
+                source = row.source();
+                keys.extend(source.into_iter().flat_map(Source::keys));
             }
         }
         keys
     }
 
-    fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Self {
+    fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, per_reference: usize) -> Self {
         let at_ms = |row: Option<&Arc<T>>| row.map_or(0, |row| row.at_ms());
         Self {
             first: chunk.first,
             first_ms: at_ms(chunk.rows.first()),
             last_ms: at_ms(chunk.rows.last()),
-            filter: Filter::of(Self::keys(chunk, has_references)),
-            has_references,
+            filter: Filter::of(Self::keys(chunk, per_reference)),
+            has_references: per_reference > 0,
+            has_both_keys: per_reference > 1,
+            happened_ms: chunk.rows.iter().filter_map(|row| row.source()?.happened_ms).min(),
             imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
         }
     }
+}
+
+fn keys_per_reference<T: Indexed>(level: Level) -> usize {
+    if level >= FACTS { 2 } else { usize::from(T::HAS_REFERENCES && level >= INDEXED_REFERENCES) }
 }
 
 /// The summaries of one history, from the first chunk on without gaps. A clone costs a few
@@ -236,22 +282,27 @@ impl ChunkIndex {
         Ok(NewSummaries {
             orders: add_summaries(batch, sales, orders.len() as u64, level)?,
             ledger: add_summaries(batch, ledger, self.ledger().len() as u64, level)?,
-            replaced: match level >= INDEXED_REFERENCES {
-                true => add_references(engine, batch, &orders, level, throttle)?,
-                false => Vec::new(),
-            },
+            replaced: add_references::<Order>(engine, batch, &orders, level, throttle)?,
+            replaced_in_ledger: add_references::<LedgerRow>(
+                engine,
+                batch,
+                &self.ledger(),
+                level,
+                throttle,
+            )?,
         })
     }
 
     /// Adds summaries that a checkpoint has made durable.
     pub(crate) fn extend(&self, new_summaries: NewSummaries) {
-        let mut orders = self.orders.lock().unwrap_or_else(PoisonError::into_inner);
-        for (place, summary) in new_summaries.replaced {
-            orders[place] = summary;
+        let NewSummaries { orders, ledger, replaced, replaced_in_ledger } = new_summaries;
+        for (all, new, replaced) in
+            [(&self.orders, orders, replaced), (&self.ledger, ledger, replaced_in_ledger)]
+        {
+            let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
+            replaced.into_iter().for_each(|(place, summary)| all[place] = summary);
+            all.extend(new);
         }
-        orders.extend(new_summaries.orders);
-        drop(orders);
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner).extend(new_summaries.ledger);
     }
 }
 
@@ -264,6 +315,7 @@ pub(crate) struct NewSummaries {
     ledger: Vec<Arc<Summary>>,
     /// Old summaries of orders that were replaced, each with its place.
     pub(crate) replaced: Vec<Replaced>,
+    replaced_in_ledger: Vec<Replaced>,
 }
 
 fn add_summaries<T: Indexed>(
@@ -282,14 +334,15 @@ fn add_summaries<T: Indexed>(
 }
 
 /// Adds references to the newest summaries without them. All later summaries have references.
-fn add_references(
+fn add_references<T: Indexed>(
     engine: &dyn Engine,
     batch: &mut Batch,
     summaries: &Summaries,
     level: Level,
     throttle: &mut dyn FnMut(),
 ) -> Result<Vec<Replaced>> {
-    let order = |summary: &Arc<Summary>| match summary.has_references {
+    let wanted = keys_per_reference::<T>(level);
+    let order = |summary: &Arc<Summary>| match summary.keys_per_reference() >= wanted {
         true => Ordering::Greater,
         false => Ordering::Less,
     };
@@ -297,9 +350,9 @@ fn add_references(
     let mut replaced = Vec::new();
     for place in end.saturating_sub(REFERENCES_ADDED_MAX)..end {
         let number = place as u64;
-        let chunk: Chunk<Arc<Order>> = Chunk::read(engine, Order::chunk(number))?;
+        let chunk: Chunk<Arc<T>> = Chunk::read(engine, T::chunk(number))?;
         let summary = Summary::for_level(&chunk, level);
-        blob::put(engine, batch, Order::summary(number), &Record::of(&summary))?;
+        blob::put(engine, batch, T::summary(number), &Record::of(&summary))?;
         replaced.push((place, Arc::new(summary)));
         throttle();
     }

@@ -21,7 +21,9 @@ use super::{
 use crate::{
     Error, Result,
     disk::{Batch, Damage, Engine, Key, Level, Record, blob},
-    model::{Cancellation, Change, KeyRecord, LedgerRow, LogIndex, Order, Pool, RefundRow},
+    model::{
+        Cancellation, Change, ChangeRow, KeyRecord, LedgerRow, LogIndex, Order, Pool, RefundRow,
+    },
 };
 
 /// Decoded chunks cached for each kind of record: a few megabytes of orders.
@@ -296,6 +298,13 @@ impl History {
     /// The changes of a chunk; `None` if it was deleted, which can happen to views that are not
     /// pinned.
     pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
+        let plain = |rows: Vec<ChangeRow>| rows.iter().map(|row| row.change).collect();
+        Ok(self
+            .change_rows(number)?
+            .map(|Chunk { first, rows }| Chunk { first, rows: plain(rows) }))
+    }
+
+    pub(crate) fn change_rows(&self, number: u64) -> Result<Option<Chunk<ChangeRow>>> {
         let key = Key::Changes(number);
         self.read_retained(key, |engine| Chunk::read(engine, key))
     }

@@ -241,6 +241,9 @@ mod tests {
             index: number,
             at_ms: number,
             order: None,
+            counted: None,
+            shelf: None,
+            source: Default::default(),
         })
     }
 

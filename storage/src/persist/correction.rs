@@ -52,6 +52,10 @@ impl Times {
             None => self.event(at_ms),
         }
     }
+
+    fn optional(self, time: &mut Option<LogTimeMs>) {
+        *time = time.map(|ms| self.event(ms));
+    }
 }
 
 impl Correction {
@@ -157,6 +161,7 @@ impl Correction {
     fn summary(&self, key: Key, record: &Record) -> Result<Option<Record>> {
         let before: Summary = record.decode(&format!("{key:?}"))?;
         let mut after = before.clone();
+        self.times.optional(&mut after.happened_ms);
         let imported = after.imported.iter_mut();
         let imported = imported
             .flat_map(|span| [&mut span.first_ms, &mut span.last_sale_ms, &mut span.last_ms]);
@@ -204,6 +209,7 @@ impl Dated for Item {
 
     fn correct(&mut self, times: Times) {
         self.created_ms = times.event(self.created_ms);
+        times.optional(&mut self.counted_ms);
         self.updated_ms = times.event(self.updated_ms);
     }
 }
@@ -214,6 +220,7 @@ impl Dated for Order {
     }
 
     fn correct(&mut self, times: Times) {
+        times.optional(&mut self.source.happened_ms);
         self.placed_ms = times.event(self.placed_ms);
         if let Some(imported) = &mut self.imported {
             imported.placed_ms = times.event(imported.placed_ms);
@@ -228,6 +235,7 @@ impl Dated for LedgerRow {
     }
 
     fn correct(&mut self, times: Times) {
+        times.optional(&mut self.source.happened_ms);
         self.at_ms = times.event(self.at_ms);
     }
 }
@@ -238,6 +246,7 @@ impl Dated for Cancellation {
     }
 
     fn correct(&mut self, times: Times) {
+        times.optional(&mut self.source.happened_ms);
         self.imported_ms = self.imported_ms.map(|at_ms| times.event(at_ms));
         self.at_ms = times.event(self.at_ms);
     }
@@ -253,9 +262,11 @@ impl Dated for Amendment {
     fn correct(&mut self, times: Times) {
         for one in &mut self.returns {
             one.at_ms = times.event(one.at_ms);
+            times.optional(&mut one.source.happened_ms);
         }
         for one in &mut self.shipments {
             one.at_ms = times.event(one.at_ms);
+            times.optional(&mut one.source.happened_ms);
             one.taken_back = one.taken_back.map(|(index, at_ms)| (index, times.event(at_ms)));
         }
     }
@@ -267,6 +278,7 @@ impl Dated for RefundRow {
     }
 
     fn correct(&mut self, times: Times) {
+        times.optional(&mut self.source.happened_ms);
         self.at_ms = times.event(self.at_ms);
     }
 }
@@ -309,6 +321,7 @@ impl Dated for KeyRecord {
             | Outcome::Imported(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
+            | Outcome::StockBooked(_)
             | Outcome::RegistryChanged(())
             | Outcome::NumbersSkipped(())
             | Outcome::Ticked

@@ -52,7 +52,12 @@ fn imports_of_draft_are_never_misread() {
     let mut imported = 0;
     for case in 0..20_000 {
         let orders = (0..=case % 3).map(|_| random_order(&mut random)).collect();
-        let entry = Proposal { stamp_ms: 9, key: None, command: Command::ImportOrders(orders) };
+        let entry = Proposal {
+            stamp_ms: 9,
+            key: None,
+            command: Command::ImportOrders(orders),
+            author: Default::default(),
+        };
         assert_eq!(Proposal::decode(&entry.encode()).unwrap(), entry);
 
         let mut target = ApplyState::new(at_level(9));

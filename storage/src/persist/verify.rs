@@ -352,6 +352,8 @@ mod tests {
             backordered: None,
             commits: false,
             is_recorded: false,
+            credit: None,
+            source: Default::default(),
         });
         state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));

@@ -16,7 +16,7 @@ use crate::{
     Error, Result,
     model::{
         Cancellation, Currency, EntryKind, FullOrder, LogIndex, LogTimeMs, Money, Order, OrderId,
-        RefundRow,
+        RefundRow, Source,
     },
     packed::CHUNK_ROWS,
 };
@@ -37,6 +37,9 @@ pub struct Entry {
     pub index: LogIndex,
     /// The date of the payment: its log time, unless it was imported.
     pub at_ms: LogTimeMs,
+    /// Its actor, channel and own time.
+    #[doc(hidden)]
+    pub source: Source,
 }
 
 /// A position in the journal: the next row of the orders, the returns and the cancellations. It is
@@ -116,7 +119,9 @@ impl JournalReader<'_> {
     /// Skips the records of imported orders, up to the end of the period.
     fn skip_imported(&mut self) -> Result<()> {
         let (sales, end_ms) = (&mut self.sales, self.period_ms.end);
-        let is_skipped = |row: Arc<Order>| row.imported.is_some() && row.placed_ms < end_ms;
+        let is_skipped = |row: Arc<Order>| {
+            (row.imported.is_some() || row.credit.is_some()) && row.placed_ms < end_ms
+        };
         while sales.peek()?.is_some_and(is_skipped) {
             sales.next += 1;
             if sales.next.is_multiple_of(CHUNK_ROWS) {
@@ -153,10 +158,10 @@ impl JournalReader<'_> {
             return Ok(Some(entry));
         }
         let Some((index, at_ms)) = first else { return Ok(None) };
-        let (kind, order, (money, currency)) = match (sale, returned, cancelled) {
+        let (kind, order, (money, currency), source) = match (sale, returned, cancelled) {
             (Some(row), _, _) if row.index == index => {
                 self.sales.next += 1;
-                (EntryKind::Sale, row.id, (row.paid(), row.currency))
+                (EntryKind::Sale, row.id, (row.paid(), row.currency), row.source.clone())
             }
             (_, Some(row), _) if row.index == index => {
                 self.returns.next += 1;
@@ -165,17 +170,22 @@ impl JournalReader<'_> {
                     one.map(|one| order.refund_of(one))
                 };
                 let amounts = self.amounts(row.order, row.amounts, of_order)?;
-                (EntryKind::of_return(row.number, row.has_goods), row.order, amounts)
+                (
+                    EntryKind::of_return(row.number, row.has_goods),
+                    row.order,
+                    amounts,
+                    row.source.clone(),
+                )
             }
             (_, _, Some(row)) => {
                 self.cancellations.next += 1;
                 let stored = row.refund.map(|money| (money, row.currency));
                 let amounts = self.amounts(row.order, stored, FullOrder::cancel_refund)?;
-                (EntryKind::Cancellation, row.order, amounts)
+                (EntryKind::Cancellation, row.order, amounts, row.source.clone())
             }
             (_, _, None) => unreachable!("one of the three rows has the index"),
         };
-        Ok(Some(Entry { kind, order, money, currency, index, at_ms }))
+        Ok(Some(Entry { kind, order, money, currency, index, at_ms, source }))
     }
 
     /// The stored amounts of a row, or else those that follow from its order.

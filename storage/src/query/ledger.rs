@@ -6,8 +6,8 @@ use super::{View, rows::Rows};
 use crate::{
     Result,
     model::{
-        ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, StockReason,
-        item_key, tracked_units,
+        ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, Source,
+        SourceFilter, StockReason, item_key, tracked_units,
     },
     packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step},
 };
@@ -62,15 +62,26 @@ pub struct LedgerCursor {
 
 /// A page of movements.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LedgerPage {
+pub struct LedgerPage<T = Movement> {
     /// The movements, newest first.
-    pub rows: Vec<Movement>,
+    pub rows: Vec<T>,
     /// The start of the next page; `None` on the last one.
     pub next: Option<LedgerCursor>,
 }
 
 /// Movements, each with its item.
 type Movements = Vec<(ItemId, Movement)>;
+
+/// A [`Movement`] with the fields that this closed type lacks.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MovementRow {
+    pub movement: Movement,
+    pub source: Source,
+    /// The units that a count has found.
+    pub counted: Option<u64>,
+}
 
 impl View {
     /// The movements of an item's stock before a cursor, newest first. Deleted items have them as
@@ -84,8 +95,24 @@ impl View {
         before: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<LedgerPage> {
+        let LedgerPage { rows, next } =
+            self.ledger_rows((item, &SourceFilter::default()), before, limit)?;
+        Ok(LedgerPage { rows: rows.into_iter().map(|row| row.movement).collect(), next })
+    }
+
+    /// The same for some sources, and with them.
+    #[doc(hidden)]
+    pub fn ledger_rows(
+        &self,
+        (item, filter): (ItemId, &SourceFilter),
+        before: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<LedgerPage<MovementRow>> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
-        let criteria = Criteria { keys: vec![item_key(item)], ..Criteria::default() };
+        let criteria = Criteria {
+            keys: filter.keys().chain([item_key(item)]).collect(),
+            ..Criteria::default()
+        };
         let (state, history) = (&self.state, &*self.history);
         let mut sales = Head::new(HistoryScan::new(
             state.orders.sales(),
@@ -106,9 +133,12 @@ impl View {
         let mut budget = ChunkBudget::of_page(limit);
         let mut rows = Vec::new();
         let more = loop {
-            let sold = |order: &Order| sold_units(order, item).is_some();
+            let sold =
+                |order: &Order| sold_units(order, item).is_some() && filter.matches(&order.source);
             let within_budget = sales.fill(&mut budget, sold)?
-                && changes.fill(&mut budget, |row| row.item == item)?;
+                && changes.fill(&mut budget, |row| {
+                    row.item == item && row.is_listed() && filter.matches(&row.source)
+                })?;
             if !within_budget {
                 break true;
             }
@@ -142,6 +172,18 @@ impl View {
         from: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<(Movements, Option<LedgerCursor>)> {
+        let LedgerPage { rows, next } = self.movement_rows(period_ms, from, limit)?;
+        Ok((rows.into_iter().map(|(item, row)| (item, row.movement)).collect(), next))
+    }
+
+    /// The same with their sources.
+    #[doc(hidden)]
+    pub fn movement_rows(
+        &self,
+        period_ms: Range<LogTimeMs>,
+        from: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<LedgerPage<(ItemId, MovementRow)>> {
         let LedgerCursor { orders, ledger } = from.unwrap_or(LedgerCursor { orders: 0, ledger: 0 });
         let mut sales = Rows::new(self, self.state.orders.sales(), Self::order_chunk, orders);
         let mut changes = Rows::new(
@@ -159,17 +201,20 @@ impl View {
             if let Some(row) =
                 change.filter(|row| sale.as_ref().is_none_or(|sale| row.index <= sale.index))
             {
-                rows.push((row.item, change_of(&row)));
+                rows.extend(row.is_listed().then(|| (row.item, change_of(&row))));
                 changes.next += 1;
             } else if let Some(order) = sale {
                 let sold = tracked_units(&order.lines).into_iter();
                 rows.extend(sold.map(|(item, units)| (item, sale_of(&order, units))));
                 sales.next += 1;
             } else {
-                return Ok((rows, None));
+                return Ok(LedgerPage { rows, next: None });
             }
         }
-        Ok((rows, Some(LedgerCursor { orders: sales.next, ledger: changes.next })))
+        Ok(LedgerPage {
+            rows,
+            next: Some(LedgerCursor { orders: sales.next, ledger: changes.next }),
+        })
     }
 }
 
@@ -209,8 +254,8 @@ fn sold_units(order: &Order, item: ItemId) -> Option<u64> {
 }
 
 /// The sale of an item by an order.
-fn sale_of(order: &Order, units: u64) -> Movement {
-    Movement {
+fn sale_of(order: &Order, units: u64) -> MovementRow {
+    let movement = Movement {
         delta: i64::try_from(units).map_or(i64::MIN, |units| -units),
         reason: MovementReason::Sold,
         reference: order.reference.clone(),
@@ -218,11 +263,12 @@ fn sale_of(order: &Order, units: u64) -> Movement {
         reservation: order.reservation,
         index: order.index,
         at_ms: order.placed_ms,
-    }
+    };
+    MovementRow { movement, source: order.source.clone(), counted: None }
 }
 
-fn change_of(row: &LedgerRow) -> Movement {
-    Movement {
+fn change_of(row: &LedgerRow) -> MovementRow {
+    let movement = Movement {
         delta: row.delta,
         reason: MovementReason::Stock(row.reason),
         reference: row.reference.clone(),
@@ -230,5 +276,6 @@ fn change_of(row: &LedgerRow) -> Movement {
         reservation: None,
         index: row.index,
         at_ms: row.at_ms,
-    }
+    };
+    MovementRow { movement, source: row.source.clone(), counted: row.counted }
 }

@@ -7,24 +7,28 @@ mod ledger;
 mod order_listing;
 mod orders;
 mod past_orders;
+mod references;
 mod reservations;
 mod rows;
+mod sales;
 pub mod search;
+mod stock;
 
 use std::sync::Arc;
 
 pub(crate) use self::orders::*;
 pub use self::{
-    ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
+    ledger::{LedgerCursor, LedgerPage, Movement, MovementReason, MovementRow},
     order_listing::{OrderFilter, OrderListing, OrderPage},
     past_orders::Searches,
     reservations::ReservationFilter,
+    sales::{SalesGroup, SalesQuery, SalesSums},
 };
 use crate::{
     Result,
     disk::Key,
     model::{
-        Change, ChangePage, Changes, Item, ItemId, LogIndex, Pool, Prices, Reservation,
+        ChangePage, ChangeRow, Changes, Item, ItemId, LogIndex, Pool, Prices, Reservation,
         ReservationId,
     },
     packed::{CHUNK_ROWS, History, Pin},
@@ -125,13 +129,19 @@ impl View {
     /// The changes after an index, about `limit` of them: those of one log index stay together.
     /// Reads the engine for rows that left memory.
     pub fn changes(&self, after: LogIndex, limit: usize) -> Result<Changes> {
+        self.change_rows(after, limit).map(Changes::without_sources)
+    }
+
+    /// The same with their sources.
+    #[doc(hidden)]
+    pub fn change_rows(&self, after: LogIndex, limit: usize) -> Result<Changes<ChangeRow>> {
         let log = &self.state.changes;
         if after < log.complete_after() {
             return Ok(Changes::Gone { oldest: log.complete_after() });
         }
         let mut page = ChangePageBuilder { after, limit, changes: Vec::new() };
         for chunk in log.chunk_after(after)..log.rows().base() / CHUNK_ROWS {
-            let Some(packed) = self.history.change_chunk(chunk)? else {
+            let Some(packed) = self.history.change_rows(chunk)? else {
                 // The view is old, and its changes were pruned.
                 let oldest = log.last_index_of(chunk).unwrap_or_else(|| self.index());
                 return Ok(Changes::Gone { oldest });
@@ -153,6 +163,17 @@ impl View {
     /// At most `limit` changes after an index, without the first `skip` of them. Unlike a page of
     /// [`View::changes`], this may end within the changes of the index after `next_after`.
     pub fn change_slice(&self, after: LogIndex, skip: u64, limit: usize) -> Result<Changes> {
+        self.change_row_slice(after, skip, limit).map(Changes::without_sources)
+    }
+
+    /// The same with their sources.
+    #[doc(hidden)]
+    pub fn change_row_slice(
+        &self,
+        after: LogIndex,
+        skip: u64,
+        limit: usize,
+    ) -> Result<Changes<ChangeRow>> {
         let log = &self.state.changes;
         if after < log.complete_after() {
             return Ok(Changes::Gone { oldest: log.complete_after() });
@@ -161,26 +182,26 @@ impl View {
         let gone = |chunk| {
             Ok(Changes::Gone { oldest: log.last_index_of(chunk).unwrap_or_else(|| self.index()) })
         };
-        let is_earlier = |change: &Change| change.index <= after;
+        let is_earlier = |change: &ChangeRow| change.index <= after;
         let first = if self.state.changes_are_in_memory(after) {
             log.rows().partition_point(is_earlier)
         } else {
             let chunk = log.chunk_after(after);
-            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            let Some(packed) = self.history.change_rows(chunk)? else { return gone(chunk) };
             packed.first + packed.rows.partition_point(is_earlier) as u64
         };
         // One more change tells up to which index the slice is complete.
         let (first, count) = (first.saturating_add(skip), limit.saturating_add(1));
-        let mut changes: Vec<Change> = Vec::new();
+        let mut changes: Vec<ChangeRow> = Vec::new();
         for chunk in first / CHUNK_ROWS..log.rows().base() / CHUNK_ROWS {
             if changes.len() == count {
                 break;
             }
-            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            let Some(packed) = self.history.change_rows(chunk)? else { return gone(chunk) };
             let rows = (packed.first..).zip(&packed.rows).filter(|(row, _)| *row >= first);
-            changes.extend(rows.map(|(_, change)| *change).take(count - changes.len()));
+            changes.extend(rows.map(|(_, change)| change.clone()).take(count - changes.len()));
         }
-        changes.extend(log.rows().from(first).take(count - changes.len()));
+        changes.extend(log.rows().from(first).take(count - changes.len()).cloned());
         let next_after = changes.get(limit).map_or(self.index().max(after), |next| next.index - 1);
         changes.truncate(limit);
         Ok(Changes::Page(ChangePage { changes, next_after }))
@@ -201,12 +222,12 @@ impl View {
 struct ChangePageBuilder {
     after: LogIndex,
     limit: usize,
-    changes: Vec<Change>,
+    changes: Vec<ChangeRow>,
 }
 
 impl ChangePageBuilder {
     /// Adds a change; `false` if it belongs to the next page.
-    fn take(&mut self, change: &Change) -> bool {
+    fn take(&mut self, change: &ChangeRow) -> bool {
         if change.index <= self.after {
             return true;
         }
@@ -214,12 +235,12 @@ impl ChangePageBuilder {
         if self.changes.len() >= self.limit && new_index {
             return false;
         }
-        self.changes.push(*change);
+        self.changes.push(change.clone());
         true
     }
 
     /// The page, followed by another one.
-    fn partial(self) -> Changes {
+    fn partial(self) -> Changes<ChangeRow> {
         let next_after = self.changes.last().map_or(self.after, |last| last.index);
         Changes::Page(ChangePage { changes: self.changes, next_after })
     }

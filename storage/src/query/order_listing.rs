@@ -6,8 +6,8 @@ use super::{AmendmentReader, Page, View, search::fold};
 use crate::{
     Result,
     model::{
-        Amendment, Command, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
-        customer_key, item_key, label_key, reference_key,
+        Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
+        SourceFilter, customer_key, item_key, label_key, reference_key, reference_keys,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
@@ -46,6 +46,9 @@ pub struct OrderListing {
     pub newest_first: bool,
     /// Whether the customer of the sale matches, too, after a correction.
     pub(crate) has_former: bool,
+    /// Only those of an actor or a channel.
+    #[doc(hidden)]
+    pub source: SourceFilter,
 }
 
 impl From<OrderFilter> for OrderListing {
@@ -125,23 +128,6 @@ impl View {
         Ok(page)
     }
 
-    /// Searches all orders for the [unique reference](Command::unique_reference) of a command, and
-    /// adds the result to it. May wait for the disk.
-    pub fn search_reference(&self, command: &mut Command) -> Result<()> {
-        let Some((reference, _)) = command.unique_reference() else { return Ok(()) };
-        let listing =
-            OrderFilter { reference: Some(reference.to_owned()), ..OrderFilter::default() }.into();
-        let mut page = self.scan_orders(&listing, None, 1)?;
-        while page.rows.is_empty() && page.next_after.is_some() {
-            page = self.scan_orders(&listing, page.next_after, 1)?;
-        }
-        if let Some(search) = command.reference_search() {
-            (search.rows, search.found) =
-                (self.state.order_count(), page.rows.first().map(|row| row.order.id));
-        }
-        Ok(())
-    }
-
     /// Like [`list_orders`](Self::list_orders), without the cancellations.
     pub(crate) fn scan_orders(
         &self,
@@ -160,6 +146,7 @@ impl View {
         let is_amended_to = amendments.text_test();
         let customer = filter.customer.as_deref().map(customer_key);
         let reference = filter.reference.as_deref().map(reference_key);
+        let both_keys = filter.reference.as_deref().map(reference_keys);
         let label = filter.label.as_deref().map(label_key);
         // Each text must be that of the sale, or else that of an amendment.
         let may_match = |first, last, [has_customer, has_reference]: [bool; 2]| {
@@ -175,7 +162,8 @@ impl View {
         };
         let chunk_may_match = |summary: &Summary| {
             let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
-            let sold_with = [has(customer), !summary.has_references || has(reference)];
+            let sold_with =
+                [has(customer), both_keys.is_some_and(|keys| summary.may_have_reference(keys))];
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)
         };
@@ -187,7 +175,7 @@ impl View {
             found.map(|row| rows_below(row.order))
         };
         let criteria = Criteria {
-            keys: filter.item.map(item_key).into_iter().collect(),
+            keys: filter.item.map(item_key).into_iter().chain(listing.source.keys()).collect(),
             from_ms: period_ms.start,
             // The date of an imported order is before its log time.
             to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
@@ -205,6 +193,7 @@ impl View {
             ];
             filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
                 && filter.status.is_none_or(|status| state.status_of(order) == status)
+                && listing.source.matches(&order.source)
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)
         };

@@ -3,7 +3,7 @@
 
 mod review;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::View;
 use crate::{
@@ -12,8 +12,11 @@ use crate::{
         Stamp, plan_import,
         search::{Review, find},
     },
-    disk::{codec, level::SEARCHED_IMPORTS},
-    model::{Known, LogTimeMs, OrdersImported, PastOrder, Searched},
+    disk::{
+        codec,
+        level::{FACTS, SEARCHED_IMPORTS},
+    },
+    model::{Known, LogTimeMs, OrdersImported, PastOrder, Searched, StoredOrder},
 };
 
 /// The imports whose search is kept for their retries.
@@ -68,6 +71,23 @@ impl View {
     fn find_imported(&self, orders: &[PastOrder]) -> Result<Vec<Known>> {
         let review: Review<'_> =
             &|wanted, order, rows| review::stored_order(self, wanted, order, rows);
-        find(&self.state, Some(&self.history), orders, Some(review))
+        let mut found = find(&self.state, Some(&self.history), orders, Some(review))?;
+        let mut wanted: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        for (at, order) in orders.iter().enumerate().filter(|_| self.state.level() >= FACTS) {
+            // The number of an export is no reference, but that of another Pygmy store.
+            let number = order.exported_index.is_none().then_some(&order.number);
+            for text in order.reference.iter().chain(number) {
+                wanted.entry(text).or_default().push(at);
+            }
+        }
+        self.find_references(&wanted, &mut |at, order| {
+            if order.imported.is_none() && order.is_credit_note() == orders[at].is_credit_note {
+                found[at].namesake = Some(StoredOrder {
+                    date_ms: order.source.time(order.placed_ms),
+                    ..StoredOrder::of(order)
+                });
+            }
+        })?;
+        Ok(found)
     }
 }

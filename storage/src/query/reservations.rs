@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Page, View};
-use crate::model::{Reservation, ReservationId, ReservationStatus};
+use crate::model::{Reservation, ReservationId, ReservationStatus, SourceFilter};
 
 /// Reservations that one page may check.
 const SCANNED_MAX: usize = 10_000;
@@ -22,12 +22,16 @@ pub struct ReservationFilter {
     pub reference: Option<String>,
     /// Reservations that have [lost](crate::model::MissingUnits::lost) units, or the others.
     pub is_short: Option<bool>,
+    /// Only those of an actor or a channel.
+    #[doc(hidden)]
+    pub source: SourceFilter,
 }
 
 impl ReservationFilter {
     fn matches(&self, row: &Reservation) -> bool {
         let is = |wanted: &Option<String>, text| wanted.is_none() || wanted.as_deref() == text;
         is(&self.status, Some(row.status.as_str()))
+            && self.source.matches(&row.source)
             && is(&self.customer, row.customer.as_deref())
             && is(&self.reference, row.reference.as_deref())
             && self

@@ -62,6 +62,11 @@ impl AmendmentSet {
         self.texts.range((key, first)..=(key, last)).next().is_some()
     }
 
+    /// The orders that have a text with this key.
+    pub(crate) fn with_text(&self, key: u64) -> impl Iterator<Item = OrderId> {
+        self.texts.range((key, 0)..=(key, OrderId::MAX)).map(|(_, order)| *order)
+    }
+
     /// The oldest order that waits for units of an item.
     pub(crate) fn oldest_waiting(&self, item: ItemId) -> Option<OrderId> {
         self.waiting.range((item, 0)..=(item, OrderId::MAX)).next().map(|(_, order)| *order)

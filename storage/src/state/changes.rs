@@ -1,11 +1,11 @@
 //! The change history: the changes of the state in log order, for feeds and caches.
 
-use std::num::Wrapping;
+use std::{num::Wrapping, sync::Arc};
 
 use super::State;
 use crate::{
     disk::level::CHANGE_EVENTS,
-    model::{Change, ChangeKind, Event, LogIndex},
+    model::{Change, ChangeKind, ChangeRow, Event, LogIndex, Source},
     packed::{CHUNK_ROWS, Sequence},
 };
 
@@ -17,7 +17,7 @@ pub const RECENT_CHANGES: u64 = 4096;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ChangeLog {
     /// The rows in memory.
-    rows: Sequence<Change>,
+    rows: Sequence<ChangeRow>,
     /// The oldest retained chunk.
     first_chunk: u64,
     /// The log index of the newest pruned change. All later changes are retained.
@@ -36,7 +36,7 @@ impl ChangeLog {
         Self { rows, first_chunk, complete_after, ..Self::default() }
     }
 
-    pub(crate) fn rows(&self) -> &Sequence<Change> {
+    pub(crate) fn rows(&self) -> &Sequence<ChangeRow> {
         &self.rows
     }
 
@@ -67,14 +67,14 @@ impl ChangeLog {
         self.next() - self.first_chunk * CHUNK_ROWS
     }
 
-    pub(crate) fn push(&mut self, change: Change) {
-        let hash = change.hash();
+    pub(crate) fn push(&mut self, change: ChangeRow) {
+        let (hash, last_index) = (change.hash(), change.index);
         self.sum += hash;
         self.open_sum = self.open_sum.wrapping_add(hash);
         let number = self.rows.push(change);
         if (number + 1).is_multiple_of(CHUNK_ROWS) {
             let sum = std::mem::take(&mut self.open_sum);
-            self.full.push_back(FullChunk { sum, last_index: change.index });
+            self.full.push_back(FullChunk { sum, last_index });
         }
     }
 
@@ -144,8 +144,29 @@ impl State {
 
     /// Adds an event of the current entry to the change history.
     pub(crate) fn push_change(&mut self, kind: ChangeKind, id: u64, event: Event) {
+        let source = self.source_of_change(None);
+        self.push_row((kind, id), event, source);
+    }
+
+    /// The same for a reservation or an order that may be of another channel than the entry.
+    pub(crate) fn push_change_in(
+        &mut self,
+        channel: &Option<Arc<str>>,
+        of: (ChangeKind, u64),
+        event: Event,
+    ) {
+        let source = self.source_of_change(Some(channel));
+        self.push_row(of, event, source);
+    }
+
+    fn push_row(
+        &mut self,
+        (kind, id): (ChangeKind, u64),
+        event: Event,
+        source: Option<Arc<Source>>,
+    ) {
         let (index, action) = (self.index(), event.action(kind));
         let event = (self.level() >= CHANGE_EVENTS).then_some(event);
-        self.changes.push(Change { index, kind, id, action, event });
+        self.changes.push(ChangeRow { change: Change { index, kind, id, action, event }, source });
     }
 }

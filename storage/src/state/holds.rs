@@ -68,7 +68,7 @@ impl State {
 
     /// Stores a reservation that the current entry has made or changed.
     pub(crate) fn put_reservation(&mut self, row: Reservation, event: Event) -> Arc<Reservation> {
-        self.push_change(ChangeKind::Reservation, row.id, event);
+        self.push_change_in(&row.source.channel, (ChangeKind::Reservation, row.id), event);
         let row = Arc::new(row);
         self.holds.put(&row);
         row

@@ -19,7 +19,9 @@ mod id_runs;
 mod keys;
 mod meta;
 mod orders;
+mod source;
 mod table;
+mod walk;
 
 use std::sync::{Arc, Weak};
 
@@ -61,6 +63,8 @@ pub struct State {
     pub(crate) keys: KeyRecords,
     pub(crate) changes: ChangeLog,
     pub(crate) cluster: Cluster,
+    /// The source of the records that the current entry writes.
+    source: source::Current,
     /// The newest applied log entry, or the one that is being applied.
     applied: Option<LogIndex>,
     /// Raft's own data at this index (last applied log id, membership). Opaque here.

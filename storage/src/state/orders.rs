@@ -352,4 +352,8 @@ impl Orders {
         (hash.orders, hash.amendments) = (self.sales.sum.0, self.amendments_sum.0);
         (hash.cancellations, hash.refunds) = (self.cancellations.sum.0, self.refunds.sum.0);
     }
+
+    pub(super) fn note_source(&mut self) {
+        self.fields.sources = true;
+    }
 }

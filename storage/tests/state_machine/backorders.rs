@@ -36,6 +36,7 @@ fn change(change: StockChange) -> Command {
         reason: StockReason::Received,
         reference: None,
         precondition: Precondition::None,
+        fact: Default::default(),
     })
 }
 

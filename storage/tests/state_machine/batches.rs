@@ -35,7 +35,12 @@ fn atomic_batch_is_placed_completely_or_not() {
     let fits = batch(&[(None, 1, 2), (None, 2, 1), (None, 1, 2)]);
     let index = m.state().applied().unwrap() + 1;
     let mut effects = Effects::default();
-    let proposal = Proposal { stamp_ms: 1000, key: None, command: Command::PlaceOrders(fits) };
+    let proposal = Proposal {
+        stamp_ms: 1000,
+        key: None,
+        command: Command::PlaceOrders(fits),
+        author: Default::default(),
+    };
     let placed = apply(&mut m.apply_state, index, &proposal, &mut effects);
     let placed = batch_outcome(placed.outcome);
     assert_eq!(placed.results().collect::<Vec<_>>(), [2, 3, 4].map(BatchResult::Ordered));
@@ -145,7 +150,11 @@ fn batch_key_replays_or_refuses_single_orders() {
     m.run(put(1, 1, 5));
     let run = |m: &mut Machine, orders: &[(Option<&str>, u64, u64)], key: &str| -> Vec<Applied> {
         let commands = batch(orders).into_single_orders(Some(key)).into_iter();
-        commands.map(|(key, command)| m.apply(&Proposal { stamp_ms: 1000, key, command })).collect()
+        commands
+            .map(|(key, command)| {
+                m.apply(&Proposal { stamp_ms: 1000, key, command, author: Default::default() })
+            })
+            .collect()
     };
     let three = [(None, 1, 3), (None, 1, 3), (None, 1, 2)];
     let first = run(&mut m, &three, "k");

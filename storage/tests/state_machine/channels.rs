@@ -20,6 +20,7 @@ fn count(item: u64, units: u64) -> Command {
         reason,
         reference: None,
         precondition: Precondition::None,
+        fact: Default::default(),
     })
 }
 

@@ -24,7 +24,7 @@ fn buy_since(m: &mut Machine, key: &str, since: Option<u64>) -> Applied {
     let command = order(&[(1, 1)]);
     let is_generated = key.starts_with('g');
     let claim = KeyClaim { since, is_generated, ..KeyClaim::new(key, &command) };
-    m.apply(&Proposal { stamp_ms: 0, key: Some(claim), command })
+    m.apply(&Proposal { stamp_ms: 0, key: Some(claim), command, author: Default::default() })
 }
 
 fn forgotten(since: u64) -> Outcome {
@@ -157,7 +157,12 @@ fn keys_expire_and_oldest_are_pruned_over_limit() {
     let mut m = Machine::memory();
     m.run(put(1, 1, 1000));
     let policy = Policy { key_retention_ms: 100, key_limit: 3, ..Policy::default() };
-    m.apply(&Proposal { stamp_ms: 0, key: None, command: Command::SetPolicy(policy) });
+    m.apply(&Proposal {
+        stamp_ms: 0,
+        key: None,
+        command: Command::SetPolicy(policy),
+        author: Default::default(),
+    });
     let base = m.state().log_time_ms();
     let buy = |m: &mut Machine, key: &str, at| m.apply(&keyed(key, base + at, order(&[(1, 1)])));
     buy(&mut m, "a", 0);
@@ -168,7 +173,12 @@ fn keys_expire_and_oldest_are_pruned_over_limit() {
         buy(&mut m, key, 101);
     }
     assert_eq!(m.state().key_count(), 3, "the limit holds");
-    m.apply(&Proposal { stamp_ms: base + 110, key: None, command: Command::Tick });
+    m.apply(&Proposal {
+        stamp_ms: base + 110,
+        key: None,
+        command: Command::Tick,
+        author: Default::default(),
+    });
     assert_eq!(m.state().shortened_key_retention_ms(), Some(9));
     assert!(!buy(&mut m, "a", 102).replayed, "the oldest record was pruned");
     assert!(buy(&mut m, "d", 102).replayed);

@@ -410,6 +410,7 @@ fn stock_changes_keep_invariants() {
             reason,
             reference: None,
             precondition: Precondition::None,
+            fact: Default::default(),
         })
     };
     assert!(matches!(

@@ -131,7 +131,8 @@ impl Machine {
     }
 
     fn run(&mut self, command: Command) -> Outcome {
-        self.apply(&Proposal { stamp_ms: 1000, key: None, command }).outcome
+        self.apply(&Proposal { stamp_ms: 1000, key: None, command, author: Default::default() })
+            .outcome
     }
 
     fn checkpoint(&mut self) {
@@ -236,11 +237,16 @@ fn journal(view: &View, from_ms: u64) -> Vec<Entry> {
 }
 
 fn at(stamp_ms: u64, command: Command) -> Proposal {
-    Proposal { stamp_ms, key: None, command }
+    Proposal { stamp_ms, key: None, command, author: Default::default() }
 }
 
 fn keyed(key: &str, stamp_ms: u64, command: Command) -> Proposal {
-    Proposal { stamp_ms, key: Some(KeyClaim::new(key, &command)), command }
+    Proposal {
+        stamp_ms,
+        key: Some(KeyClaim::new(key, &command)),
+        command,
+        author: Default::default(),
+    }
 }
 
 fn fingerprint(m: &Machine) -> (u128, Vec<(u64, u128)>) {

@@ -87,7 +87,7 @@ fn request(number: u64, stamp_ms: u64) -> Proposal {
     };
     let claim = KeyClaim::new(&number.to_string(), &command);
     let claim = KeyClaim { is_generated: number.is_multiple_of(3), ..claim };
-    Proposal { stamp_ms, key: Some(claim), command }
+    Proposal { stamp_ms, key: Some(claim), command, author: Default::default() }
 }
 
 fn cancel_of(order: u64) -> Command {

@@ -231,6 +231,7 @@ fn overflow_is_refused_without_change() {
         reason: StockReason::Count,
         reference: None,
         precondition: Precondition::None,
+        fact: Default::default(),
     });
     assert_eq!(m.run(more), Outcome::Rejected(Rejection::Overflow));
     assert_eq!(m.view().item(1).unwrap().stock, 10);

@@ -144,6 +144,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             reason: StockReason::Correction,
             reference: None,
             precondition,
+            fact: Default::default(),
         }),
         7 => Command::Restock,
         8 => {
@@ -259,6 +260,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
                     name,
                     scopes,
                     ttl_ms: (other % 4 == 0).then_some(1000),
+                    channel: None,
                 },
             })
         }
@@ -401,7 +403,12 @@ fn some_reservation(m: &Machine, other: u64) -> u64 {
 fn propose(m: &Machine, step: Step) -> Proposal {
     let command = command(m, step);
     let key = step.key.map(|key| KeyClaim::new(&format!("key {key}"), &command));
-    Proposal { stamp_ms: m.state().log_time_ms() + step.wait_ms, key, command }
+    Proposal {
+        stamp_ms: m.state().log_time_ms() + step.wait_ms,
+        key,
+        command,
+        author: Default::default(),
+    }
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {

@@ -31,6 +31,7 @@ fn random_proposal(m: &Machine, random: &mut ChaCha8Rng, now: &mut u64) -> Propo
             reason: StockReason::Count,
             reference: random.random_bool(0.5).then(|| "why".to_owned()),
             precondition: Precondition::None,
+            fact: Default::default(),
         }),
         2 if random.random_bool(0.2) => Command::Restock,
         3 if random.random_bool(0.05) => Command::SetPolicy(Policy {
@@ -70,7 +71,7 @@ fn random_proposal(m: &Machine, random: &mut ChaCha8Rng, now: &mut u64) -> Propo
             let commands =
                 batch(&[(None, item, 1), (None, item, 1)]).into_single_orders(Some(&key));
             let (key, command) = commands.into_iter().next_back().unwrap();
-            return Proposal { stamp_ms: *now, key, command };
+            return Proposal { stamp_ms: *now, key, command, author: Default::default() };
         }
         _ => {
             let lines = random.random_range(1..4);
@@ -90,7 +91,12 @@ fn random_proposal(m: &Machine, random: &mut ChaCha8Rng, now: &mut u64) -> Propo
         }
         false => claim,
     });
-    Proposal { stamp_ms: now.saturating_sub(random.random_range(0..100)), key, command }
+    Proposal {
+        stamp_ms: now.saturating_sub(random.random_range(0..100)),
+        key,
+        command,
+        author: Default::default(),
+    }
 }
 
 /// A random history: mostly proposals, and some entries without a command.

@@ -15,7 +15,7 @@ fn reservation(outcome: Outcome) -> Reservation {
 }
 
 fn tick(stamp_ms: u64) -> Proposal {
-    Proposal { stamp_ms, key: None, command: Command::Tick }
+    Proposal { stamp_ms, key: None, command: Command::Tick, author: Default::default() }
 }
 
 fn counts(m: &Machine, id: u64) -> (u64, u64, u64) {
@@ -111,8 +111,12 @@ fn reservation_expires_before_command_with_that_time() {
         (ReservationStatus::Expired, Some((bought.index, 1300)))
     );
     // A reservation expires before a confirmation that comes too late.
-    let late =
-        Proposal { stamp_ms: 1500, key: None, command: Command::ConfirmReservation { id: 1 } };
+    let late = Proposal {
+        stamp_ms: 1500,
+        key: None,
+        command: Command::ConfirmReservation { id: 1 },
+        author: Default::default(),
+    };
     let status = ReservationStatus::Expired;
     let reason = WrongState::ReservationEnded { reservation: 1, status };
     assert_eq!(m.apply(&late).outcome, Outcome::Rejected(Rejection::WrongState(reason)));

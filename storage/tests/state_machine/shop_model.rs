@@ -390,7 +390,14 @@ impl Run {
 
 fn change_stock(item: u64, change: StockChange) -> Command {
     let (reason, precondition) = (StockReason::Correction, Precondition::None);
-    Command::ChangeStock(ChangeStock { item, change, reason, reference: None, precondition })
+    Command::ChangeStock(ChangeStock {
+        item,
+        change,
+        reason,
+        reference: None,
+        precondition,
+        fact: Default::default(),
+    })
 }
 
 /// `PYGMY_MODEL_SEEDS` sets the number of seeds.

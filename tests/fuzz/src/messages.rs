@@ -59,9 +59,11 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         data: Bytes::from_static(b"PYGMYSN1"),
         last: true,
     };
-    let proposed = entries
-        .iter()
-        .map(|(proposal, _)| Proposed { key: proposal.key, command: proposal.command.clone() });
+    let proposed = entries.iter().map(|(proposal, _)| Proposed {
+        key: proposal.key,
+        command: proposal.command.clone(),
+        author: Default::default(),
+    });
     let replies = entries
         .iter()
         .map(|(_, applied)| Ok(Reply { applied: applied.clone(), orders: Vec::new() }));

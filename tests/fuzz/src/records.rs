@@ -57,6 +57,9 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         index: 3,
         at_ms: 4,
         order: Some(1),
+        counted: None,
+        shelf: None,
+        source: Default::default(),
     };
     seeds.push(seed(4, &Chunk { first: 1024, rows: vec![Arc::new(row)] }));
     let cancellation = view.cancellation(2).expect("the cancellation is in memory");

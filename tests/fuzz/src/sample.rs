@@ -38,7 +38,12 @@ impl Sample {
             let index = entries.len() as u64;
             let key =
                 index.is_multiple_of(2).then(|| KeyClaim::new(&format!("key {index}"), &command));
-            let proposal = Proposal { stamp_ms: 1_700_000_000_000 + index, key, command };
+            let proposal = Proposal {
+                stamp_ms: 1_700_000_000_000 + index,
+                key,
+                command,
+                author: Default::default(),
+            };
             let applied = apply(&mut target, index, &proposal, &mut Effects::default());
             entries.push((proposal, applied));
             target.state().clone()
@@ -54,6 +59,7 @@ impl Sample {
             reason: StockReason::Received,
             reference: Some("delivery".to_owned()),
             precondition: Precondition::Exists,
+            fact: Default::default(),
         }));
         run(Command::PlaceOrder(order(1)));
         run(Command::PlaceOrder(order(9_000_000)));

@@ -103,7 +103,8 @@ impl Store {
 }
 
 fn encode(command: Command) -> Vec<u8> {
-    Proposal { stamp_ms: 1_700_000_000_000, key: None, command }.encode()
+    Proposal { stamp_ms: 1_700_000_000_000, key: None, command, author: Default::default() }
+        .encode()
 }
 
 /// Applies orders with idempotency keys.
@@ -148,7 +149,7 @@ fn checkout(commits: bool, rounds: u64) {
     }
     let with_key = |key: String, command| {
         let key = Some(KeyClaim::new(&key, &command));
-        Proposal { stamp_ms: 1_700_000_000_000, key, command }.encode()
+        Proposal { stamp_ms: 1_700_000_000_000, key, command, author: Default::default() }.encode()
     };
     let entries = (1..=KEYS + ROUNDS_MAX).flat_map(|id| {
         let line = |n: u64| PlaceOrderLine {

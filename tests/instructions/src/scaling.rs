@@ -35,12 +35,17 @@ impl Case {
     /// A case with an idempotency key.
     fn new(name: &'static str, is_refused: bool, command: Command) -> Self {
         let key = Some(KeyClaim::new("counted", &command));
-        let entry = Proposal { stamp_ms: NOW_MS, key, command };
+        let entry = Proposal { stamp_ms: NOW_MS, key, command, author: Default::default() };
         Self { name, is_refused, before: Vec::new(), entry }
     }
 
     fn after(mut self, command: Command) -> Self {
-        self.before.push(Proposal { stamp_ms: NOW_MS, key: None, command });
+        self.before.push(Proposal {
+            stamp_ms: NOW_MS,
+            key: None,
+            command,
+            author: Default::default(),
+        });
         self
     }
 

@@ -13,3 +13,4 @@ pub(super) mod items;
 pub(super) mod orders;
 pub(super) mod problem;
 pub(super) mod reservations;
+pub(super) mod stock;

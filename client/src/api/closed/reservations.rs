@@ -44,7 +44,15 @@ impl From<NewReservation> for NewReservationBody {
     fn from(new: NewReservation) -> Self {
         let NewReservation { lines, ttl_seconds, customer, reference } = new;
         let lines = lines.into_iter().map(NewOrderLineBody::from).collect();
-        Self { lines, ttl_seconds, customer, reference, metadata: None, separate_lines: false }
+        Self {
+            lines,
+            ttl_seconds,
+            customer,
+            reference,
+            metadata: None,
+            separate_lines: false,
+            channel: None,
+        }
     }
 }
 
@@ -111,6 +119,8 @@ impl From<Reservation> for ReservationDetails {
             index: reservation.index,
             currency_decimals: None,
             version: 0,
+            actor: Default::default(),
+            channel: None,
         }
     }
 }

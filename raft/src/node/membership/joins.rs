@@ -83,7 +83,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// On the leader: reserves a node id. No later member gets this id or a lower one.
     pub(super) async fn reserve_node_id(&self, at_least: NodeId) -> Result<Outcome, WriteError> {
-        let proposed = Proposed { key: None, command: Command::ReserveNodeId { at_least } };
+        let proposed = Proposed {
+            key: None,
+            command: Command::ReserveNodeId { at_least },
+            author: Default::default(),
+        };
         Ok(self.propose(&proposed, RESERVE_TIMEOUT).await?.applied.outcome)
     }
 

@@ -170,7 +170,9 @@ fn wire_bytes(command: &Command) -> usize {
             items.rows.iter().map(lines).sum()
         }
         // Their writers limit their bytes. Each takes a call of its own.
-        Command::ImportOrders(_) | Command::ChangeRegistry(_) => return FORWARD_BYTES_MAX,
+        Command::ImportOrders(_) | Command::BookStock(_) | Command::ChangeRegistry(_) => {
+            return FORWARD_BYTES_MAX;
+        }
         _ => 0,
     };
     let orders = match command {
@@ -266,7 +268,11 @@ mod tests {
 
     fn waiting(command: &Command, count: usize) -> VecDeque<Forward> {
         let forwards = (0..count).map(|_| Forward {
-            proposed: vec![Proposed { key: None, command: command.clone() }],
+            proposed: vec![Proposed {
+                key: None,
+                command: command.clone(),
+                author: Default::default(),
+            }],
             bytes: wire_bytes(command),
             is_alone: false,
             sending: oneshot::channel().0,

@@ -102,6 +102,7 @@ fn batch_lines(command: &Command) -> usize {
         Command::PlaceOrder(order) => order.lines.len(),
         Command::PlaceOrderOfBatch(one) => one.order.lines.len(),
         Command::PlaceOrders(batch) => batch.orders.iter().map(|one| one.order.lines.len()).sum(),
+        Command::BookStock(book) => book.lines.len(),
         Command::ImportOrders(_) => BULK_LINES_MAX,
         _ => 0,
     }
@@ -116,7 +117,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) fn cost_of(&self, writes: &[Proposed]) -> Cost {
         let is_single = matches!(writes, [one] if !matches!(
             one.command,
-            Command::PlaceOrders(_) | Command::ImportOrders(_) | Command::Erase(_)
+            Command::PlaceOrders(_) | Command::ImportOrders(_) | Command::Erase(_) | Command::BookStock(_)
         ));
         let lines = || writes.iter().map(|one| batch_lines(&one.command)).sum::<usize>();
         let lines = if is_single { 0 } else { lines() };

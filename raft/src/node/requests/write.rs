@@ -18,7 +18,7 @@ use openraft::{
 use pygmy_storage::{
     apply::CHUNKS_PER_ENTRY,
     disk::Level,
-    model::{Command, KeyClaim, Proposal},
+    model::{Author, Command, KeyClaim, Proposal},
 };
 use tokio::sync::mpsc;
 
@@ -64,7 +64,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
         command: Command,
         deadline: Duration,
     ) -> Result<Reply, WriteError> {
-        let proposed = Proposed { key, command };
+        self.write_as(Proposed { key, command, author: Author::default() }, deadline).await
+    }
+
+    /// Like [`write`](Self::write), with an author.
+    #[doc(hidden)]
+    pub async fn write_as(
+        &self,
+        proposed: Proposed,
+        deadline: Duration,
+    ) -> Result<Reply, WriteError> {
         let until = TypeConfig::<E>::now() + deadline;
         match self.cost_of(slice::from_ref(&proposed)) {
             cost if cost.is_free() => self.write_now(&proposed, until).await,
@@ -143,8 +152,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         commands: Vec<(Option<KeyClaim>, Command)>,
         deadline: Duration,
     ) -> Result<Vec<Reply>, WriteError> {
-        let all: Vec<Proposed> =
-            commands.into_iter().map(|(key, command)| Proposed { key, command }).collect();
+        self.write_many_as(&Author::default(), commands, deadline).await
+    }
+
+    /// Like [`write_many`](Self::write_many), with an author.
+    #[doc(hidden)]
+    pub async fn write_many_as(
+        &self,
+        author: &Author,
+        commands: Vec<(Option<KeyClaim>, Command)>,
+        deadline: Duration,
+    ) -> Result<Vec<Reply>, WriteError> {
+        let all: Vec<Proposed> = commands
+            .into_iter()
+            .map(|(key, command)| Proposed { key, command, author: author.clone() })
+            .collect();
         let until = TypeConfig::<E>::now() + deadline;
         let cost = self.cost_of(&all);
         if cost.is_free() {
@@ -295,7 +317,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// compared in time, or there is no disk space.
     async fn stamp(
         &self,
-        Proposed { key, command }: &Proposed,
+        Proposed { key, command, author }: &Proposed,
         deadline: Duration,
     ) -> Result<EntryData, WriteError> {
         // A member with a larger disk must be able to replace one whose disk is full.
@@ -307,7 +329,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             Some(time) if time.now_ms == time.before_jump_ms => time.now_ms,
             _ => self.prepare_log_time(deadline).await?,
         };
-        let encoded = Proposal::encode_parts(stamp_ms, key.as_ref(), command);
+        let encoded = Proposal::encode_with(stamp_ms, key.as_ref(), command, author);
         let needed = Level::new(encoded[0]);
         if needed > self.level() && !matches!(command, Command::RaiseLevel(_)) {
             // A new leader may not have applied the entry that raised the level yet.

@@ -148,7 +148,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if decimals != Currency::DECIMALS_DEFAULT {
             policy.currency = None;
         }
-        let proposed = Proposed { key: None, command: Command::SetPolicy(policy.clone()) };
+        let proposed = Proposed {
+            key: None,
+            command: Command::SetPolicy(policy.clone()),
+            author: Default::default(),
+        };
         let mut set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
         if matches!(set, Err(WriteError::LevelTooLow(_))) {
             tracing::warn!(
@@ -156,7 +160,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
                  after the upgrade with `pygmy policy set`"
             );
             let policy = Policy { currency: None, ..policy };
-            let proposed = Proposed { key: None, command: Command::SetPolicy(policy) };
+            let proposed = Proposed {
+                key: None,
+                command: Command::SetPolicy(policy),
+                author: Default::default(),
+            };
             set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
         }
         // After a failure the policy is still not set, so the next check retries this.
@@ -213,7 +221,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if !view.state.has_sold_out() || view.state.maintenance() {
             return;
         }
-        let proposed = Proposed { key: None, command: Command::Restock };
+        let proposed =
+            Proposed { key: None, command: Command::Restock, author: Default::default() };
         match self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
             Ok(reply) => tracing::info!(outcome = ?reply.applied.outcome, "restocked"),
             Err(error) => {

@@ -53,7 +53,7 @@ fn backup_at([item_ms, order_ms]: [u64; 2], raft: &[u8]) -> Vec<u8> {
         (order_ms, Command::PlaceOrder(PlaceOrder { lines: vec![line], ..PlaceOrder::default() })),
     ];
     for (index, (stamp_ms, command)) in (0..).zip(commands) {
-        let proposal = Proposal { stamp_ms, key: None, command };
+        let proposal = Proposal { stamp_ms, key: None, command, author: Default::default() };
         apply(&mut working, index, &proposal, &mut Effects::default());
     }
     working.set_raft(raft.into());

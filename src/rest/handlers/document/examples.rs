@@ -51,6 +51,15 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
                 { "lines": [{ "item": 2, "quantity": 1 }], "customer": "ada" },
             ],
         }),
+        "book_delivery" | "book_count" if media_type == "text/csv" => {
+            json!("sku,quantity\nRR-1,12\n")
+        }
+        "book_delivery" | "book_count" => {
+            json!({ "reference": "note-4711", "lines": [{ "item": 1, "quantity": 120 }] })
+        }
+        "return_without_order" => {
+            json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 900 })
+        }
         "patch_order" => json!({ "label": "shipped" }),
         "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
         "cancel_order" => json!({ "reason": "sent back" }),

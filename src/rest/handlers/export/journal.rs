@@ -5,12 +5,12 @@ use std::{collections::VecDeque, ops::Range};
 use jiff::tz::TimeZone;
 use pygmy_client::api::{JournalRow, PAGE_LIMIT_MAX};
 use pygmy_storage::{
-    model::{Currency, LogTimeMs},
+    model::{Currency, LogTimeMs, SourceFilter},
     query::{View, journal::Entry},
 };
 use serde::Serialize;
 
-use super::{Source, row_writer::RowWriter};
+use super::{Source, row_writer::RowWriter, source_cells, source_columns};
 use crate::handlers::journal::{Cursor, date, row};
 
 const COLUMNS: [&str; 10] = [
@@ -42,6 +42,7 @@ pub(super) struct Journal {
     period_ms: Range<LogTimeMs>,
     /// The zone of the column `date`.
     zone: TimeZone,
+    source: SourceFilter,
     /// The rest of the page that was read last.
     page: VecDeque<Entry>,
     /// The start of the next page.
@@ -49,14 +50,14 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone) -> Self {
-        Self { period_ms, zone, page: VecDeque::new(), position: Cursor::default() }
+    pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone, source: SourceFilter) -> Self {
+        Self { period_ms, zone, source, page: VecDeque::new(), position: Cursor::default() }
     }
 }
 
 impl Source for Journal {
-    fn begin(&mut self, _: &View, out: &mut RowWriter) {
-        out.cells(COLUMNS);
+    fn begin(&mut self, view: &View, out: &mut RowWriter) {
+        out.cells(COLUMNS.iter().chain(source_columns(view)));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
@@ -67,13 +68,17 @@ impl Source for Journal {
             self.position = Cursor::of(&journal);
         }
         let has_rows = !self.page.is_empty();
-        for entry in self.page.drain(..self.page.len().min(PAGE_LIMIT_MAX)) {
+        for entry in self
+            .page
+            .drain(..self.page.len().min(PAGE_LIMIT_MAX))
+            .filter(|entry| self.source.matches(&entry.source))
+        {
             let (row, date) = (row(&entry), date(entry.at_ms, &self.zone).to_string());
             if !out.is_csv() {
                 out.row(&DatedRow { row, date });
                 continue;
             }
-            out.cells([
+            let cells = [
                 row.id,
                 row.kind,
                 date,
@@ -84,7 +89,12 @@ impl Source for Journal {
                 row.currency.unwrap_or_default(),
                 Currency::decimals_of(entry.currency).to_string(),
                 row.index.to_string(),
-            ]);
+            ];
+            out.cells(
+                cells
+                    .into_iter()
+                    .chain(source_cells(view, [row.actor, row.channel, row.happened_at])),
+            );
         }
         Ok(has_rows)
     }

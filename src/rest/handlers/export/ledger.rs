@@ -4,13 +4,16 @@ use std::ops::Range;
 
 use jiff::tz::TimeZone;
 use pygmy_storage::{
-    model::LogTimeMs,
-    query::{LedgerCursor, View},
+    model::{LogTimeMs, SourceFilter},
+    query::{LedgerCursor, LedgerPage, MovementRow, View},
 };
 use serde::Serialize;
 
-use super::{Source, row_writer::RowWriter};
-use crate::{handlers::journal::date, render::time};
+use super::{Source, row_writer::RowWriter, source_cells, source_columns};
+use crate::{
+    handlers::journal::date,
+    render::{self, time},
+};
 
 const COLUMNS: [&str; 10] =
     ["date", "at", "item", "sku", "delta", "reason", "reference", "order", "reservation", "index"];
@@ -31,6 +34,12 @@ struct Row<'a> {
     order: Option<u64>,
     reservation: Option<u64>,
     index: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    channel: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    happened_at: Option<String>,
 }
 
 /// The movements of a period that are not exported yet.
@@ -38,23 +47,33 @@ pub(super) struct Ledger {
     period_ms: Range<LogTimeMs>,
     /// The zone of the column `date`.
     zone: TimeZone,
+    source: SourceFilter,
     next: Option<LedgerCursor>,
 }
 
 impl Ledger {
-    pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone) -> Self {
-        Self { period_ms, zone, next: None }
+    pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone, source: SourceFilter) -> Self {
+        Self { period_ms, zone, source, next: None }
     }
 }
 
 impl Source for Ledger {
-    fn begin(&mut self, _: &View, out: &mut RowWriter) {
-        out.cells(COLUMNS);
+    fn begin(&mut self, view: &View, out: &mut RowWriter) {
+        out.cells(COLUMNS.iter().chain(source_columns(view)));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
-        let (rows, next) = view.movements(self.period_ms.clone(), self.next, CHUNK_ROWS)?;
-        for (item, row) in rows {
+        let LedgerPage { rows, next } =
+            view.movement_rows(self.period_ms.clone(), self.next, CHUNK_ROWS)?;
+        for (item, MovementRow { movement: row, source, .. }) in rows {
+            if !self.source.matches(&source) {
+                continue;
+            }
+            let values = render::source(&source);
+            // An empty cell keeps its column.
+            let mut cells = source_cells(view, values)
+                .map(|text| Some(text).filter(|text| out.is_csv() || !text.is_empty()));
+            let [actor, channel, happened_at] = std::array::from_fn(|_| cells.next().flatten());
             // A deleted item may have had the same number.
             let current = view.item(item).filter(|item| item.created_index <= row.index);
             out.row(&Row {
@@ -68,6 +87,9 @@ impl Source for Ledger {
                 order: row.order,
                 reservation: row.reservation,
                 index: row.index,
+                actor,
+                channel,
+                happened_at,
             });
         }
         self.next = next;

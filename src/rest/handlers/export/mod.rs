@@ -1,4 +1,5 @@
-//! `GET /v1/export`: all items, all orders, the journal or the ledger at one log index, streamed.
+//! `GET /v1/export`: all items, all orders, the journal, the ledger or the sales at one log index,
+//! streamed.
 //!
 //! A running export holds one view. Each chunk is rendered after the client has taken the previous
 //! one.
@@ -8,6 +9,7 @@ mod journal;
 mod ledger;
 mod orders;
 mod row_writer;
+mod sales;
 
 use std::sync::Arc;
 
@@ -28,10 +30,7 @@ use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
 };
-use pygmy_storage::{
-    model::{Currency, LogTimeMs},
-    query::{OrderFilter, View},
-};
+use pygmy_storage::{model::Currency, query::View};
 use pygmy_table::{DecimalMark, TableWriter};
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -43,6 +42,7 @@ use self::{
     orders::Orders,
     row_writer::{Format, RowWriter},
 };
+use super::sales::SalesRequest;
 use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi};
 
 /// The rows of an exported collection. Its functions may wait for the disk.
@@ -64,13 +64,12 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
         }
         return Box::new(Items::default());
     }
-    let zone = params.time_zone();
-    let (from_ms, to_ms) = (params.time_in("from", &zone), params.time_in("to", &zone));
-    let period_ms = from_ms.unwrap_or(0)..to_ms.unwrap_or(LogTimeMs::MAX);
+
+    let ((period_ms, zone), source) = (params.period(), params.source());
     match what {
-        "ledger" => Box::new(Ledger::new(period_ms, zone)),
-        "orders" => Box::new(Orders::new(OrderFilter { from_ms, to_ms, ..OrderFilter::default() })),
-        _ => Box::new(Journal::new(period_ms, zone)),
+        "ledger" => Box::new(Ledger::new(period_ms, zone, source)),
+        "orders" => Box::new(Orders::new(period_ms, source)),
+        _ => Box::new(Journal::new(period_ms, zone, source)),
     }
 }
 
@@ -87,7 +86,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
         imported. `for=spreadsheet` returns a table for reading, in which each amount of an order \
         stands on its first line only, and a cancelled order has only its refund. The journal has \
         each payment and refund with its sign, and its `date` in `time_zone`.",
-    params(openapi::Export, openapi::Read),
+    params(openapi::Export, openapi::Source, openapi::Groups, openapi::Read),
     responses(
         (status = 200, description = "The file", content(
             (String = "text/csv"), (String = "application/x-ndjson"),
@@ -106,8 +105,9 @@ pub(super) async fn export(
         "ndjson" => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = params.choice("what", &["items", "orders", "journal", "ledger"]);
-    let source = source(what, &mut params);
+    let what = params.choice("what", &["items", "orders", "journal", "ledger", "sales"]);
+    let report = (what == "sales").then(|| SalesRequest::of(&mut params));
+    let mut source = source(what, &mut params);
     let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
     let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
     if is_for_spreadsheet && format == Format::Ndjson {
@@ -128,9 +128,12 @@ pub(super) async fn export(
     let reply = api.read(freshness).await?;
     let view = Arc::clone(&reply.view);
     match what {
-        "journal" => api.require_stock_and_money(Some(&view))?,
+        "journal" | "sales" => api.require_stock_and_money(Some(&view))?,
         "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
         _ => {}
+    }
+    if let Some(report) = report {
+        source = Box::new(sales::Sales::new(report.groups(&view).await?));
     }
     let export = Export { view, source, format, table, has_begun: false, _permit: permit };
     let chunks = stream::try_unfold(Some(export), async |export| {
@@ -176,4 +179,13 @@ impl Export {
         };
         Ok((chunk, has_more.then_some(self)))
     }
+}
+
+/// The last columns of orders, journal and ledger, once the store has a value for one of them.
+fn source_columns(view: &View) -> &'static [&'static str] {
+    if view.state.order_fields().sources { &["actor", "channel", "happened_at"] } else { &[] }
+}
+
+fn source_cells(view: &View, values: [Option<String>; 3]) -> impl Iterator<Item = String> + use<> {
+    values.into_iter().map(Option::unwrap_or_default).take(source_columns(view).len())
 }

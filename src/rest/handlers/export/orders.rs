@@ -1,15 +1,15 @@
 //! The export of orders. A table has a row for each order line.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, ops::Range};
 
 use pygmy_client::api::{OrderDetails, OrderLineDetails};
 use pygmy_storage::{
-    model::{Currency, FullOrder, UsedFields},
+    model::{Currency, FullOrder, LogTimeMs, SourceFilter, UsedFields},
     query::{OrderFilter, OrderListing, View},
 };
 use serde::Serialize;
 
-use super::{Source, row_writer::RowWriter};
+use super::{Source, row_writer::RowWriter, source_columns};
 use crate::render;
 
 /// The orders that are read at once: as many as the history unpacks together.
@@ -27,14 +27,21 @@ pub(super) struct Orders {
 }
 
 impl Orders {
-    pub(super) fn new(filter: OrderFilter) -> Self {
-        Self { listing: filter.into(), page: VecDeque::new(), after: None }
+    pub(super) fn new(period_ms: Range<LogTimeMs>, source: SourceFilter) -> Self {
+        let mut listing = OrderListing::from(OrderFilter {
+            from_ms: Some(period_ms.start),
+            to_ms: Some(period_ms.end),
+            ..OrderFilter::default()
+        });
+        listing.source = source;
+        Self { listing, page: VecDeque::new(), after: None }
     }
 }
 
 impl Source for Orders {
     fn begin(&mut self, view: &View, out: &mut RowWriter) {
-        out.cells(order_columns(view.state.order_fields(), view.state.has_cancellations()));
+        let columns = order_columns(view.state.order_fields(), view.state.has_cancellations());
+        out.cells(columns.iter().chain(source_columns(view)));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
@@ -218,5 +225,11 @@ fn other_values(
         values.push(of_order(order.cancel_reason.clone().unwrap_or_default()));
     }
     values.extend(used.cancelled_units.then(|| line.cancelled.unwrap_or(0).to_string()));
+    if used.sources {
+        values.extend(
+            [&order.actor, &order.channel, &order.happened_at]
+                .map(|text| text.clone().unwrap_or_default()),
+        );
+    }
     values
 }

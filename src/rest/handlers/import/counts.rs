@@ -50,6 +50,7 @@ impl Count {
             reason: StockReason::Count,
             reference: None,
             precondition: Precondition::Version(item.version),
+            fact: Default::default(),
         }))
     }
 

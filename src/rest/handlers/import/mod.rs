@@ -43,6 +43,10 @@ use tokio::sync::mpsc;
 pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
+pub(super) use self::{
+    parameters::{TABLES, decimal, encoding},
+    read::refused,
+};
 use crate::{
     authentication::recheck,
     errors::not_applied,
@@ -202,6 +206,7 @@ async fn run(
 
     let mut writer = Writer {
         api,
+        author: api.author(headers).map_err(refuse)?,
         credentials,
         key,
         terms,

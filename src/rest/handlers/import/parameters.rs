@@ -18,7 +18,7 @@ use crate::{extract::Params, node_api::Api};
 const NDJSON: &str = "application/x-ndjson";
 /// The media types of tables. Which form a table has is in its content. Browsers give CSV files the
 /// type of the program that opens them.
-const TABLES: [&str; 7] = [
+pub(in crate::handlers) const TABLES: [&str; 7] = [
     "text/csv",
     "text/tab-separated-values",
     "application/csv",
@@ -88,7 +88,7 @@ fn map(params: &mut Params) -> ColumnMap {
 }
 
 /// `encoding`: that of the text.
-fn encoding(params: &mut Params) -> Option<&'static encoding_rs::Encoding> {
+pub(in crate::handlers) fn encoding(params: &mut Params) -> Option<&'static encoding_rs::Encoding> {
     let name = params.text("encoding")?;
     let encoding = pygmy_table::encoding(&name);
     if encoding.is_none() {
@@ -98,7 +98,7 @@ fn encoding(params: &mut Params) -> Option<&'static encoding_rs::Encoding> {
 }
 
 /// `decimal`: the mark before the decimals of a number.
-fn decimal(params: &mut Params) -> Option<DecimalMark> {
+pub(in crate::handlers) fn decimal(params: &mut Params) -> Option<DecimalMark> {
     let name = params.text("decimal")?;
     let mark = DecimalMark::parse(&name);
     if mark.is_none() {

@@ -269,7 +269,7 @@ async fn open(
     }
 }
 
-fn refused(refusal: Refusal) -> ApiError {
+pub(in crate::handlers) fn refused(refusal: Refusal) -> ApiError {
     let code = if refusal.is_too_large { Code::TooLarge } else { Code::Malformed };
     ApiError::new(code, refusal.detail).columns(refusal.columns)
 }

@@ -19,8 +19,8 @@ use pygmy_raft::{
 use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
     model::{
-        Command, ImportOutcome, ImportStock, Item, ItemId, KeyClaim, LogIndex, Outcome, PutItems,
-        PutItemsRow, Rejection,
+        Author, Command, ImportOutcome, ImportStock, Item, ItemId, KeyClaim, LogIndex, Outcome,
+        PutItems, PutItemsRow, Rejection,
     },
     query::View,
 };
@@ -90,6 +90,7 @@ pub(super) struct Writer<'a> {
     pub(super) api: &'a Api,
     /// The headers with the token that each group needs. `None`: the client is anonymous.
     pub(super) credentials: Option<&'a HeaderMap>,
+    pub(super) author: Author,
     pub(super) key: &'a str,
     pub(super) terms: KeyTerms,
     pub(super) began: std::time::Instant,
@@ -303,7 +304,7 @@ impl Writer<'_> {
         loop {
             pause::check(self.began)?;
             let left = deadline.saturating_duration_since(Instant::now());
-            let write = self.api.node.write_many(commands(), left);
+            let write = self.api.node.write_many_as(&self.author, commands(), left);
             let written = pause::unless_paused(self.began, write).await;
             let error = match written.inspect_err(|_| progress.is_in_doubt = true)? {
                 Ok(replies) => return Ok(replies),

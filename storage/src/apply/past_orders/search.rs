@@ -53,7 +53,11 @@ pub(crate) fn find(
     let first_row = unsearched_from(orders, state.level());
     let known = orders.iter().map(|order| match searched(order, state.level()) {
         Some(found) => found.known.clone(),
-        None => Known { order: None, rows: (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new) },
+        None => Known {
+            order: None,
+            namesake: None,
+            rows: (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new),
+        },
     });
     let sees_customers = proposer.is_some();
     let mut matches = Matches { sees_customers, ..Matches::new(orders, known.collect()) };

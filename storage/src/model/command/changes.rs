@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 #[cfg(doc)]
 use super::Command;
 use crate::{
-    disk::Added,
+    disk::{Added, Since},
     model::{
-        ConfirmCharged, ItemId, LogIndex, MetadataPatch, OrderId, PlaceOrderLine, RefundAmounts,
-        ReservationId,
+        ConfirmCharged, ItemId, LogIndex, LogTimeMs, MetadataPatch, OrderId, PlaceOrderLine,
+        RefundAmounts, ReservationId,
     },
 };
 
@@ -22,6 +22,18 @@ pub struct ChangeOrder {
     pub version: Option<LogIndex>,
     /// The change.
     pub change: OrderChange,
+    /// The client's own reference of a return or a cancellation.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub reference: Option<String>,
+    /// Refuses it if the order has a change of this kind with this reference.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub is_unique: bool,
+    /// When it has happened; `None` for now.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub happened_ms: Option<LogTimeMs>,
 }
 
 /// A change of an order.
@@ -119,7 +131,7 @@ pub enum LineName {
 impl ChangeOrder {
     /// A change of an order, if it has this version.
     pub fn new(order: OrderId, version: Option<LogIndex>, change: OrderChange) -> Self {
-        Self { order, version, change }
+        Self { order, version, change, reference: None, is_unique: false, happened_ms: None }
     }
 }
 

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     disk::{Since, codec},
     model::{
-        AmendOrder, BatchOrder, CancelOrder, Command, LogIndex, Metadata, PlaceOrderOfBatch,
-        PlaceOrders, ReturnUnits, Sold,
+        AmendOrder, Author, BatchOrder, CancelOrder, Command, LogIndex, Metadata,
+        PlaceOrderOfBatch, PlaceOrders, ReturnUnits, Sold,
     },
 };
 
@@ -91,6 +91,8 @@ static KEYS: Domain = Domain::new(|| hash_derive_key_context("pygmy idempotency 
 static REQUESTS: Domain = Domain::new(|| hash_derive_key_context("pygmy request fingerprint"));
 static BATCHES: Domain =
     Domain::new(|| hash_derive_key_context("pygmy separate batch fingerprint"));
+static KEYS_OF_CHANNELS: Domain =
+    Domain::new(|| hash_derive_key_context("pygmy idempotency key of a channel"));
 static KEYS_OF_POSITIONS: Domain =
     Domain::new(|| hash_derive_key_context("pygmy idempotency key in a batch"));
 
@@ -125,5 +127,25 @@ impl PlaceOrders {
             (Some(claim), Command::PlaceOrderOfBatch(PlaceOrderOfBatch { batch, order }))
         });
         each.collect()
+    }
+}
+
+#[doc(hidden)]
+impl Author {
+    /// Gives a confined author keys of its own, so that it cannot replay the request of another.
+    pub fn confine_keys(&self, key: &mut Option<KeyClaim>, command: &mut Command) {
+        let Some(channel) = self.channel.as_deref().filter(|_| self.is_confined) else { return };
+        let confine = |claim: &mut KeyClaim| {
+            claim.key =
+                KeyHash(hash16(&KEYS_OF_CHANNELS, &[&claim.key.0, channel.as_bytes()].concat()));
+        };
+        key.iter_mut().for_each(confine);
+        match command {
+            Command::PlaceOrderOfBatch(one) => confine(&mut one.batch),
+            Command::PlaceOrders(batch) => {
+                batch.orders.iter_mut().flat_map(|one| &mut one.key).for_each(confine)
+            }
+            _ => {}
+        }
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Command;
 use crate::{
     disk::{Level, Since, level::DEFAULT_TOPICS},
-    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, StockReason},
+    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, StockFact, StockReason},
 };
 
 /// See [`Command::PutItem`].
@@ -58,12 +58,16 @@ pub struct ItemFlags {
     /// See [`Item::requires_shipping`]. `Some(None)` removes it.
     #[serde(with = "Since::<14>")]
     pub requires_shipping: Option<Option<bool>>,
+    /// See [`Item::reorder_point`]. `Some(None)` removes it.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub reorder_point: Option<Option<u64>>,
 }
 
 impl ItemFlags {
     /// These switches.
     pub fn new(is_active: Option<bool>, is_tracked: Option<bool>) -> Self {
-        Self { is_active, is_tracked, requires_shipping: None }
+        Self { is_active, is_tracked, ..Self::default() }
     }
 }
 
@@ -236,6 +240,10 @@ pub struct ChangeStock {
     pub reference: Option<String>,
     /// The condition for the change.
     pub precondition: Precondition,
+    /// Its own time, and whether its reference is unique.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub fact: StockFact,
 }
 
 /// A change of stock.
@@ -292,6 +300,7 @@ impl NewAttributes<'_> {
         item.customer_limit = self.customer_limit.unwrap_or(item.customer_limit);
         item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
         item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
+        item.reorder_point = self.flags.reorder_point.unwrap_or(item.reorder_point);
         item.requires_shipping = self.flags.requires_shipping.unwrap_or(item.requires_shipping);
         item
     }

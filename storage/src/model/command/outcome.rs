@@ -8,7 +8,7 @@ use crate::{
     disk::{Added, Level},
     model::{
         Cancellation, Item, ItemId, LogIndex, OrderId, OrdersImported, Rejection, Reservation,
-        Revision,
+        Revision, StockBooked,
     },
 };
 
@@ -81,6 +81,9 @@ pub enum Outcome {
     RegistryChanged(#[serde(with = "Added::<10>")] ()),
     /// Numbers of orders and reservations were skipped.
     NumbersSkipped(#[serde(with = "Added::<10>")] ()),
+    /// A delivery or a count of many items was booked.
+    #[doc(hidden)]
+    StockBooked(#[serde(with = "Added::<15>")] Arc<StockBooked>),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

@@ -206,6 +206,13 @@ pub enum PastRefusal {
          what is missing on the sale in the store, and remove the refund from the file"
     )]
     MayBeRefunded(#[serde(with = "Added::<13>")] OrderId),
+    /// The store may have booked this sale when it happened.
+    #[doc(hidden)]
+    #[error(
+        "it may be order {0}, which was booked with this reference; remove it from the file, or \
+         give it another number if it is another sale"
+    )]
+    MayBeBooked(#[serde(with = "Added::<15>")] OrderId),
 }
 
 impl Imported {

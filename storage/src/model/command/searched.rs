@@ -33,6 +33,9 @@ pub(crate) struct Known {
     /// `None` below that level.
     #[serde(with = "Since::<13>")]
     pub(crate) rows: Option<Vec<BookedRow>>,
+    /// An order that this store has booked itself, and that has its reference.
+    #[serde(with = "Since::<15>")]
+    pub(crate) namesake: Option<StoredOrder>,
 }
 
 /// The result of a search in the first rows of the orders. It holds in every later state.

@@ -38,6 +38,7 @@ fn log_format_has_golden_bytes() {
         reason: StockReason::Damaged,
         reference: None,
         precondition: Precondition::Version(4),
+        fact: Default::default(),
     });
     let settings = Policy {
         key_retention_ms: 1,
@@ -103,7 +104,8 @@ fn log_format_has_golden_bytes() {
         customer: Some("ada".to_owned()),
         ..Reserve::default()
     });
-    let proposal = |key, command| Proposal { stamp_ms: 1000, key, command };
+    let proposal =
+        |key, command| Proposal { stamp_ms: 1000, key, command, author: Default::default() };
     let cases = [
         (
             proposal(Some(key), order),
@@ -166,7 +168,7 @@ fn commands_with_sku_have_golden_bytes() {
         (Command::PutItems(import), "0200000b0107000000000101530001"),
     ];
     for (command, golden) in cases {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         let bytes = proposal.encode();
         assert_eq!(hex(&bytes), golden, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
@@ -208,7 +210,7 @@ fn commands_with_amounts_need_level_4() {
         Command::SetCurrency(None),
         Command::SetPolicy(Policy { currency, ..Policy::default() }),
     ] {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         let bytes = proposal.encode();
         assert_eq!(bytes[0], 4, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
@@ -219,7 +221,12 @@ fn commands_with_amounts_need_level_4() {
 fn currency_with_decimals_has_golden_bytes() {
     for (decimals, golden) in [(2, "04000015014a5059"), (0, "08000015014a505901")] {
         let currency = Currency::parse("JPY").unwrap().with_decimals(decimals);
-        let proposal = Proposal { stamp_ms: 0, key: None, command: Command::SetCurrency(currency) };
+        let proposal = Proposal {
+            stamp_ms: 0,
+            key: None,
+            command: Command::SetCurrency(currency),
+            author: Default::default(),
+        };
         assert_eq!(hex(&proposal.encode()), golden);
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
     }
@@ -246,7 +253,7 @@ fn commands_with_metadata_and_backorders_have_golden_bytes() {
         (Command::PutItems(import), "0400000b0107000009000000000001010001"),
     ];
     for (command, golden) in cases {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         let bytes = proposal.encode();
         assert_eq!(hex(&bytes), golden, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
@@ -281,7 +288,7 @@ fn commands_after_sale_have_golden_bytes() {
         (Command::Erase(erase), "04000019010000010300000005010100"),
     ];
     for (command, golden) in cases {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         let bytes = proposal.encode();
         assert_eq!(hex(&bytes), golden, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
@@ -303,6 +310,7 @@ fn commands_of_stock_and_money_have_golden_bytes() {
         reason: crate::model::StockReason::Correction,
         reference: None,
         precondition: Precondition::None,
+        fact: Default::default(),
     };
     let commands = [
         change(OrderChange::Patch { label, metadata, customer, reference: Some(text()) }),
@@ -316,7 +324,7 @@ fn commands_of_stock_and_money_have_golden_bytes() {
         Command::SetStockPolicy(StockPolicy { commits: true, open_order_limit: 9 }),
     ];
     let encoded = commands.map(|command| {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
         hex(&proposal.encode())
     });
@@ -362,7 +370,7 @@ fn order_line_with_sku_needs_level_4() {
     let line = PlaceOrderLine { quantity: 2, sku: Some("S".to_owned()), ..Default::default() };
     let order = PlaceOrder { lines: vec![line], ..PlaceOrder::default() };
     let command = Command::PlaceOrder(order);
-    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
     let bytes = proposal.encode();
     assert_eq!(bytes[0], 4);
     assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
@@ -429,15 +437,25 @@ fn proposal_of_newer_build_is_refused() {
 #[test]
 fn token_commands_have_golden_bytes() {
     let hash = crate::model::TokenHash::of("");
-    let create =
-        |ttl_ms| TokenChange::Create { name: "a".into(), scopes: vec!["b".into()], hash, ttl_ms };
+    let create = |ttl_ms| TokenChange::Create {
+        name: "a".into(),
+        scopes: vec!["b".into()],
+        hash,
+        ttl_ms,
+        channel: None,
+    };
     let empty_blake3 = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
     for (change, golden) in [
         (create(None), format!("0400001a000161010162{empty_blake3}")),
         (create(Some(5)), format!("0a00001a000161010162{empty_blake3}0105")),
         (TokenChange::Revoke("a".into()), "0400001a010161".to_owned()),
     ] {
-        let proposal = Proposal { stamp_ms: 0, key: None, command: Command::ChangeToken(change) };
+        let proposal = Proposal {
+            stamp_ms: 0,
+            key: None,
+            command: Command::ChangeToken(change),
+            author: Default::default(),
+        };
         assert_eq!(hex(&proposal.encode()), golden);
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
     }
@@ -446,7 +464,7 @@ fn token_commands_have_golden_bytes() {
 #[test]
 fn registry_command_has_golden_bytes() {
     let command = Command::ChangeRegistry(RegistryChange::new("a", Some(5), Some("b")));
-    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
     assert_eq!(hex(&proposal.encode()), "0a00002101610105010162");
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
@@ -454,14 +472,19 @@ fn registry_command_has_golden_bytes() {
 #[test]
 fn skip_of_numbers_has_golden_bytes() {
     let command = Command::SkipNumbers { last_order: 5, last_reservation: 6 };
-    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
     assert_eq!(hex(&proposal.encode()), "0a0000220506");
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
 
 #[test]
 fn skip_of_time_has_golden_bytes() {
-    let proposal = Proposal { stamp_ms: 0, key: None, command: Command::SkipTime(7) };
+    let proposal = Proposal {
+        stamp_ms: 0,
+        key: None,
+        command: Command::SkipTime(7),
+        author: Default::default(),
+    };
     assert_eq!(hex(&proposal.encode()), "0f00002507");
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
@@ -480,7 +503,7 @@ fn commands_of_carts_have_golden_bytes() {
         Command::PutItems(PutItems { rows, stock: ImportStock::Set }),
     ];
     let encoded = commands.map(|command| {
-        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
         hex(&proposal.encode())
     });
@@ -500,7 +523,8 @@ fn commands_of_carts_have_golden_bytes() {
 fn dated_claim_has_golden_bytes() {
     let claim = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
     let key = Some(KeyClaim { since: Some(9), is_generated: true, ..claim });
-    let proposal = Proposal { stamp_ms: 0, key, command: Command::Restock };
+    let proposal =
+        Proposal { stamp_ms: 0, key, command: Command::Restock, author: Default::default() };
     let golden = format!("070001{}{}01090103", "01".repeat(16), "02".repeat(16));
     assert_eq!(hex(&proposal.encode()), golden);
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Command, OrderId, ReservationChange};
+use crate::{
+    disk::Since,
+    model::{Author, Command, Order, OrderId, ReservationChange},
+};
 
 /// How far the proposer has searched the orders for a reference. `apply` searches the later ones.
 ///
@@ -14,6 +17,19 @@ pub struct ReferenceSearch {
     pub(crate) rows: u64,
     /// One of them that has the reference.
     pub(crate) found: Option<OrderId>,
+    /// Whether the author may not see that order.
+    #[serde(with = "Since::<15>")]
+    pub(crate) is_hidden: bool,
+}
+
+impl ReferenceSearch {
+    /// Keeps the first order that is the same sale.
+    pub(crate) fn offer(&mut self, order: &Order, author: &Author) {
+        if self.found.is_none() {
+            (self.found, self.is_hidden) =
+                (Some(order.id), !author.sees(order.source.channel.as_deref()));
+        }
+    }
 }
 
 impl Command {

@@ -150,7 +150,7 @@ impl<'a> OrderChecks<'a> {
             let (kind, money) =
                 (EntryKind::of_return(number, !one.lines.is_empty()), row.refund_of(one));
             book(&mut balance, kind, money);
-            if one.index == row.order.index {
+            if one.index == row.order.index && row.order.imported.is_some() {
                 imported.push(PastRefund { kind, money, at_ms: one.at_ms });
             } else {
                 let refund = RefundRow::of(id, number, one, row.order.currency);

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     Error, Result,
-    model::{Change, ChangeAction, ChangeKind, Event, Hashed, LedgerRow, StockReason},
+    model::{Change, ChangeAction, ChangeKind, ChangeRow, Event, Hashed, LedgerRow, StockReason},
     packed::{CHUNK_ROWS, Chunk, Indexed, Summaries},
     query::View,
     state::{Check, Findings},
@@ -19,7 +19,7 @@ pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check>
     let log = &view.state.changes;
     let (mut count, mut index) = (0, log.complete_after());
     let mut sums: Vec<u128> = Vec::new();
-    let mut add = |change: &Change| {
+    let mut add = |change: &ChangeRow| {
         findings.expect(change.index >= index, || format!("{change:?} is out of order"));
         index = change.index;
         let hash = change.hash();
@@ -35,7 +35,7 @@ pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check>
         }
     };
     for number in log.first_chunk()..log.rows().base() / CHUNK_ROWS {
-        let chunk = view.history.change_chunk(number)?;
+        let chunk = view.history.change_rows(number)?;
         let chunk = chunk.ok_or(Error::Gone { what: "the change history" })?;
         chunk.rows.iter().for_each(&mut add);
     }

@@ -55,6 +55,7 @@ fn check_orders(state: &State, record: &KeyRecord, findings: &mut Findings) {
         | Outcome::Reservation(_)
         | Outcome::MaintenanceSet(_)
         | Outcome::TokenChanged(())
+        | Outcome::StockBooked(_)
         | Outcome::RegistryChanged(())
         | Outcome::NumbersSkipped(())
         | Outcome::Ticked

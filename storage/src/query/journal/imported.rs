@@ -105,8 +105,10 @@ impl<'a> ImportedRows<'a> {
             if position < self.next || at_ms >= self.to_ms || self.is_beyond(position) {
                 continue;
             }
+            let source = order.source.clone();
             let Order { id: order, currency, index, .. } = **order;
-            self.collected.insert(position, Entry { kind, order, money, currency, index, at_ms });
+            self.collected
+                .insert(position, Entry { kind, order, money, currency, index, at_ms, source });
             if self.collected.len() > self.capacity {
                 self.collected.pop_last();
             }

@@ -18,16 +18,30 @@ impl View {
         after: Option<&Position>,
         limit: usize,
     ) -> ListingPage {
+        let is_wanted = |item: &Item| is_active != Some(item.is_inactive);
+        self.listing_where(index, (listing, text), is_active.map(|_| &is_wanted as _), after, limit)
+    }
+
+    /// The same with any further condition.
+    #[doc(hidden)]
+    pub fn listing_where(
+        &self,
+        index: Option<&Index>,
+        (listing, text): (&Listing, Option<&str>),
+        condition: Option<&dyn Fn(&Item) -> bool>,
+        after: Option<&Position>,
+        limit: usize,
+    ) -> ListingPage {
         let sort = listing.sort;
         let named = text.and_then(|sku| self.item_with_sku(sku)).filter(|item| {
             listing.matches_filters(item) && after.is_none_or(|at| sort.compare(item, at).is_gt())
         });
-        if named.is_none() && is_active.is_none() {
+        if named.is_none() && condition.is_none() {
             return self.listing(index, listing, after, limit);
         }
         let mut rows: Vec<Ranked> = Vec::new();
         let add = |rows: &mut Vec<Ranked>, item: &Arc<Item>| {
-            if is_active.is_none_or(|wanted| wanted != item.is_inactive) {
+            if condition.is_none_or(|holds| holds(item)) {
                 rows.push(Ranked::new(sort, item));
             }
         };

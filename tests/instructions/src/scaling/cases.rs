@@ -3,12 +3,12 @@
 use pygmy_storage::{
     disk::Level,
     model::{
-        AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
-        CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, LineName, OrderChange, PastLine,
-        PastOrder, PatchItem, PersonalFields, PlaceOrderOfBatch, PlaceOrders, Policy, Precondition,
-        PutItem, PutItems, PutItemsRow, RecordedSale, RegistryChange, ReplaceLines,
-        ReservationChange, ReturnUnits, Sold, StockChange, StockPolicy, StockReason, TokenChange,
-        TokenHash,
+        AbsentFields, BatchOrder, BookStock, CancelOrder, ChangeOrder, ChangeStock, Command,
+        ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, LineName,
+        OrderChange, PastLine, PastOrder, PatchItem, PersonalFields, PlaceOrderOfBatch,
+        PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow, RecordedSale,
+        RegistryChange, ReplaceLines, ReservationChange, ReturnUnits, Sold, StockChange, StockFact,
+        StockPolicy, StockReason, TokenChange, TokenHash,
     },
     query::View,
 };
@@ -106,6 +106,11 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("sku-taken", C::PatchItem(take_sku)),
         ],
         DeleteItem => [accepted("deleted", delete(ENDED)), refused("reserved", delete(OPEN))],
+        BookStock => [
+            accepted("counted", sheet(view, 1)),
+            accepted("repeated", sheet(view, 1)).after(sheet(view, 1)),
+            refused("booked-otherwise", sheet(view, 2)).after(sheet(view, 1)),
+        ],
         PutItems => [
             accepted("created", import(UNKNOWN, false)),
             accepted("changed", import(OPEN, true)),
@@ -258,7 +263,16 @@ fn change_stock(item: u64, change: StockChange) -> Command {
 
 fn stock(item: u64, change: StockChange) -> ChangeStock {
     let (reason, precondition) = (StockReason::Count, Precondition::None);
-    ChangeStock { item, change, reason, reference: None, precondition }
+    ChangeStock { item, change, reason, reference: None, precondition, fact: Default::default() }
+}
+
+fn sheet(view: &View, units: u64) -> Command {
+    let fact = StockFact::new(Some(NOW_MS - 1), true);
+    let mut count = BookStock::new(StockReason::Count, Some("shelf".to_owned()), fact);
+    count.lines.insert(OPEN, StockChange::Set(units));
+    let mut command = Command::BookStock(count);
+    view.search_reference(&mut command).unwrap();
+    command
 }
 
 fn cancel(view: &View, id: u64) -> Command {
@@ -277,5 +291,11 @@ fn confirm(expected_total_cents: Option<u64>) -> Command {
 
 fn create_token() -> Command {
     let (name, hash) = ("shop".to_owned(), TokenHash::of("secret"));
-    Command::ChangeToken(TokenChange::Create { name, scopes: Vec::new(), hash, ttl_ms: None })
+    Command::ChangeToken(TokenChange::Create {
+        name,
+        scopes: Vec::new(),
+        hash,
+        ttl_ms: None,
+        channel: None,
+    })
 }

@@ -71,7 +71,7 @@ pub(super) fn view(size: u64) -> View {
     let mut run = |command: Command| {
         index += 1;
         let key = Some(KeyClaim::new(&format!("key {index}"), &command));
-        let entry = Proposal { stamp_ms: NOW_MS, key, command };
+        let entry = Proposal { stamp_ms: NOW_MS, key, command, author: Default::default() };
         let applied = apply(&mut target, index, &entry, &mut Effects::default());
         assert!(!matches!(applied.outcome, Outcome::Rejected(_)), "{applied:?}");
         index

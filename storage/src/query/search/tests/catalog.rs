@@ -157,6 +157,7 @@ impl Store {
                 metadata: Metadata::default(),
                 changed: None,
                 missing: Vec::new(),
+                source: Default::default(),
             }));
         }
         self.state.catalog.update(&Arc::new(item), 1);

@@ -1,0 +1,66 @@
+//! The report of what has sold.
+
+use serde::{Deserialize, Serialize};
+
+/// `GET /v1/sales`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SalesReport {
+    /// The rows: by date, and then those with the most sold units first.
+    pub rows: Vec<SalesRow>,
+    /// The sums of all pages, for each currency.
+    pub totals: Vec<SalesRow>,
+    /// The `cursor` of the next page; null on the last page.
+    pub next_cursor: Option<String>,
+}
+
+/// The sums of one group in one currency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SalesRow {
+    /// By `day`: the date in the requested time zone, like `2026-12-18`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub date: Option<String>,
+    /// By `channel`: the sales channel. Missing for orders without one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+    /// By `item`: the item number. Missing for shipping, and for refunds that name no units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// The item's SKU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The item's title.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Sold units.
+    pub sold: u64,
+    /// Returned and cancelled units.
+    pub returned: u64,
+    /// What customers have paid, in cents.
+    #[cfg_attr(feature = "openapi", schema(value_type = i64))]
+    pub sales_cents: i128,
+    /// What they have got back, in cents: 0 or negative.
+    #[cfg_attr(feature = "openapi", schema(value_type = i64))]
+    pub refunds_cents: i128,
+    /// The sum of both, in cents.
+    #[cfg_attr(feature = "openapi", schema(value_type = i64))]
+    pub amount_cents: i128,
+    /// The tax in it, in cents.
+    #[cfg_attr(feature = "openapi", schema(value_type = i64))]
+    pub tax_cents: i128,
+    /// The currency, an ISO 4217 code. Missing if the store had none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// The decimals of its amounts. Missing if they are 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency_decimals: Option<u8>,
+    /// The units that can be sold now. Missing if the item is deleted or untracked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub available: Option<u64>,
+    /// The item's reorder point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder_point: Option<u64>,
+}

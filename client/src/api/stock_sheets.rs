@@ -1,0 +1,127 @@
+//! Deliveries and counts of many items.
+
+use serde::{Deserialize, Serialize};
+
+use super::{ImportColumn, object};
+
+/// `POST /v1/deliveries` and `POST /v1/counts`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct StockSheet {
+    /// The units. Lines of one item add up.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100_000))]
+    pub lines: Vec<StockSheetLine>,
+    /// The number of the delivery note, or a name for the count. Only a dry run needs none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+    /// Unless it is `false`, each item is booked once for the reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
+    /// When it has happened, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
+}
+
+impl StockSheet {
+    /// The most items in one request.
+    pub const ITEMS_MAX: usize = 10_000;
+
+    /// A sheet that is booked once.
+    pub fn new(
+        reference: impl Into<String>,
+        lines: impl IntoIterator<Item = StockSheetLine>,
+    ) -> Self {
+        Self {
+            lines: lines.into_iter().collect(),
+            reference: Some(reference.into()),
+            ..Self::default()
+        }
+    }
+}
+
+/// Delivered or counted units of an item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct StockSheetLine {
+    /// The item number. Either `item` or `sku` names the item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// The item's SKU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub sku: Option<String>,
+    /// The units.
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000u64))]
+    pub quantity: u64,
+    /// Its row in a file, which an error then names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub row: Option<u64>,
+}
+
+impl StockSheetLine {
+    /// Units of the item with a SKU.
+    pub fn of_sku(sku: impl Into<String>, quantity: u64) -> Self {
+        Self { sku: Some(sku.into()), quantity, ..Self::default() }
+    }
+}
+
+/// What a delivery or a count has changed, or would change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct StockReport {
+    /// Whether nothing was changed.
+    pub dry_run: bool,
+    /// One for each item, by item number.
+    pub lines: Vec<StockReportLine>,
+    /// The number of orders that have lost units, and now wait.
+    pub waiting_count: u64,
+    /// The first 100 of them.
+    pub waiting_orders: Vec<u64>,
+    /// The number of orders that have got their last units.
+    pub ready_count: u64,
+    /// The first 100 of them.
+    pub ready_orders: Vec<u64>,
+    /// For a file: its columns, and what they were taken for.
+    pub columns: Vec<ImportColumn>,
+    /// For a file: how it was read.
+    pub notes: Vec<String>,
+}
+
+/// The result for one item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct StockReportLine {
+    /// The item number.
+    pub item: u64,
+    /// The item's SKU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The first 60 characters of its title.
+    pub title: String,
+    /// The delivered or counted units.
+    pub quantity: u64,
+    /// `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units.
+    pub status: String,
+    /// The units that this request has added, or removed if negative.
+    pub difference: i64,
+    /// The units on hand afterwards.
+    pub on_hand: u64,
+    /// The sold and unshipped units afterwards.
+    pub committed: u64,
+    /// The units that can be sold afterwards.
+    pub available: u64,
+}

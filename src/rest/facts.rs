@@ -1,0 +1,89 @@
+//! What all facts share in the interface: channel, actor, unique reference and own time.
+
+use std::sync::Arc;
+
+use pygmy_client::api::{CreateToken, REFERENCE_BYTES_MAX};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_storage::model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter};
+
+use crate::{errors::not_applied, validation::Validator};
+
+/// Whether a text can be the name of a token or a channel.
+pub(super) fn is_name(text: &str) -> bool {
+    (1..=CreateToken::NAME_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+impl Validator {
+    /// Checks the `channel` of the object at `place`.
+    pub(super) fn check_channel(&mut self, name: Option<&str>, place: &str) {
+        self.check(
+            name.is_none_or(is_name),
+            format_args!("{place}/channel"),
+            "must be 1 to 64 letters, digits, - or _",
+        );
+    }
+
+    /// Checks the `reference` of the object at `place`.
+    pub(super) fn check_reference(&mut self, text: Option<&str>, is_unique: bool, place: &str) {
+        match text {
+            Some(text) => {
+                self.check_text(text, 1, REFERENCE_BYTES_MAX, format_args!("{place}/reference"))
+            }
+            None => self.check(
+                !is_unique,
+                format_args!("{place}/unique_reference"),
+                "needs a `reference` in this request",
+            ),
+        }
+    }
+
+    /// Reads the `happened_at` of the object at `place`. `apply` compares it with log time.
+    pub(super) fn happened_ms(&mut self, text: Option<&str>, place: &str) -> Option<LogTimeMs> {
+        let time = text?.parse::<jiff::Timestamp>().ok();
+        let detail = "must be a time with its offset, like 2026-12-18T09:30:00+01:00";
+        self.check(time.is_some(), format_args!("{place}/happened_at"), detail);
+        Some(time?.as_millisecond().try_into().unwrap_or(0))
+    }
+}
+
+/// Keeps a write within the channel of a confined author. `apply` does so for existing objects.
+pub(super) fn confine(
+    author: &Author,
+    key: &mut Option<KeyClaim>,
+    command: &mut Command,
+) -> Result<(), ApiError> {
+    let check = |named: &Option<String>| check_own(author, named.as_deref()).map_err(not_applied);
+    match &*command {
+        _ if !author.is_confined => return Ok(()),
+        Command::Reserve(request) => check(&request.channel)?,
+        Command::PlaceOrder(order) => check(&order.channel)?,
+        Command::PlaceOrderOfBatch(one) => check(&one.order.channel)?,
+        Command::PlaceOrders(batch) => {
+            batch.orders.iter().try_for_each(|one| check(&one.order.channel))?
+        }
+        _ => {}
+    }
+    author.confine_keys(key, command);
+    Ok(())
+}
+
+/// Keeps a listing within the channel of a confined author.
+pub(super) fn confine_filter(author: &Author, filter: &mut SourceFilter) -> Result<(), ApiError> {
+    check_own(author, filter.channel.as_deref())?;
+    if author.is_confined {
+        filter.channel = author.channel.as_ref().map(Arc::clone);
+    }
+    Ok(())
+}
+
+fn check_own(author: &Author, named: Option<&str>) -> Result<(), ApiError> {
+    if named.is_none() || author.sees(named) {
+        return Ok(());
+    }
+    let own = author.channel.as_deref().unwrap_or_default();
+    Err(ApiError::new(
+        Code::Forbidden,
+        format!("This token is for the channel {own} only. Leave out `channel`."),
+    ))
+}

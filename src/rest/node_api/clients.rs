@@ -1,0 +1,87 @@
+//! Finds the client of a request by its token, and the author of its writes.
+
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use http::{HeaderMap, header::VIA};
+use pygmy_client::api::{Identity, Scope};
+use pygmy_http::{
+    access::{SECRET_PREFIX, bearer, unauthenticated},
+    problem::ApiError,
+};
+use pygmy_raft::credentials::SecretProof;
+use pygmy_storage::{
+    disk::level::FACTS,
+    model::{Author, Token, TokenHash},
+};
+
+use super::Api;
+use crate::render::time;
+
+/// A client, and the hash of its token.
+pub(crate) type Client = (Arc<Identity>, Option<TokenHash>);
+
+/// The name of a client that knows the cluster secret. No token can have it.
+pub(crate) const SECRET_NAME: &str = "(cluster secret)";
+
+/// The scopes of a token that this version knows.
+pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
+    token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
+}
+
+pub(crate) fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
+    let secret = bearer(headers)?;
+    if let Some(proof) = secret.strip_prefix(SECRET_PREFIX) {
+        // Not through a facade, which more clients can reach than the members.
+        let is_valid =
+            !headers.contains_key(VIA) && api.node.accepts_proof(SecretProof::from_hex(proof)?);
+        let client = || Arc::new(Identity::new(Some(SECRET_NAME.into()), Scope::ALL));
+        return is_valid.then(|| (client(), None));
+    }
+    let hash = TokenHash::of(secret);
+    let token = valid_token(api, &hash)?;
+    Some((identity(api, hash, token), Some(hash)))
+}
+
+/// The client with a valid token. It is derived once for each record of a token.
+fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
+    if let Some((derived_from, client)) = api.identities.get(&hash)
+        && Arc::ptr_eq(&derived_from, &token)
+    {
+        return client;
+    }
+    let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
+    client.channel.clone_from(&token.channel);
+    client.expires_at = token.expires_ms.map(time);
+    let client = Arc::new(client);
+    api.identities.insert(hash, (token, Arc::clone(&client)));
+    client
+}
+
+/// A token that has not expired. The wall clock decides, because log time stands still while the
+/// cluster is idle.
+pub(crate) fn valid_token(api: &Api, hash: &TokenHash) -> Option<Arc<Token>> {
+    let is_ahead = |ms| SystemTime::now() < UNIX_EPOCH + Duration::from_millis(ms);
+    api.node.read_views().token(hash).filter(|token| token.expires_ms.is_none_or(is_ahead))
+}
+
+impl Api {
+    /// The author of a request, which also says what it may see.
+    ///
+    /// Errors: its token has ended since the request was admitted. It would lose its limits.
+    pub(crate) fn author(&self, headers: &HeaderMap) -> Result<Author, ApiError> {
+        let mut author = Author::default();
+        match find(self, headers) {
+            None if self.requires_token() => return Err(unauthenticated(headers)),
+            Some((client, _)) if self.node.level() >= FACTS || client.channel.is_some() => {
+                author.actor = client.name.as_deref().map(Arc::from);
+                author.channel = client.channel.as_deref().map(Arc::from);
+                author.is_confined = client.channel_only;
+            }
+            _ => {}
+        }
+        Ok(author)
+    }
+}

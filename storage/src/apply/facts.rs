@@ -1,0 +1,69 @@
+//! What all writes share: who may make them, in which channel, and at which time.
+
+use super::fetch::Fetched;
+use crate::{
+    model::{
+        CLOCK_SKEW_MS, DAY_MS, FACT_AGE_DAYS, LogTimeMs, Order, Proposal, Rejection, Source,
+        TimeRefusal,
+    },
+    state::State,
+};
+
+const MINUTE_MS: u64 = 60_000;
+
+/// Sets the source of an entry. For a confined author, the objects of other channels do not exist.
+pub(super) fn begin(
+    state: &mut State,
+    Proposal { command, author, .. }: &Proposal,
+    fetched: Option<&Fetched>,
+) -> Result<(), Rejection> {
+    let channel = match (fetched.and_then(|fetched| fetched.order.as_ref()), command.reservation())
+    {
+        (Some(order), _) if author.sees(order.source.channel.as_deref()) => {
+            order.source.channel.clone()
+        }
+        (Some(order), _) => return Err(Rejection::UnknownOrder { order: order.id }),
+        (None, Some(reservation))
+            if author.is_confined
+                && !author.sees(state.channel_of_hold(reservation).map(|name| &**name)) =>
+        {
+            return Err(Rejection::UnknownReservation { reservation });
+        }
+        (None, _) => state.channel_of(command, author),
+    };
+    let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
+    state.set_source(Source { actor: author.actor.clone(), channel, happened_ms });
+    Ok(())
+}
+
+/// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized first, whatever its age.
+pub(super) fn check_time(
+    state: &State,
+    happened_ms: Option<LogTimeMs>,
+    limit: u64,
+) -> Result<(), Rejection> {
+    let Some(ms) = happened_ms else { return Ok(()) };
+    let (ahead_ms, days) = (ms.saturating_sub(state.log_time_ms()), age_days(state, ms));
+    if ahead_ms > CLOCK_SKEW_MS {
+        return Err(Rejection::Time(TimeRefusal::Future { minutes: ahead_ms / MINUTE_MS }));
+    }
+    if days > limit { Err(Rejection::Time(TimeRefusal::Old { days, limit })) } else { Ok(()) }
+}
+
+pub(crate) fn age_days(state: &State, ms: LogTimeMs) -> u64 {
+    state.log_time_ms().saturating_sub(ms) / DAY_MS
+}
+
+/// Checks the time of a change of an order. A sale that was reported without a time may be older.
+pub(super) fn check_time_after(
+    state: &State,
+    happened_ms: Option<LogTimeMs>,
+    sale: &Order,
+) -> Result<(), Rejection> {
+    check_time(state, happened_ms, FACT_AGE_DAYS)?;
+    let sold_ms = if sale.is_recorded { sale.source.time(0) } else { sale.date_ms() };
+    match happened_ms.map_or(0, |ms| sold_ms.saturating_sub(ms)) {
+        ..=CLOCK_SKEW_MS => Ok(()),
+        early_ms => Err(Rejection::Time(TimeRefusal::BeforeSale { minutes: early_ms / MINUTE_MS })),
+    }
+}

@@ -1,0 +1,104 @@
+//! Deliveries, write-offs and counts that have their own time, or a unique reference.
+
+use std::{collections::BTreeMap, ops::Range};
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{Command, ItemId, LogTimeMs, OrderId, StockChange, StockReason};
+
+/// The most orders that a [`StockBooked`] lists. Keeps its record small.
+pub(crate) const LISTED_ORDERS_MAX: usize = 100;
+
+/// See [`Command::BookStock`].
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct BookStock {
+    pub lines: BTreeMap<ItemId, StockChange>,
+    pub reason: StockReason,
+    pub reference: Option<String>,
+    pub fact: StockFact,
+}
+
+impl BookStock {
+    /// A request without lines.
+    pub fn new(reason: StockReason, reference: Option<String>, fact: StockFact) -> Self {
+        Self { lines: BTreeMap::new(), reason, reference, fact }
+    }
+}
+
+/// When a change of stock has happened, and whether it may be a repetition.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockFact {
+    pub(crate) happened_ms: Option<LogTimeMs>,
+    /// Whether an item gets only one change with this reason and reference.
+    pub(crate) is_unique: bool,
+    /// The proposer adds it after it has taken the fingerprint.
+    pub(crate) search: Option<Box<StockSearch>>,
+}
+
+impl StockFact {
+    /// The fact of a request.
+    pub fn new(happened_ms: Option<LogTimeMs>, is_unique: bool) -> Self {
+        Self { happened_ms, is_unique, search: None }
+    }
+}
+
+/// What the first rows of the history say about the items of a command. `apply` reads the others.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StockSearch {
+    /// The numbers of searched rows.
+    pub(crate) orders: u64,
+    pub(crate) ledger: u64,
+    pub(crate) items: BTreeMap<ItemId, StockPast>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StockPast {
+    /// The change that has the same reason and reference.
+    pub(crate) booked: Option<StockChange>,
+    /// The shelf at the time of the count, according to the books. `None` after a later count.
+    pub(crate) shelf: Option<i128>,
+}
+
+/// The outcome of a [`BookStock`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StockBooked {
+    /// The numbers of its rows in the ledger.
+    pub rows: Range<u64>,
+    /// The number of orders that have lost units, and the first of them.
+    pub waiting: (u64, Vec<OrderId>),
+    /// The same for the orders that have got their last units.
+    pub ready: (u64, Vec<OrderId>),
+}
+
+impl Command {
+    /// The fact of a change of stock, unless it is the default.
+    pub(crate) fn stock_fact(&self) -> Option<&StockFact> {
+        let fact = match self {
+            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => &change.fact,
+            Self::BookStock(book) => &book.fact,
+            _ => return None,
+        };
+        (fact.is_unique || fact.happened_ms.is_some()).then_some(fact)
+    }
+
+    pub(crate) fn set_stock_search(&mut self, search: StockSearch) {
+        match self {
+            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => {
+                change.fact.search = Some(Box::new(search))
+            }
+            Self::BookStock(book) => book.fact.search = Some(Box::new(search)),
+            _ => {}
+        }
+    }
+
+    /// Whether its proposer must [search](crate::query::View::search_facts) the history first.
+    #[doc(hidden)]
+    pub fn needs_search(&self) -> bool {
+        self.unique_reference().is_some() || self.stock_fact().is_some()
+    }
+}

@@ -1,0 +1,86 @@
+//! Who has written a record, in which channel, and when its fact has happened.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{LogTimeMs, actor_key, channel_key};
+
+/// How far the clock of a client may differ from log time.
+pub(crate) const CLOCK_SKEW_MS: u64 = 5 * 60_000;
+/// The greatest age of a fact. An older time is from a clock that was reset.
+pub(crate) const FACT_AGE_DAYS: u64 = 366;
+/// The greatest age of a count, because all later movements are read for it.
+pub(crate) const COUNT_AGE_DAYS: u64 = 31;
+pub(crate) const DAY_MS: u64 = 86_400_000;
+
+/// The token that has sent a write.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Author {
+    /// The token's name.
+    pub actor: Option<Arc<str>>,
+    /// The channel of the reservations and orders that name none.
+    pub channel: Option<Arc<str>>,
+    /// Whether reservations and orders outside that channel are unknown to it.
+    pub is_confined: bool,
+}
+
+#[doc(hidden)]
+impl Author {
+    /// Whether it may see and change a reservation or an order of a channel.
+    pub fn sees(&self, channel: Option<&str>) -> bool {
+        !self.is_confined || self.channel.as_deref() == channel
+    }
+}
+
+/// The origin of a record.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Source {
+    /// The name of the token that has written it.
+    pub actor: Option<Arc<str>>,
+    /// The channel of its reservation or order, or else that of the token.
+    pub channel: Option<Arc<str>>,
+    /// The time of the fact, if the client has given one. Never after the log time of the record.
+    pub happened_ms: Option<LogTimeMs>,
+}
+
+impl Source {
+    /// The time of the fact, for a record with this log time.
+    pub(crate) fn time(&self, at_ms: LogTimeMs) -> LogTimeMs {
+        self.happened_ms.unwrap_or(at_ms)
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
+        keys(self.actor.as_deref(), self.channel.as_deref())
+    }
+}
+
+/// Selects records by their [`Source`]. The default selects all.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct SourceFilter {
+    pub actor: Option<Arc<str>>,
+    pub channel: Option<Arc<str>>,
+}
+
+#[doc(hidden)]
+impl SourceFilter {
+    /// Whether it selects a record.
+    pub fn matches(&self, source: &Source) -> bool {
+        (self.actor.is_none() || self.actor == source.actor)
+            && (self.channel.is_none() || self.channel == source.channel)
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
+        keys(self.actor.as_deref(), self.channel.as_deref())
+    }
+}
+
+fn keys(actor: Option<&str>, channel: Option<&str>) -> impl Iterator<Item = u64> + use<> {
+    actor.map(actor_key).into_iter().chain(channel.map(channel_key))
+}

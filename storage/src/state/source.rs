@@ -1,0 +1,112 @@
+//! The source of the current entry. Each new record gets it here, so no command can forget it.
+
+use std::sync::Arc;
+
+use super::State;
+use crate::{
+    disk::level::FACTS,
+    model::{Author, Command, Item, ItemId, LedgerRow, Order, ReservationId, Source, StockReason},
+};
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Current {
+    whole: Source,
+    /// The source of the last row in the change history that had one. Most rows share it.
+    of_changes: Option<Arc<Source>>,
+}
+
+impl State {
+    pub(crate) fn source(&self) -> &Source {
+        &self.source.whole
+    }
+
+    /// Sets the source of the next records, and returns that of the last ones.
+    pub(crate) fn set_source(&mut self, source: Source) -> Source {
+        std::mem::replace(&mut self.source.whole, source)
+    }
+
+    /// The source for a row of the change history. `channel` replaces that of the entry.
+    pub(super) fn source_of_change(
+        &mut self,
+        channel: Option<&Option<Arc<str>>>,
+    ) -> Option<Arc<Source>> {
+        let Current { whole, of_changes } = &mut self.source;
+        let (actor, channel) = (&whole.actor, channel.unwrap_or(&whole.channel));
+        let has_names = actor.is_some() || channel.is_some();
+        if has_names || whole.happened_ms.is_some() {
+            self.orders.note_source();
+        }
+        if !has_names {
+            return None;
+        }
+        if of_changes.as_ref().is_none_or(|last| (&last.actor, &last.channel) != (actor, channel)) {
+            *of_changes = Some(Arc::new(Source {
+                actor: actor.clone(),
+                channel: channel.clone(),
+                happened_ms: None,
+            }));
+        }
+        of_changes.clone()
+    }
+
+    /// A row of the ledger for the current entry.
+    pub(crate) fn ledger_row(&self, item: ItemId, delta: i64, reason: StockReason) -> LedgerRow {
+        LedgerRow {
+            item,
+            delta,
+            reason,
+            reference: None,
+            index: self.index(),
+            at_ms: self.log_time_ms(),
+            order: None,
+            source: self.source().clone(),
+            counted: None,
+            shelf: None,
+        }
+    }
+
+    /// Whether the last count of an item has seen the fact of the current entry.
+    pub(crate) fn is_before_count(&self, item: &Item) -> bool {
+        self.source().happened_ms.is_some_and(|ms| Some(ms) < item.counted_ms)
+    }
+
+    /// Adds the row by which a late report explains a difference of the last count.
+    pub(crate) fn correct_count(&mut self, item: &Item, delta: i64) {
+        let mut row = self.ledger_row(item.id, delta, StockReason::Count);
+        row.source.happened_ms = item.counted_ms;
+        self.catalog.push_ledger(row);
+    }
+
+    /// Dates a movement of units that stay sold, for a count that is reported later.
+    pub(crate) fn note_shelf(&mut self, item: ItemId, units: i128, happened_ms: Option<u64>) {
+        if units != 0 && self.level() >= FACTS {
+            let mut row = self.ledger_row(item, 0, StockReason::Correction);
+            (row.shelf, row.source.happened_ms) = (i64::try_from(units).ok(), happened_ms);
+            self.catalog.push_ledger(row);
+        }
+    }
+
+    pub(crate) fn channel_of_hold(&self, id: ReservationId) -> Option<&Arc<str>> {
+        self.holds.all().get(&id)?.source.channel.as_ref()
+    }
+
+    /// The channel of a command that changes no order.
+    pub(crate) fn channel_of(&self, command: &Command, author: &Author) -> Option<Arc<str>> {
+        let named = match command {
+            Command::Reserve(request) => request.channel.as_deref(),
+            _ => command.new_order().and_then(|order| order.channel.as_deref()),
+        };
+        let inherited = || command.reservation().and_then(|id| self.channel_of_hold(id));
+        named.map(Arc::from).or_else(|| inherited().or(author.channel.as_ref()).cloned())
+    }
+
+    /// Whether an order with the reference of a command is the same sale. Channels number their sales independently. A sale without a channel may have been reported before the shop had channels.
+    pub(crate) fn is_same_sale(&self, command: &Command, author: &Author, order: &Order) -> bool {
+        let is_credit = command.new_order().is_some_and(|new| new.credit.is_some());
+        is_credit == order.credit.is_some()
+            && match (self.channel_of(command, author), &order.source.channel) {
+                (Some(new), Some(old)) => new == *old,
+                _ => !author.is_confined || order.is_recorded || order.imported.is_some(),
+            }
+    }
+}
