@@ -37,7 +37,7 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
-         GET /v1/policy/money, GET /v1/identity",
+         GET /v1/policy/money, GET /v1/identity, GET /v1/sales",
     ),
     (
         "order",
@@ -45,13 +45,15 @@ const ROUTES: [(&str, &str); 5] = [
          POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, POST /v1/reservations, \
          DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
          POST /v1/reservations/{id}/extend, PUT /v1/reservations/{id}/lines, \
-         POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund",
+         POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund, \
+         POST /v1/returns",
     ),
     (
         "stock",
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
-         POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import",
+         POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
+         POST /v1/deliveries, POST /v1/counts",
     ),
     (
         "admin",
@@ -71,7 +73,20 @@ const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET
     GET /v1/policy/money, GET /v1/policy/stock";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
-const NARROW: [(&str, [&str; 2]); 4] = [
+const NARROW: [(&str, [&str; 2]); 5] = [
+    (
+        "channel",
+        [
+            CATALOG_ROUTES,
+            "GET /v1/orders, POST /v1/orders, POST /v1/orders/batch, GET /v1/orders/{id}, \
+             PATCH /v1/orders/{id}, POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, \
+             POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund, \
+             POST /v1/returns, GET /v1/reservations, POST /v1/reservations, \
+             GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
+             POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \
+             PUT /v1/reservations/{id}/lines",
+        ],
+    ),
     ("catalog", [CATALOG_ROUTES, ""]),
     (
         "checkout",
@@ -143,7 +158,9 @@ async fn each_route_needs_its_scope() {
 
     let mut clients = SCOPES.map(|scope| (scope, client(&cluster, scope))).to_vec();
     for (scope, _) in NARROW {
-        let token = as_admin(&cluster, &["token", "create", scope, "--scope", scope]).await;
+        let token =
+            as_admin(&cluster, &["token", "create", scope, "--scope", scope, "--channel", "town"])
+                .await;
         clients.push((scope, cluster.http.with_token(&token)));
     }
     clients.push(("invalid", cluster.http.clone()));

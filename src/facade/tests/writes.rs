@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 43] = [
+pub(super) const ALL: [Write; 46] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -74,6 +74,12 @@ pub(super) const ALL: [Write; 43] = [
     |net, _| request("POST", &format!("{}/confirm", held(net)), &Value::Null),
     |net, _| request("POST", &format!("{}/extend", held(net)), &json!({ "ttl_seconds": 5000 })),
     |net, _| request("DELETE", &held(net), &Value::Null),
+    |_, n| request("POST", "/v1/deliveries", &sheet(n)),
+    |_, n| request("POST", "/v1/counts", &sheet(n)),
+    |_, _| {
+        let body = json!({ "lines": order(1)["lines"], "restock": true, "refund_cents": 5 });
+        request("POST", "/v1/returns", &body)
+    },
     |_, n| request("POST", "/v1/items", &item(n)),
     |_, n| request("PUT", "/v1/items/2", &item(n)),
     |_, n| request("PATCH", "/v1/items/2", &json!({ "price_cents": n })),
@@ -153,6 +159,10 @@ pub(super) fn send(network: &Network, method: &str, target: &str, body: &Value) 
 
 fn order(item: u64) -> Value {
     json!({ "lines": [{ "item": item, "quantity": 1 }] })
+}
+
+fn sheet(n: u64) -> Value {
+    json!({ "reference": n.to_string(), "lines": [{ "item": 2, "quantity": n + 1 }] })
 }
 
 fn item(price_cents: u64) -> Value {

@@ -160,6 +160,17 @@ mod tests {
         assert!(Scope::ALL.iter().all(|one| !one.is_narrow() || identity.scopes.contains(one)));
     }
 
+    /// Otherwise a facade could give a token of one channel the reply for another.
+    #[test]
+    fn replies_for_channels_are_not_cached() {
+        for row in ENDPOINTS.iter().filter(|row| row.scopes.contains(&Scope::Channel)) {
+            assert!(
+                row.writes() || matches!(row.effect, Effect::Read { cached: Items::None, .. }),
+                "{row:?}"
+            );
+        }
+    }
+
     #[test]
     fn cached_reads_name_their_items_in_advance() {
         for row in ENDPOINTS {

@@ -449,3 +449,26 @@ async fn feed_is_aborted_within_pruned_event() {
     assert!(store.node.view().state.changes_complete_after() > start);
     assert!(feed.chunks.next().await.unwrap().is_err());
 }
+
+#[tokio::test]
+async fn feed_of_other_cluster_is_not_resumed() {
+    let store = Store::start().await;
+    let opening =
+        Feed::open(&store, "?ids=cluster", None).await.chunks.next().await.unwrap().unwrap();
+    let id = std::str::from_utf8(&opening).unwrap().trim().rsplit(' ').next().unwrap();
+    for (id, status) in [(id, 200), (&id.replace('@', "@0"), 410)] {
+        let request = Request::get("/v1/changes?ids=cluster").header("accept", "text/event-stream");
+        let request = request.header("last-event-id", id).body(Body::empty()).unwrap();
+        assert_eq!(store.app.answer(request).await.status(), status, "{id}");
+    }
+}
+
+#[tokio::test]
+async fn live_feed_selects_channel() {
+    let store = Store::start().await;
+    let mut feed = Feed::open(&store, "?channel=town&kinds=order", None).await;
+    for channel in ["web", "town"] {
+        store.send(post("/v1/orders", &super::facts::of(1, json!({ "channel": channel })))).await;
+    }
+    assert_eq!(feed.event().await.1[0].id, 2);
+}

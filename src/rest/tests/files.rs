@@ -180,7 +180,7 @@ async fn invalid_file_is_refused_as_a_whole() {
         ("", "empty"),
         ("id,title,topic,price_cents,stok\n", "stok"),
         ("id,title,topic\n", "\"price\" is missing"),
-        ("id,title,topic,price_cents,Price\n", "unclear whether"),
+        ("id,title,topic,price_cents,Price\n", "unclear which column"),
         ("1,a,b,2\n", "unknown"),
     ] {
         let problem = store.send(csv(body)).await.problem(Code::Malformed, not_applied);

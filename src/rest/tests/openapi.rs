@@ -81,6 +81,10 @@ fn document_has_the_checked_limits() {
         ("PatchItem", "topic", "maxLength", TOPIC_BYTES_MAX as u64),
         ("PatchItem", "price_cents", "maximum", AMOUNT_MAX),
         ("PatchItem", "sku", "maxLength", SKU_BYTES_MAX as u64),
+        ("StockSheet", "lines", "maxItems", pygmy_table::stock::ROWS_MAX as u64),
+        ("StockSheetLine", "quantity", "maximum", pygmy_client::api::LINE_UNITS_MAX),
+        ("NewReturn", "lines", "maxItems", LINES_MAX as u64),
+        ("NewReturn", "refund_cents", "maximum", AMOUNT_MAX),
         ("ChangeStock", "delta", "maximum", AMOUNT_MAX),
         ("ChangeStock", "set", "maximum", AMOUNT_MAX),
         ("ChangeStock", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
@@ -224,7 +228,10 @@ async fn example_of_each_body_is_accepted() {
                     let index = store.send(request("POST", "/v1/orders/1/ship")).await.index();
                     body = body.replace("40", &index.to_string());
                 }
-                let sent = request(&method.to_uppercase(), &path).header(CONTENT_TYPE, kind);
+                let is_sheet = ["/v1/deliveries", "/v1/counts"].contains(&path.as_str());
+                let query = if is_sheet && kind == "text/csv" { "?reference=note" } else { "" };
+                let sent = request(&method.to_uppercase(), &format!("{path}{query}"))
+                    .header(CONTENT_TYPE, kind);
                 let reply = store.send(sent.body(body)).await;
                 assert!(reply.status.is_success(), "{method} {path} {kind}: {reply:?}");
             }
@@ -237,7 +244,7 @@ fn document_suits_generated_clients() {
     let text = DOCUMENT.to_string();
     assert!(!text.contains("uint64"), "generators do not know this format");
     let bytes = text.len() / documented().len();
-    assert!(bytes < 3_500, "{bytes} bytes for each operation: common parts are shared");
+    assert!(bytes < 3_800, "{bytes} bytes for each operation: common parts are shared");
     let schemas = &DOCUMENT["components"]["schemas"];
     assert_eq!(schemas["Order"]["properties"]["placed_at"]["format"], "date-time");
     assert_eq!(schemas["Order"]["properties"]["total_cents"]["format"], "int64");
@@ -262,8 +269,12 @@ fn document_suits_generated_clients() {
 fn operations_name_each_scope_that_allows_them() {
     for (path, method, scopes) in [
         ("/v1/backup", "get", &["admin", "backup"][..]),
-        ("/v1/orders", "post", &["order", "admin", "checkout"]),
-        ("/v1/items", "get", &["read", "order", "stock", "admin", "catalog", "checkout"]),
+        ("/v1/orders", "post", &["order", "admin", "checkout", "channel"]),
+        (
+            "/v1/items",
+            "get",
+            &["read", "order", "stock", "admin", "catalog", "checkout", "channel"],
+        ),
     ] {
         let alternatives = scopes.iter().map(|scope| json!({ "token": [scope] }));
         let expected: Value = alternatives.chain([json!({})]).collect();

@@ -162,7 +162,7 @@ async fn sku_names_item_everywhere() {
     ok(&store, patch("/v1/items/2", &json!({ "sku": "C" }))).await;
     let ship =
         |sku| post("/v1/orders/1/ship", &json!({ "lines": [{ "sku": sku, "quantity": 1 }] }));
-    let refused = store.send(ship("C")).await.problem(Code::Invalid, NOT_APPLIED);
+    let refused = store.send(ship("D")).await.problem(Code::Invalid, NOT_APPLIED);
     assert_eq!(refused.errors[0].pointer, "/lines/0");
     ok(&store, ship("B")).await;
 }

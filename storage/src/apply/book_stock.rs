@@ -112,7 +112,8 @@ fn plan(
     let counted = match change {
         StockChange::Delta(delta) => {
             check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
-            return Ok(StockMove::by(delta, reason));
+            let change = StockMove::by(delta, reason);
+            return Ok(if fact.happened_ms.is_some() { change.reported() } else { change });
         }
         StockChange::Set(units) => units,
     };

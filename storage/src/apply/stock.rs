@@ -31,7 +31,8 @@ pub(super) struct StockMove {
     is_total: bool,
     /// The units that a count has found.
     counted: Option<u64>,
-    /// Whether it gets a row even without a difference, so that its reference is known.
+    /// Whether it may exceed the shelf, and gets a row with its reference even without a
+    /// difference.
     is_reported: bool,
 }
 
@@ -52,9 +53,14 @@ impl StockMove {
         Self { reference, ..self }
     }
 
+    /// Makes it a fact, which no lack of units refuses.
+    pub(super) fn reported(self) -> Self {
+        Self { shortage: Shortage::Owed, is_reported: true, ..self }
+    }
+
     /// Gives a count its row even without a difference.
     pub(super) fn with_row(self) -> Self {
-        Self { is_reported: self.counted.is_some(), ..self }
+        Self { is_reported: self.is_reported || self.counted.is_some(), ..self }
     }
 
     /// A count of a shelf on which the books `expected` some units. `None` after a later count.
@@ -65,7 +71,7 @@ impl StockMove {
     ) -> Result<Self, Rejection> {
         let delta = expected.map_or(0, |units| i128::from(counted) - units);
         let plain = Self::by(i64::try_from(delta).map_err(|_| Rejection::Overflow)?, reason);
-        Ok(Self { shortage: Shortage::Owed, counted: Some(counted), is_reported: true, ..plain })
+        Ok(Self { counted: Some(counted), ..plain.reported() })
     }
 
     /// The change after which an item has these units on hand.

@@ -10,13 +10,14 @@ use crate::{
     Result,
     apply::past_orders::{
         Stamp, plan_import,
-        search::{Review, find},
+        search::{Review, find, unsearched_from},
     },
     disk::{
         codec,
         level::{FACTS, SEARCHED_IMPORTS},
     },
     model::{Known, LogTimeMs, OrdersImported, PastOrder, Searched, StoredOrder},
+    packed::Summary,
 };
 
 /// The imports whose search is kept for their retries.
@@ -80,7 +81,9 @@ impl View {
                 wanted.entry(text).or_default().push(at);
             }
         }
-        self.find_references(&wanted, &mut |at, order| {
+        let has_own = |summary: &Summary| !summary.imported.is_some_and(|span| span.is_whole());
+        let unsearched = (unsearched_from(orders, self.state.level()), &has_own as _);
+        self.find_references(&wanted, unsearched, &mut |at, order| {
             if order.imported.is_none() && order.is_credit_note() == orders[at].is_credit_note {
                 found[at].namesake = Some(StoredOrder {
                     date_ms: order.source.time(order.placed_ms),

@@ -10,6 +10,7 @@ use crate::{
     Result,
     model::{Author, Command, FullOrder, Order, ReferenceSearch, reference_keys},
     packed::{CHUNK_ROWS, Summary},
+    state::Walk,
 };
 
 impl View {
@@ -31,7 +32,7 @@ impl View {
         let searched =
             ReferenceSearch { rows: self.state.order_count(), ..ReferenceSearch::default() };
         let mut searches = vec![searched; commands.len()];
-        self.find_references(&wanted, &mut |at, order| {
+        self.find_references(&wanted, (0, &|_| true), &mut |at, order| {
             if self.state.is_same_sale(&commands[at], author, order) {
                 searches[at].offer(order, author);
             }
@@ -45,10 +46,12 @@ impl View {
         Ok(())
     }
 
-    /// Visits the orders whose present reference is wanted, oldest first, once for each position that wants it.
+    /// Visits the orders whose present reference is wanted, oldest first, once for each position
+    /// that wants it.
     pub(super) fn find_references(
         &self,
         wanted: &BTreeMap<&str, Vec<usize>>,
+        (first, is_needed): Walk<'_>,
         visit: &mut dyn FnMut(usize, &Order),
     ) -> Result<()> {
         if wanted.is_empty() {
@@ -77,20 +80,24 @@ impl View {
                 || corrected.range(orders.ids_of_chunk(summary.first / CHUNK_ROWS)).next().is_some()
         };
         let mut amendments = AmendmentReader::new(self);
-        self.state.walk_orders(Some(&self.history), (0, &may_match), &mut |order| {
-            if is_wanted(&order.reference) || corrected.contains(&order.id) {
-                let row = FullOrder {
-                    order: Arc::clone(order),
-                    amendment: amendments.get(order.id)?,
-                    cancellation: None,
-                };
-                row.reference()
-                    .and_then(|text| wanted.get(text))
-                    .into_iter()
-                    .flatten()
-                    .for_each(|at| visit(*at, order));
-            }
-            Ok(())
-        })
+        self.state.walk_orders(
+            Some(&self.history),
+            (first, &|summary| is_needed(summary) && may_match(summary)),
+            &mut |order| {
+                if is_wanted(&order.reference) || corrected.contains(&order.id) {
+                    let row = FullOrder {
+                        order: Arc::clone(order),
+                        amendment: amendments.get(order.id)?,
+                        cancellation: None,
+                    };
+                    row.reference()
+                        .and_then(|text| wanted.get(text))
+                        .into_iter()
+                        .flatten()
+                        .for_each(|at| visit(*at, order));
+                }
+                Ok(())
+            },
+        )
     }
 }

@@ -141,6 +141,23 @@ fn reference_is_found_before_and_after_search() {
 }
 
 #[test]
+fn search_for_thousand_references_reads_no_chunk() {
+    let mut m = stocked(0);
+    (0..12_000).for_each(|number| {
+        let mut sale = till(&format!("old {number}"), 1);
+        if let Command::PlaceOrder(sale) = &mut sale {
+            sale.unique = None;
+        }
+        m.run(sale);
+    });
+    let m = m.restarted();
+    let mut sales: Vec<_> = (0..1000).map(|number| till(&format!("new {number}"), 1)).collect();
+    let read = m.history.chunks_read();
+    m.view().search_facts(&mut sales, &Default::default()).unwrap();
+    assert_eq!(m.history.chunks_read(), read);
+}
+
+#[test]
 fn shipments_that_are_taken_back_have_limit() {
     let mut m = stocked(1);
     m.run(order(&[(1, 1)]));
@@ -171,7 +188,10 @@ fn cold_order_opens_again_and_survives_restart() {
 /// A change of these bytes makes the logs and checkpoints of level 14 unreadable.
 #[test]
 fn commands_and_records_have_golden_bytes() {
-    let mut m = stocked(4);
+    let mut m = Machine::memory();
+    for command in [Command::RaiseLevel(Level::new(14)), stock_policy(true), put(1, 100, 4)] {
+        m.run(command);
+    }
     for command in [order(&[(1, 3)]), reserve(&[(1, 1)], 500), ship()] {
         m.run(command);
     }

@@ -28,6 +28,7 @@ mod recovery;
 mod reservations;
 mod restore;
 mod returns;
+mod sales;
 mod shop_model;
 mod skipped_time;
 mod titles;

@@ -5,15 +5,18 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use proptest::prelude::*;
 use pygmy_storage::{
-    disk::{DirVolume, Level, MemoryVolume, Volume, level::STOCK_AND_MONEY},
+    disk::{
+        DirVolume, Level, MemoryVolume, Volume,
+        level::{FACTS, STOCK_AND_MONEY},
+    },
     model::{
-        AbsentFields, AmendOrder, ChangeOrder, ChangeStock, Changes, Charges, Command,
+        AbsentFields, AmendOrder, Author, ChangeOrder, ChangeStock, Changes, Charges, Command,
         ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, Item, ItemFlags, KeyClaim,
         LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange, OrderCharge, Outcome,
         PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy, Precondition, Proposal,
         PutItem, PutItems, PutItemsRow, RecordedSale, RefundAmounts, RegistryChange, Rejection,
-        ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockPolicy,
-        StockReason, TokenChange, TokenHash,
+        ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockFact,
+        StockPolicy, StockReason, TokenChange, TokenHash,
     },
     persist::store,
     query::{OrderFilter, View, search::Listing},
@@ -400,15 +403,48 @@ fn some_reservation(m: &Machine, other: u64) -> u64 {
     (m.state().reservation_count() + 1).saturating_sub(other % 8)
 }
 
-fn propose(m: &Machine, step: Step) -> Proposal {
-    let command = command(m, step);
-    let key = step.key.map(|key| KeyClaim::new(&format!("key {key}"), &command));
-    Proposal {
-        stamp_ms: m.state().log_time_ms() + step.wait_ms,
-        key,
-        command,
-        author: Default::default(),
+/// Gives some commands an author, a time and a unique reference.
+fn add_facts(
+    m: &Machine,
+    Step { item, units, other, wait_ms, .. }: Step,
+    command: &mut Command,
+) -> Author {
+    let happened_ms =
+        (wait_ms % 2 == 0).then(|| m.state().log_time_ms().saturating_sub(other * 99));
+    let (reference, is_unique) = (Some(format!("fact {units}")), item > 3);
+    match command {
+        Command::PlaceOrder(sale) if sale.recorded.is_some() => {
+            sale.happened_ms = happened_ms;
+            if sale.recorded == Some(RecordedSale::HandedOver) && units == 1 {
+                sale.credit.get_or_insert_default().restock = item > 1;
+            }
+        }
+        Command::ChangeOrder(change) => {
+            (change.reference, change.is_unique, change.happened_ms) =
+                (reference, is_unique, happened_ms)
+        }
+        Command::ChangeStock(change) => {
+            (change.reference, change.fact) = (reference, StockFact::new(happened_ms, is_unique))
+        }
+        _ => {}
     }
+    let mut author = Author::default();
+    author.actor = (wait_ms % 3 > 0).then(|| format!("token {item}").into());
+    author.channel = (wait_ms % 3 > 1).then(|| format!("channel {}", item % 2).into());
+    author.is_confined = author.channel.is_some() && units == 2;
+    m.view().search_facts(std::slice::from_mut(command), &author).unwrap();
+    author
+}
+
+fn propose(m: &Machine, step: Step) -> Proposal {
+    let mut command = command(m, step);
+    let author = if m.state().level() >= FACTS {
+        add_facts(m, step, &mut command)
+    } else {
+        Author::default()
+    };
+    let key = step.key.map(|key| KeyClaim::new(&format!("key {key}"), &command));
+    Proposal { stamp_ms: m.state().log_time_ms() + step.wait_ms, key, command, author }
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
@@ -505,6 +541,9 @@ proptest! {
             assert_invariants(&plain);
         }
         plain.assert_consistent();
+        if plain.state().level() >= STOCK_AND_MONEY {
+            super::sales::total(&plain.view());
+        }
 
         // Then on each engine, with events between the entries.
         let dir = tempfile::tempdir().unwrap();

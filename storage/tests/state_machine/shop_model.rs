@@ -4,6 +4,7 @@
 //! Commands are retried at random, also much later. Orders grow old, so that they are changed in
 //! the archive, and the store is restarted from checkpoints and snapshots.
 
+mod late_reports;
 mod order_changes;
 mod shop;
 
@@ -149,6 +150,8 @@ impl Run {
             let is_counted = self.shop.limits.contains_key(&item);
             let waiting =
                 units.saturating_sub(held.saturating_sub(hold.waiting) + self.shop.available(item));
+            *self.shop.aside.entry(hold.item).or_default() -=
+                (hold.units - hold.waiting).saturating_sub(units.min(held));
             let lost = hold.lost.min(waiting).min(held);
             self.shop.holds.insert(id, Hold { item, units, is_counted, waiting, lost, ..hold });
         }
@@ -214,6 +217,7 @@ impl Run {
         }
         if units == 1 || !is_allowed {
             self.send("release", Command::ReleaseReservation { id }, true);
+            *self.shop.aside.entry(item).or_default() -= quantity - waiting;
         } else if let Some(Outcome::Ordered(order)) =
             self.send("confirm", Command::ConfirmReservation { id }, true)
         {
@@ -358,6 +362,7 @@ impl Run {
     fn audit(&self) {
         self.store.assert_consistent();
         let view = self.store.view();
+        assert_eq!(super::sales::total(&view).0, self.shop.bank_cents);
         assert!(journal(&view, 0) == self.journal, "earlier rows of the journal have changed");
         let (mut sums, mut from) = (BTreeMap::<u64, i128>::new(), None);
         loop {

@@ -22,6 +22,14 @@ impl Run {
         let (lines, index) = (vec![(name, units)], self.store.view().index() + 1);
         // The units that reach the shelf or leave it, and the refund.
         let (mut moved, mut cents): (Vec<(u64, i64)>, u64) = (Vec::new(), 0);
+        // Only the shop knows whether it has refunded a shipped unit or another one.
+        let is_unclear = sale.lines.iter().any(|line| {
+            line.ships
+                && line.kept > 0
+                && line.refunded_cents > (line.quantity - line.due - line.kept) * line.unit_cents
+        });
+        let left_cents = sale.left_cents;
+        let stated = |cents: u64| is_unclear.then_some(cents.min(left_cents));
         let signed = |units: u64| i64::try_from(units).unwrap();
         let (name, change, is_valid) = match self.random.random_range(0..18) {
             0..=3 => {
@@ -85,6 +93,7 @@ impl Run {
                 }
                 cents = if keeps { cents } else { sale.left_cents };
                 sale.is_cancelled = true;
+                let refund = RefundAmounts::new(stated(cents), None);
                 ("cancel", OrderChange::Cancel { refund, reason }, is_valid)
             }
             10 => {
@@ -113,7 +122,7 @@ impl Run {
                 cents = given.unwrap_or_else(|| line.settle(units));
                 let change = OrderChange::CancelUnits {
                     lines,
-                    refund: RefundAmounts::new(given, None),
+                    refund: RefundAmounts::new(given.or(stated(cents)), None),
                     reason,
                 };
                 ("cancel units", change, back <= if ships { 0 } else { kept })
@@ -133,6 +142,7 @@ impl Run {
                     // Returned units are on the shelf already.
                     let units = units.min(line.kept);
                     (line.due, line.kept) = (line.due + units, line.kept - units);
+                    line.waiting += units;
                     moved.push((line.item, signed(units)));
                 }
                 ("unship", OrderChange::Unship { shipment }, is_valid)

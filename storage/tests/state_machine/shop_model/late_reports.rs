@@ -1,0 +1,214 @@
+//! A shelf whose sales, parcels, returns, deliveries, losses and counts are reported late, in any sequence, and several times. When all reports have arrived, the books agree with the shelf.
+
+use pygmy_storage::model::{
+    BookStock, ChangeOrder, Command, Credit, LineName, OrderChange, Outcome, PlaceOrder,
+    RecordedSale, RefundAmounts, Rejection, StockChange, StockFact, StockReason,
+};
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+
+use crate::state_machine::{Machine, at, order, plain_order, put, sales, stock_policy};
+
+struct Week {
+    random: ChaCha8Rng,
+    store: Machine,
+    now_ms: u64,
+    shelf: u64,
+    /// The units that were stolen since the last count.
+    stolen: u64,
+    /// Orders of one unit that are to ship, and orders with a unit that can come back.
+    open: Vec<u64>,
+    delivered: Vec<u64>,
+    /// Reports that are still to send, those between search and entry, and those that are booked.
+    unsent: Vec<Command>,
+    searched: Vec<Command>,
+    booked: Vec<Command>,
+}
+
+impl Week {
+    fn run(&mut self, command: Command) -> Outcome {
+        self.now_ms += 1;
+        self.store.apply(&at(self.now_ms, command)).outcome
+    }
+
+    fn reference(&self) -> Option<String> {
+        Some(format!("at {}", self.now_ms))
+    }
+
+    fn stock(&mut self, change: StockChange, reason: StockReason) {
+        let mut sheet =
+            BookStock::new(reason, self.reference(), StockFact::new(Some(self.now_ms), true));
+        sheet.lines.insert(1, change);
+        self.unsent.push(Command::BookStock(sheet));
+    }
+
+    fn till(&mut self, units: u64, credit: Option<Box<Credit>>) {
+        self.unsent.push(Command::PlaceOrder(PlaceOrder {
+            reference: self.reference(),
+            recorded: Some(RecordedSale::HandedOver),
+            unique: Some(Default::default()),
+            happened_ms: Some(self.now_ms),
+            credit,
+            ..plain_order(&[(1, units)])
+        }));
+    }
+
+    /// Reports a change of an order later, or at once and without a time.
+    fn change(&mut self, id: u64, change: OrderChange) {
+        let mut request = ChangeOrder::new(id, None, change);
+        if self.random.random_bool(0.4) {
+            return assert!(matches!(
+                self.run(Command::ChangeOrder(request)),
+                Outcome::OrderChanged(_)
+            ));
+        }
+        (request.reference, request.is_unique, request.happened_ms) =
+            (self.reference(), true, Some(self.now_ms));
+        self.unsent.push(Command::ChangeOrder(request));
+    }
+
+    fn happen(&mut self) {
+        self.now_ms += 10;
+        let (units, refund) = (self.random.random_range(1..4u64), RefundAmounts::default());
+        let (has_units, lines) = (units <= self.shelf, vec![(LineName::Item(1), 1)]);
+        match self.random.random_range(0..12) {
+            0 | 1 => {
+                self.shelf += units;
+                self.stock(StockChange::Delta(units.cast_signed()), StockReason::Received);
+            }
+            2 | 3 if has_units => {
+                self.shelf -= units;
+                self.till(units, None);
+            }
+            4 => {
+                self.stolen = 0;
+                self.stock(StockChange::Set(self.shelf), StockReason::Count);
+            }
+            5 if has_units && units == 1 => {
+                (self.shelf, self.stolen) = (self.shelf - 1, self.stolen + 1)
+            }
+            5 if has_units => {
+                self.shelf -= 1;
+                self.stock(StockChange::Delta(-1), StockReason::Damaged);
+            }
+            6 | 7 if has_units => match self.run(order(&[(1, 1)])) {
+                Outcome::Ordered(id) if self.store.state().stock_policy().commits => {
+                    self.open.push(id)
+                }
+                Outcome::Ordered(id) => {
+                    self.shelf -= 1;
+                    self.delivered.push(id);
+                }
+                _ => {}
+            },
+            8 if !self.open.is_empty() => {
+                let id = self.open.remove(0);
+                self.shelf -= u64::from(has_units);
+                self.change(
+                    id,
+                    match has_units {
+                        true => OrderChange::RecordShipment { lines, reference: self.reference() },
+                        false => OrderChange::Cancel { refund, reason: None },
+                    },
+                );
+            }
+            9 if !self.delivered.is_empty() => {
+                let (id, restock) = (self.delivered.remove(0), units > 1);
+                self.shelf += u64::from(restock);
+                self.change(
+                    id,
+                    match units {
+                        3 => OrderChange::CancelUnits { lines, refund, reason: None },
+                        _ => OrderChange::Return { lines, restock, refund, reason: None },
+                    },
+                );
+            }
+            10 if units == 1 => {
+                let mut credit = Credit::default();
+                (credit.restock, credit.refund.cents, self.shelf) = (true, 90, self.shelf + 1);
+                self.till(1, Some(credit.into()));
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes a random report one step further.
+    fn report(&mut self) {
+        match self.random.random_range(0..5) {
+            0 | 1 if !self.unsent.is_empty() => {
+                let mut command =
+                    self.unsent.swap_remove(self.random.random_range(0..self.unsent.len()));
+                self.store.view().search_reference(&mut command).unwrap();
+                // Two attempts of one report may race.
+                self.searched.extend(vec![command; self.random.random_range(1..3)]);
+            }
+            2 | 3 if !self.searched.is_empty() => {
+                let command =
+                    self.searched.swap_remove(self.random.random_range(0..self.searched.len()));
+                let is_sale =
+                    matches!(&command, Command::PlaceOrder(sale) if sale.credit.is_none());
+                match self.run(command.clone()) {
+                    Outcome::Rejected(
+                        Rejection::AlreadyBooked(()) | Rejection::ReferenceTaken { .. },
+                    ) => return,
+                    Outcome::Rejected(reason) => panic!("{command:?}: {reason}"),
+                    Outcome::Ordered(id) if is_sale => self.delivered.push(id),
+                    _ => {}
+                }
+                self.booked.push(command);
+            }
+            _ => {}
+        }
+    }
+
+    fn settle(&mut self) {
+        while !(self.unsent.is_empty() && self.searched.is_empty()) {
+            self.report();
+        }
+        let item = self.store.state().item(1).unwrap();
+        assert_eq!(
+            (item.on_hand(), item.unbooked, item.committed()),
+            (self.shelf + self.stolen, 0, self.open.len() as u64)
+        );
+    }
+}
+
+#[test]
+fn books_agree_with_shelf_after_late_reports() {
+    for seed in 0..40 {
+        println!("seed {seed}");
+        let (open, delivered, unsent, searched, booked) = Default::default();
+        let (random, store) = (ChaCha8Rng::seed_from_u64(seed), Machine::latest());
+        let mut week = Week {
+            random,
+            store,
+            now_ms: 2000,
+            shelf: 5,
+            stolen: 0,
+            open,
+            delivered,
+            unsent,
+            searched,
+            booked,
+        };
+        week.run(put(1, 100, 5));
+        week.run(stock_policy(seed % 4 > 0));
+        for step in 1..=400 {
+            week.happen();
+            week.report();
+            week.report();
+            if seed < 4 && step % 200 == 115 {
+                week.store.age_orders();
+                week.store = week.store.restarted();
+            }
+            if step % 20 == 0 {
+                week.settle();
+            }
+        }
+        let total = sales::total(&week.store.view());
+        week.unsent = std::mem::take(&mut week.booked);
+        week.settle();
+        assert_eq!(sales::total(&week.store.view()), total);
+        week.store.assert_consistent();
+    }
+}
