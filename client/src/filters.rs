@@ -29,6 +29,8 @@ pub struct ItemFilter {
     pub available_below: Option<u64>,
     /// Only items that are for sale, or only the others.
     pub active: Option<bool>,
+    /// Only items at or below their reorder point, or only the others.
+    pub reorder: Option<bool>,
 }
 
 impl ItemFilter {

@@ -39,6 +39,11 @@ pub(super) const OPTIONAL_COLUMNS: &[Column] = &[
         |item| item.requires_shipping.into(),
         |row| Some(row.flags.requires_shipping?.into()),
     ),
+    (
+        "reorder_point",
+        |item| item.reorder_point.into(),
+        |row| Some(row.flags.reorder_point?.into()),
+    ),
 ];
 
 /// The fields of an item in an export. If any item uses a switch, each row has it.
@@ -50,6 +55,7 @@ pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
         track_stock: (!unused.contains(&"track_stock")).then_some(!item.is_untracked),
         customer_limit: Some(item.customer_limit).filter(|limit| *limit > 0),
         requires_shipping: item.requires_shipping,
+        reorder_point: item.reorder_point,
     }
 }
 
@@ -79,6 +85,7 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.track_stock = item.is_untracked.then_some(false);
     details.customer_limit = item.customer_limit;
     details.requires_shipping = item.requires_shipping;
+    details.reorder_point = item.reorder_point;
     details
 }
 
@@ -152,6 +159,7 @@ pub(super) fn patch(
         active: body.active,
         track_stock: body.track_stock,
         requires_shipping: None,
+        reorder_point: body.reorder_point.flatten(),
         customer_limit: body.customer_limit.map(Option::unwrap_or_default),
     };
     check_optional(&optional, &mut validator);
@@ -168,6 +176,7 @@ pub(super) fn patch(
     validator.finish()?;
     let mut flags = flags(&optional);
     flags.requires_shipping = body.requires_shipping;
+    flags.reorder_point = body.reorder_point;
     Ok(PatchItem {
         id: id.unwrap_or_default(),
         flags,
@@ -213,6 +222,7 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
 fn flags(fields: &OptionalFields) -> ItemFlags {
     let mut flags = ItemFlags::new(fields.active, fields.track_stock);
     flags.requires_shipping = fields.requires_shipping.map(Some);
+    flags.reorder_point = fields.reorder_point.map(Some);
     flags
 }
 
@@ -224,12 +234,14 @@ pub(super) fn check_optional(fields: &OptionalFields, validator: &mut Validator)
         active: _,
         track_stock: _,
         requires_shipping: _,
+        reorder_point,
     } = fields;
     if let Some(metadata) = metadata {
         validator.check_metadata(metadata, "/metadata");
     }
     check_amount(*backorder_limit, format_args!("/backorder_limit"), validator);
     check_amount(*customer_limit, format_args!("/customer_limit"), validator);
+    check_amount(*reorder_point, format_args!("/reorder_point"), validator);
 }
 
 /// The two names of the stock, as a command has them: `on_hand` only if it differs.

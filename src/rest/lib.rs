@@ -45,7 +45,7 @@ pub use self::{
     extract::parse_json_in_file,
     handlers::{
         export::write_items,
-        import::{ParsedItems, parse_items, parse_row},
+        import::{LateFields, ParsedItems, parse_items, parse_row},
     },
     interface::app,
     render::time,

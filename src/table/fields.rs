@@ -10,10 +10,6 @@ use crate::{amount::DecimalMark, cells::line_breaks, number, short};
 /// The topic of an item that has no category in a catalog of another program.
 pub const TOPIC_DEFAULT: &str = "Uncategorized";
 
-/// The note for a store that cannot keep `requires_shipping` yet.
-pub const SHIPPING_LEFT_OUT: &str = "requires_shipping was left out, because the feature level of \
-                                     the cluster is too low. Import the file after the upgrade.";
-
 /// The values of a row. A column that the table does not have is `None`, as is an empty number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ItemValues {
@@ -37,6 +33,7 @@ pub struct OptionalFields {
     pub track_stock: Option<bool>,
     pub customer_limit: Option<u64>,
     pub requires_shipping: Option<bool>,
+    pub reorder_point: Option<u64>,
 }
 
 /// A type of the API with all [`OptionalFields`]. It has them one by one, as it was released.
@@ -60,6 +57,7 @@ macro_rules! has_optional_fields {
                     track_stock: replace(&mut self.track_stock, new.track_stock),
                     customer_limit: replace(&mut self.customer_limit, new.customer_limit),
                     requires_shipping: replace(&mut self.requires_shipping, new.requires_shipping),
+                    reorder_point: replace(&mut self.reorder_point, new.reorder_point),
                 }
             }
         }
@@ -86,6 +84,7 @@ pub(crate) enum Field {
     TrackStock,
     CustomerLimit,
     RequiresShipping,
+    ReorderPoint,
 }
 
 /// What the cells of a column contain.
@@ -212,6 +211,7 @@ pub(crate) static COLUMNS: &[Column] = &[
     optional!(TrackStock, track_stock, Switch, switch, word),
     optional!(CustomerLimit, customer_limit, Count, count, digits),
     optional!(RequiresShipping, requires_shipping, Switch, switch, word),
+    optional!(ReorderPoint, reorder_point, Count, count, digits),
 ];
 
 impl Field {
@@ -374,7 +374,7 @@ mod tests {
     fn each_written_cell_reads_back() {
         let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
             "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true,
-            "customer_limit":5,"requires_shipping":true}"#;
+            "customer_limit":5,"requires_shipping":true,"reorder_point":0}"#;
         let item: ItemFileRow = serde_json::from_str(json).unwrap();
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {

@@ -54,10 +54,7 @@ use pygmy_client::api::ImportColumn;
 pub use self::{
     amount::DecimalMark,
     columns::{ColumnMap, STOCK_COMMANDS},
-    fields::{
-        HasOptionalFields, ItemColumns, ItemValues, OptionalFields, SHIPPING_LEFT_OUT,
-        TOPIC_DEFAULT,
-    },
+    fields::{HasOptionalFields, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT},
     json::locate_error,
     reader::{Reader, Step},
     sample::{Sample, open, open_shared},

@@ -44,6 +44,10 @@ pub struct ItemFileRow {
     /// Whether sold units need a shipment. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires_shipping: Option<bool>,
+    /// It is to be reordered at this many available units, or fewer.
+    /// Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder_point: Option<u64>,
 }
 
 /// The result of `POST /v1/import`.
@@ -89,8 +93,8 @@ pub struct ImportReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency_decimals: Option<u8>,
     /// The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`,
-    /// `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or
-    /// `table` for any other. Later versions may add names.
+    /// `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `loyverse`, `wix`,
+    /// `etsy`, `ebay`, `vendure`, or `table` for any other. Later versions may add names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
     /// The columns of a table, in its order.
@@ -187,6 +191,9 @@ pub struct PreviewRow {
     /// Whether sold units need a shipment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires_shipping: Option<bool>,
+    /// It is to be reordered at this many available units, or fewer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder_point: Option<u64>,
 }
 
 /// The problem of a refused row of an import.

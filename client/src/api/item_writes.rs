@@ -92,6 +92,11 @@ pub struct PutItemBody {
     /// Whether sold units need a shipment. Without it, an item that is replaced keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires_shipping: Option<bool>,
+    /// It is to be reordered at this many available units, or fewer.
+    /// Without it, or with null, an item that is replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub reorder_point: Option<u64>,
 }
 
 impl PutItemBody {
@@ -115,6 +120,7 @@ impl PutItemBody {
             active: None,
             track_stock: None,
             requires_shipping: None,
+            reorder_point: None,
             on_hand: None,
             committed: Computed,
             customer_limit: None,
@@ -149,6 +155,12 @@ impl PutItemBody {
     #[must_use]
     pub fn customer_limit(self, units: u64) -> Self {
         Self { customer_limit: Some(units), ..self }
+    }
+
+    /// Sets the reorder point.
+    #[must_use]
+    pub fn reorder_point(self, units: u64) -> Self {
+        Self { reorder_point: Some(units), ..self }
     }
 }
 
@@ -215,6 +227,10 @@ pub struct NewItemBody {
     /// Whether sold units need a shipment. Without it, that follows `track_stock`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires_shipping: Option<bool>,
+    /// It is to be reordered at this many available units, or fewer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub reorder_point: Option<u64>,
 }
 
 impl NewItemBody {
@@ -233,6 +249,7 @@ impl NewItemBody {
             active: None,
             track_stock: None,
             requires_shipping: None,
+            reorder_point: None,
             customer_limit: None,
         }
     }
@@ -265,6 +282,12 @@ impl NewItemBody {
     #[must_use]
     pub fn customer_limit(self, units: u64) -> Self {
         Self { customer_limit: Some(units), ..self }
+    }
+
+    /// Sets the reorder point.
+    #[must_use]
+    pub fn reorder_point(self, units: u64) -> Self {
+        Self { reorder_point: Some(units), ..self }
     }
 }
 
@@ -370,6 +393,13 @@ pub struct PatchItemBody {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<bool>))]
     pub requires_shipping: Option<Option<bool>>,
+    /// It is to be reordered at this many available units, or fewer; null removes that.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
+    )]
+    pub reorder_point: Option<Option<u64>>,
 }
 
 impl PatchItemBody {
@@ -395,5 +425,11 @@ impl PatchItemBody {
     #[must_use]
     pub fn customer_limit(self, units: u64) -> Self {
         Self { customer_limit: Some(Some(units)), ..self }
+    }
+
+    /// Sets the reorder point, or removes it with `None`.
+    #[must_use]
+    pub fn reorder_point(self, units: Option<u64>) -> Self {
+        Self { reorder_point: Some(units), ..self }
     }
 }

@@ -61,6 +61,9 @@ pub struct ItemDetails {
     /// Whether sold units need a shipment. Missing if that follows `track_stock`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requires_shipping: Option<bool>,
+    /// It is to be reordered at this many available units, or fewer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reorder_point: Option<u64>,
 }
 
 /// `GET /v1/topics`.

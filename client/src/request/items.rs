@@ -25,6 +25,7 @@ requests! {
             .query("sku", filter.sku.as_ref())
             .query("available_below", filter.available_below)
             .query("active", filter.active)
+            .query("reorder", filter.reorder)
     }
 
     /// Reads an item.

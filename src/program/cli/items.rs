@@ -31,7 +31,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     };
     let mut filter = ItemFilter::from(query);
     (filter.sku, filter.available_below) = (args.sku, args.available_below);
-    filter.active = args.active;
+    (filter.active, filter.reorder) = (args.active, args.reorder.then_some(true));
     let client = args.reading.remote.client()?;
     let page = client.items_details(&filter).await?;
     if args.reading.json {

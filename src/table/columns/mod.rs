@@ -39,24 +39,19 @@ const NO_COLUMN: &str = "(none)";
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ColumnMap {
     pairs: Map<Field>,
-    /// A field that the store does not have yet, so that its name means nothing.
-    unknown: Option<Field>,
+    /// The fields that the store does not have yet, so that their names mean nothing.
+    unknown: Vec<Field>,
 }
 
 impl ColumnMap {
     /// Parses pairs such as `Artikel=title,Notes=`. A column without a field is left out.
     pub fn parse(text: &str) -> Result<Self, String> {
-        Map::parse(text).map(|pairs| Self { pairs, unknown: None })
+        Map::parse(text).map(|pairs| Self { pairs, unknown: Vec::new() })
     }
 
-    /// Treats `requires_shipping` like any unknown column, for a store without that field.
-    pub fn ignore_shipping(&mut self) {
-        self.unknown = Some(Field::RequiresShipping);
-    }
-
-    /// Whether [`ColumnMap::ignore_shipping`] was called.
-    pub fn ignores_shipping(&self) -> bool {
-        self.unknown == Some(Field::RequiresShipping)
+    /// Treats the columns of these fields like unknown ones, for a store without the fields.
+    pub fn ignore<'a>(&mut self, fields: impl Iterator<Item = &'a str>) {
+        self.unknown.extend(fields.filter_map(Field::parse));
     }
 }
 
@@ -151,7 +146,7 @@ impl Columns {
         ColumnMap { pairs: map, unknown }: &ColumnMap,
     ) -> Result<Self, Refusal> {
         let names: Vec<&str> = cells.iter().map(|cell| cell.text.trim()).collect();
-        let read = |map: &Map<Field>| Self::with_questions(&names, rows, map, *unknown);
+        let read = |map: &Map<Field>| Self::with_questions(&names, rows, map, unknown);
         let (columns, questions) = read(map);
         if questions.is_empty() {
             return Ok(columns);
@@ -165,10 +160,10 @@ impl Columns {
         names: &[&str],
         rows: &FirstRows,
         map: &Map<Field>,
-        unknown: Option<Field>,
+        unknown: &[Field],
     ) -> (Self, Vec<Question>) {
         let folded: Vec<String> = names.iter().map(|name| folded(name)).collect();
-        let field = |name| Field::parse(name).filter(|field| Some(*field) != unknown);
+        let field = |name| Field::parse(name).filter(|field| !unknown.contains(field));
         let is_own = names.iter().all(|name| name.is_empty() || field(name).is_some());
         let profile = Profile::of(is_own, &folded);
         let column = |(at, name): (usize, &&str)| TableColumn::new(name, at, rows, profile, map);
@@ -182,7 +177,7 @@ impl Columns {
         questions.extend(columns.assign(unknown));
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
-            questions.extend(columns.misspellings());
+            questions.extend(columns.misspellings(unknown));
         }
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.missing_fields());
@@ -205,7 +200,7 @@ impl Columns {
     }
 
     /// Finds the column of each field, and returns the questions about the unclear ones.
-    fn assign(&mut self, unknown: Option<Field>) -> Vec<Question> {
+    fn assign(&mut self, unknown: &[Field]) -> Vec<Question> {
         let mut questions = Vec::new();
         // The stock is that of all locations, unless the client names its columns.
         if self.feeding("/stock").any(|column| column.is_mapped) {
@@ -218,9 +213,12 @@ impl Columns {
                 (only.field, only.role) = (only.derived.take(), None);
             }
         }
+        // Otherwise `Low stock` would be offered as the stock.
+        let mut fields: Vec<_> = COLUMNS.iter().map(|column| column.field).collect();
+        fields.sort_by_key(|field| *field != Field::ReorderPoint);
         // The price in cents is found with the price.
-        for field in COLUMNS.iter().map(|column| column.field) {
-            if field != Field::PriceCents && Some(field) != unknown {
+        for field in fields {
+            if field != Field::PriceCents && !unknown.contains(&field) {
                 questions.extend(self.assign_field(field).err());
             }
         }
@@ -310,6 +308,14 @@ impl Columns {
             candidates.extend(rivals);
             // Delivered units are added to the stock, and must not replace it.
             candidates.retain(|(at, _)| Units::of(&self.all[*at].name) != Some(Units::Delivered));
+        }
+        if field == Field::ReorderPoint {
+            // A column for each location, or one with yes and no, is no reason to refuse a catalog.
+            let is_only = candidates.len() == 1;
+            candidates.retain(|(at, _)| {
+                let TableColumn { bare, values, .. } = &self.all[*at];
+                names::own_field(bare).is_some() || is_only && *values != Values::Words
+            });
         }
         // The values settle what the names leave unclear.
         if candidates.len() > 1 || !is_clear {

@@ -28,7 +28,7 @@ const fn certain(field: Field, certain: &'static str) -> Names {
 }
 
 /// The fields that have more names than [`own_field`] knows.
-pub(super) const NAMES: [Names; 7] = [
+pub(super) const NAMES: [Names; 8] = [
     certain(Field::Id, "id itemnumber"),
     Names {
         usual: "productcode itemcode articlenumber customlabelsku",
@@ -68,6 +68,7 @@ pub(super) const NAMES: [Names; 7] = [
         doubtful: "lager menge anzahl quantite cantidad aantal",
         hints: "stock qty quantit bestand lager menge voorraad cantidad inventor",
     },
+    certain(Field::ReorderPoint, "reorderat reorderlevel lowstock"),
 ];
 
 /// They mean the title in a catalog. A price list or a delivery note has them only for its reader.

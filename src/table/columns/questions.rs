@@ -116,9 +116,10 @@ impl Columns {
     }
 
     /// Asks about the columns that look like misspelled fields, whose values would be lost.
-    pub(super) fn misspellings(&self) -> impl Iterator<Item = Question> {
+    pub(super) fn misspellings(&self, ignored: &[Field]) -> impl Iterator<Item = Question> {
         self.unknown().filter(|_| self.profile.origin != Origin::Shop).filter_map(|column| {
-            let field = misspelled(&column.bare).find(|field| !self.has(field.column().pointer))?;
+            let field = misspelled(&column.bare)
+                .find(|field| !ignored.contains(field) && !self.has(field.column().pointer))?;
             Some(self.which(&[(column, field)], field))
         })
     }

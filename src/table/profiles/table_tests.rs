@@ -107,6 +107,22 @@ fn loyverse_sells_uncounted_items() {
 }
 
 #[test]
+fn only_clear_column_has_reorder_point() {
+    let till = "Handle,SKU,Name,Category,Sold by weight,Price [A],Low stock [A]";
+    for (file, expected) in [
+        ("SKU,Reorder at\nA,0", Some(0)),
+        ("SKU,Low stock\nA,3", Some(3)),
+        ("SKU,Stock,Low stock\nA,3,yes", None),
+        (&format!("{till}\ntea,1,Tea,Drinks,N,2.50,2"), Some(2)),
+        (&format!("{till},Low stock [B]\ntea,1,Tea,Drinks,N,2.50,2,4"), None),
+    ] {
+        let row = crate::open(file.as_bytes(), options()).unwrap().next().unwrap().unwrap();
+        let Ok(Content::Item(item)) = row.content else { panic!("{file}") };
+        assert_eq!(item.optional.reorder_point, expected, "{file}");
+    }
+}
+
+#[test]
 fn vendure_variants_get_name_and_category() {
     let file = "name,facets,optionGroups,optionValues,sku,price,taxCategory,stockOnHand\n\
                 Apron,brand:B|category:Kitchen,size|color,S|Red,S,18.00,standard,4\n\

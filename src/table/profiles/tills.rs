@@ -57,7 +57,11 @@ pub(super) const LOYVERSE: Profile = Profile {
         (Role::Tracked, Some(Field::TrackStock), "trackstock seguirelinventario"),
         (Role::Published, Some(Field::Active), "availableforsale* disponiblesparalaventa*"),
     ],
-    fields: &[(Field::Sku, "ref"), (Field::Price, "price* defaultprice precio*")],
+    fields: &[
+        (Field::Sku, "ref"),
+        (Field::Price, "price* defaultprice precio*"),
+        (Field::ReorderPoint, "lowstock*"),
+    ],
     inherits: true,
     keep: |_, _| {},
     complete: complete_loyverse,

@@ -27,6 +27,13 @@ fn parse_sort(text: &str) -> Result<String, String> {
     }
 }
 
+/// A number, or its removal. clap would take a nested `Option` for a flag without a value.
+type Removable = Option<u64>;
+
+fn parse_removable(text: &str) -> Result<Removable, std::num::ParseIntError> {
+    (!text.is_empty()).then(|| text.parse()).transpose()
+}
+
 /// File formats.
 const FORMATS: [&str; 2] = ["csv", "ndjson"];
 
@@ -59,6 +66,9 @@ pub(in crate::cli) struct Items {
     /// Only items with fewer available units
     #[arg(long, value_name = "UNITS", value_parser = value_parser!(u64).range(1..=AMOUNT_MAX))]
     pub(in crate::cli) available_below: Option<u64>,
+    /// Only items at or below their reorder point
+    #[arg(long)]
+    pub(in crate::cli) reorder: bool,
     /// Sort by id, title, price or updated; a leading - reverses the order
     #[arg(long, default_value = "id", allow_hyphen_values = true)]
     #[arg(value_parser = parse_sort)]
@@ -143,16 +153,28 @@ pub(in crate::cli) struct OptionalFlags {
     /// The most units that one customer may have in orders and reservations; 0 for no limit
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) customer_limit: Option<u64>,
+    /// List it in `pygmy items --reorder` at this many available units, or fewer
+    #[arg(long, value_name = "UNITS")]
+    reorder_point: Option<u64>,
     #[command(flatten)]
     switches: Switches,
 }
 
 impl From<OptionalFlags> for OptionalFields {
     fn from(flags: OptionalFlags) -> Self {
-        let OptionalFlags { metadata, backorder_limit, customer_limit, switches } = flags;
+        let OptionalFlags { metadata, backorder_limit, customer_limit, reorder_point, switches } =
+            flags;
         let Switches { active, track_stock, requires_shipping } = switches;
         let metadata = (!metadata.is_empty()).then(|| metadata.into_iter().collect());
-        Self { metadata, backorder_limit, active, track_stock, customer_limit, requires_shipping }
+        Self {
+            metadata,
+            backorder_limit,
+            active,
+            track_stock,
+            customer_limit,
+            requires_shipping,
+            reorder_point,
+        }
     }
 }
 
@@ -237,7 +259,7 @@ pub(in crate::cli) struct CreateItem {
     required = true,
     args = [
         "title", "topic", "price", "sku", "metadata", "backorder_limit", "active", "track_stock",
-        "customer_limit", "requires_shipping",
+        "customer_limit", "requires_shipping", "reorder_point",
     ]
 )]
 pub(in crate::cli) struct PatchItem {
@@ -264,6 +286,9 @@ pub(in crate::cli) struct PatchItem {
     /// The most units that one customer may have; 0 removes the limit and its counts
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) customer_limit: Option<u64>,
+    /// The available units at which it is to be reordered; an empty string removes them
+    #[arg(long, value_name = "UNITS", value_parser = parse_removable)]
+    reorder_point: Option<Removable>,
     #[command(flatten)]
     pub(in crate::cli) switches: Switches,
     /// Only change the item if it has this version
@@ -285,6 +310,7 @@ impl PatchItem {
         patch.customer_limit = self.customer_limit.map(Some);
         (patch.active, patch.track_stock) = (self.switches.active, self.switches.track_stock);
         patch.requires_shipping = self.switches.requires_shipping.map(Some);
+        patch.reorder_point = self.reorder_point;
         patch
     }
 }

@@ -161,6 +161,7 @@ Exits with 1 if an order was not placed.")]
     /// List or search items
     #[command(after_help = "Examples:
   pygmy items --topic GraduateSchool --limit 20
+  pygmy items --reorder
   pygmy items --q 'distr sys' --in-stock --sort -price")]
     Items(Items),
     /// Show items with all their fields
@@ -376,10 +377,11 @@ accepts are read. The whole file is checked first.")]
 A table has a header line with the columns id,title,topic,price,stock,sku in any order. The price is
 an amount like 19.99; price_cents in its place has cents. Stock, and either id or sku, are optional.
 A table without titles or prices, such as sku,price, changes existing items only.
-The exports of Shopify, WooCommerce, Magento, Square, Lightspeed, Wix and Etsy are recognized by
-their header. Other tables can have the usual names in English, German, French, Spanish and Dutch;
-about unclear ones it asks, with the --map to add. Files can be CSV as any spreadsheet saves it,
-xlsx, JSON with an object on each line or in an array, and packed with gzip.
+The exports of Shopify, WooCommerce, Magento, Square, Lightspeed, Loyverse, Wix, Etsy, eBay and
+Vendure are recognized by their header. Other tables can have the usual names in English, German,
+French, Spanish and Dutch; about unclear ones it asks, with the --map to add. Files can be CSV as
+any spreadsheet saves it, xlsx, JSON with an object on each line or in an array, and packed with
+gzip. For a delivery use `pygmy receive`, and for a count `pygmy count`.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
 it with the flags from its message: then no row is stored twice.")]
     Import(Import),

@@ -16,8 +16,8 @@ use std::{
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
-use pygmy_rest::parse_row;
-use pygmy_storage::disk::level::SHIPPING_FLAGS;
+use pygmy_rest::{LateFields, parse_row};
+use pygmy_storage::disk::Level;
 use pygmy_table::{
     ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal,
     amount::{DECIMALS, DECIMALS_DEFAULT},
@@ -74,8 +74,7 @@ struct Catalog {
     options: Options,
     /// The number of items.
     total: usize,
-    /// Whether an item has `requires_shipping`, and the store gets it.
-    has_shipping: bool,
+    late: LateFields,
     /// How the file was read, as far as that is no matter of course.
     notes: Vec<String>,
 }
@@ -85,11 +84,11 @@ impl Catalog {
     fn items(&self) -> impl Iterator<Item = (u64, PutItemBody)> + use<> {
         // The check has read the same bytes without an error.
         let mut reader = pygmy_table::open_shared(self.file.clone(), self.options.clone()).ok();
-        let has_shipping = self.has_shipping;
+        let mut late = self.late.clone();
         iter::from_fn(move || {
             let reader = reader.as_mut()?;
             let mut values = parse_row(reader.next().ok()??, reader).ok()?;
-            values.optional.requires_shipping.take_if(|_| !has_shipping);
+            late.remove(&mut values.optional);
             Some((values.id?, values.into_body()?))
         })
     }
@@ -109,11 +108,9 @@ pub(in crate::cli) async fn store(
     let money = amounts::currency(client).await?;
     file.options.currency = money.currency;
     let mut catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
-    if catalog.has_shipping
-        && client.execute(GetCluster::new()).await?.level < SHIPPING_FLAGS.number()
-    {
-        catalog.has_shipping = false;
-        catalog.notes.push(pygmy_table::SHIPPING_LEFT_OUT.to_owned());
+    if !catalog.late.notes().is_empty() {
+        catalog.late.level = Some(Level::new(client.execute(GetCluster::new()).await?.level));
+        catalog.notes.extend(catalog.late.notes());
     }
     let Catalog { total, notes, .. } = &catalog;
     let progress = ProgressBar::new(*total as u64);
@@ -193,7 +190,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
     let mut check = Check::default();
     let notes =
         pygmy_table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
-    let Check { numbers, problems, has_more_problems, lacks_columns, has_shipping } = check;
+    let Check { numbers, problems, has_more_problems, lacks_columns, late } = check;
     if lacks_columns {
         return Err(CommandError::usage(format!(
             "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; pygmy \
@@ -217,13 +214,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
              an item on each further line"
         )));
     }
-    Ok(Catalog {
-        file,
-        options,
-        total: numbers.len(),
-        has_shipping,
-        notes: notes.unwrap_or_default(),
-    })
+    Ok(Catalog { file, options, total: numbers.len(), late, notes: notes.unwrap_or_default() })
 }
 
 /// What the check of a catalog has found.
@@ -231,7 +222,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
 struct Check {
     /// The numbers of the valid items.
     numbers: BTreeSet<u64>,
-    has_shipping: bool,
+    late: LateFields,
     /// The first problems, with their lines.
     problems: Vec<(u64, String)>,
     has_more_problems: bool,
@@ -262,8 +253,8 @@ impl Check {
             Ok(ItemValues { id: None, .. }) => {
                 Some("has no item number; pygmy import needs none".to_owned())
             }
-            Ok(values @ ItemValues { id: Some(id), .. }) => {
-                self.has_shipping |= values.optional.requires_shipping.is_some();
+            Ok(mut values @ ItemValues { id: Some(id), .. }) => {
+                self.late.remove(&mut values.optional);
                 self.lacks_columns |= values.into_body().is_none();
                 (!self.numbers.insert(id)).then(|| format!("item {id} is not unique"))
             }

@@ -55,6 +55,11 @@ fn units(units: impl Into<Option<u64>>) -> String {
     units.into().filter(|units| *units > 0).map(|units| units.to_string()).unwrap_or_default()
 }
 
+/// A value; an empty cell for none.
+pub(in crate::cli) fn cell(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
 fn switch(is_on: Option<bool>) -> String {
     is_on.map_or("", |is_on| if is_on { "yes" } else { "no" }).to_owned()
 }
@@ -77,6 +82,7 @@ pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
         ("active", &|item| switch(item.active)),
         ("track stock", &|item| switch(item.track_stock)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
+        ("#reorder point", &|item| cell(item.reorder_point)),
     ];
     table_of(items, always, optional)
 }
@@ -106,6 +112,7 @@ pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String
         ("track stock", &|item| switch(item.track_stock)),
         ("metadata", &|item| entries(&item.metadata)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
+        ("#reorder point", &|item| cell(item.reorder_point)),
     ];
     table_of(items, always, optional)
 }
@@ -118,23 +125,23 @@ fn entries(metadata: &Metadata) -> String {
 
 /// A table of rows of an import, as they would be stored.
 pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> String {
-    let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
     let price = |cents| money(cents, currency_decimals);
     let always: &[Column<'_, PreviewRow>] = &[
-        ("#item", &|row| number(row.id)),
+        ("#item", &|row| cell(row.id)),
         ("title", &|row| row.title.clone().unwrap_or_default()),
         ("topic", &|row| row.topic.clone().unwrap_or_default()),
         ("#price", &|row| row.price_cents.map(price).unwrap_or_default()),
-        ("#stock", &|row| number(row.stock)),
+        ("#stock", &|row| cell(row.stock)),
         ("sku", &|row| row.sku.clone().unwrap_or_default()),
     ];
     let optional: &[Column<'_, PreviewRow>] = &[
-        ("#backorder limit", &|row| number(row.backorder_limit)),
+        ("#backorder limit", &|row| cell(row.backorder_limit)),
         ("metadata", &|row| row.metadata.as_ref().map(entries).unwrap_or_default()),
         ("active", &|row| switch(row.active)),
         ("track stock", &|row| switch(row.track_stock)),
-        ("#customer limit", &|row| number(row.customer_limit)),
+        ("#customer limit", &|row| cell(row.customer_limit)),
         ("requires shipping", &|row| switch(row.requires_shipping)),
+        ("#reorder point", &|row| cell(row.reorder_point)),
     ];
     table_of(rows, always, optional)
 }

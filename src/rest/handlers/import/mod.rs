@@ -11,6 +11,7 @@
 
 mod changes;
 mod counts;
+mod late_fields;
 mod parameters;
 mod read;
 mod repeats;
@@ -34,12 +35,13 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::level::{SHIPPING_FLAGS, STOCK_AND_MONEY},
+    disk::level::STOCK_AND_MONEY,
     model::{Currency, ImportStock, PutItemsRow},
 };
 use pygmy_table::{HeaderReport, ItemColumns, STOCK_COMMANDS};
 use tokio::sync::mpsc;
 
+pub use self::late_fields::LateFields;
 pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
@@ -193,9 +195,8 @@ async fn run(
     options.table.currency_decimals = Currency::decimals_of(currency);
     options.table.currency = currency.map(|currency| currency.as_str().to_owned());
     let has_switches = current.view.state.level() >= STOCK_AND_MONEY;
-    if current.view.state.level() < SHIPPING_FLAGS {
-        options.table.map.ignore_shipping();
-    }
+    options.late.level = Some(current.view.state.level());
+    options.table.map.ignore(options.late.names());
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
@@ -222,7 +223,7 @@ async fn run(
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();
     let (file, written) = tokio::join!(
-        read::read(&options, length, &mut body, groups, Arc::clone(&permit)),
+        read::read(&options, length, &mut body, groups, Some(Arc::clone(&permit))),
         writer.write_all(&mut queue, &mut progress)
     );
     if let Err(error) = written.and(file.result) {

@@ -12,6 +12,7 @@ use pygmy_http::{
 use pygmy_storage::model::{ImportStock, LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
 
+use super::LateFields;
 use crate::{extract::Params, node_api::Api};
 
 /// The media type of NDJSON.
@@ -35,6 +36,7 @@ pub(super) struct Options {
     pub(super) dry_run: bool,
     /// Items that have changed after this index keep their stock.
     pub(super) unchanged_since: Option<LogIndex>,
+    pub(super) late: LateFields,
 }
 
 pub(super) fn options(
@@ -71,7 +73,7 @@ pub(super) fn options(
     }
     let plain = pygmy_table::Options::new(is_json, bytes_max, IMPORT_ROW_BYTES_MAX);
     let table = pygmy_table::Options { encoding, decimal, map, ..plain };
-    Ok(Options { table, stock, dry_run, unchanged_since })
+    Ok(Options { table, stock, dry_run, unchanged_since, late: LateFields::default() })
 }
 
 /// `map`: the fields of columns with other names.

@@ -6,12 +6,15 @@ use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::model::{ImportStock, Metadata, PutItemsRow};
-use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, SHIPPING_LEFT_OUT, Sample, Step};
+use pygmy_storage::{
+    disk::Level,
+    model::{ImportStock, Metadata, PutItemsRow},
+};
+use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
-    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems,
+    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, LateFields, Problems,
     parameters::{Options, too_large},
     rows,
 };
@@ -37,41 +40,25 @@ pub(super) async fn read(
     length: Option<u64>,
     body: &mut BodyDataStream,
     groups: mpsc::Sender<Vec<EntryRows>>,
-    permit: Arc<OwnedSemaphorePermit>,
-) -> File {
-    let preview_max = if options.dry_run { IMPORT_PREVIEW_ROWS } else { 0 };
-    let sets_stock = options.stock == ImportStock::Set;
-    read_table(options.table.clone(), sets_stock, preview_max, length, body, groups, Some(permit))
-        .await
-}
-
-async fn read_table(
-    options: pygmy_table::Options,
-    sets_stock: bool,
-    preview_max: usize,
-    length: Option<u64>,
-    body: &mut BodyDataStream,
-    groups: mpsc::Sender<Vec<EntryRows>>,
     permit: Option<Arc<OwnedSemaphorePermit>>,
 ) -> File {
-    let bytes_max = options.bytes_max;
+    let bytes_max = options.table.bytes_max;
     let mut parser = Parser {
         body,
         bytes_left: bytes_max,
         bytes_max,
-        sets_stock,
-        ignores_shipping: options.map.ignores_shipping(),
-        has_dropped_shipping: false,
+        sets_stock: options.stock == ImportStock::Set,
+        late: options.late.clone(),
         count: 0,
         problems: Problems::default(),
         header: HeaderReport::default(),
         preview: Vec::new(),
-        preview_max,
+        preview_max: if options.dry_run { IMPORT_PREVIEW_ROWS } else { 0 },
         notes: Vec::new(),
         entries: vec![EntryRows::default()],
         groups,
     };
-    let result = parser.read(Sample::new(options, length), permit).await;
+    let result = parser.read(Sample::new(options.table.clone(), length), permit).await;
     let Parser { count: rows, problems, header, notes, preview, .. } = parser;
     File { rows, problems, header, notes, preview, result }
 }
@@ -93,7 +80,14 @@ pub struct ParsedItems {
 /// Parses a body like an import, without writing anything.
 #[doc(hidden)]
 pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
-    let options = pygmy_table::Options::new(!is_csv, u64::MAX, IMPORT_ROW_BYTES_MAX);
+    let mut options = Options {
+        table: pygmy_table::Options::new(!is_csv, u64::MAX, IMPORT_ROW_BYTES_MAX),
+        stock: ImportStock::OnlyNew,
+        dry_run: false,
+        unchanged_since: None,
+        late: LateFields::default(),
+    };
+    options.late.level = Some(Level::LATEST);
     let (groups, mut queue) = mpsc::channel::<Vec<EntryRows>>(1);
     let mut body = body.into_data_stream();
     let collect = async {
@@ -104,8 +98,7 @@ pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
         }
         entries
     };
-    let (file, entries) =
-        tokio::join!(read_table(options, false, 0, None, &mut body, groups, None), collect);
+    let (file, entries) = tokio::join!(read(&options, None, &mut body, groups, None), collect);
     let refusal = file.result.err().map(|error| error.to_problem().detail);
     ParsedItems { entries, problems: file.problems.reported, notes: file.notes, refusal }
 }
@@ -117,9 +110,7 @@ struct Parser<'a> {
     bytes_max: u64,
     /// Whether the rows replace the stock of existing items.
     sets_stock: bool,
-    /// Whether the store lacks `requires_shipping`, which profiles and JSON set without a column.
-    ignores_shipping: bool,
-    has_dropped_shipping: bool,
+    late: LateFields,
     /// The number of rows so far.
     count: u64,
     problems: Problems,
@@ -159,7 +150,7 @@ impl Parser<'_> {
             self.add_rows(&mut file).await?;
         }
         (self.header, self.notes) = (file.header(), file.notes());
-        self.notes.extend(self.has_dropped_shipping.then(|| SHIPPING_LEFT_OUT.to_owned()));
+        self.notes.extend(self.late.notes());
         self.send().await;
         Ok(())
     }
@@ -210,9 +201,7 @@ impl Parser<'_> {
 
     /// Adds a row to the last entry, or to a new one if that is full.
     fn add(&mut self, line: u64, mut values: ItemValues, has_foreign_number: bool) {
-        if self.ignores_shipping {
-            self.has_dropped_shipping |= values.optional.requires_shipping.take().is_some();
-        }
+        self.late.remove(&mut values.optional);
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone().into());
         }
