@@ -17,7 +17,7 @@ use reqwest::{
 };
 
 use crate::{
-    Client, ClientError, Failure, add_query,
+    Client, ClientError, Failure, SourceFilter, add_query,
     api::{ImportReport, Problem, WriteOutcome, header},
     attempts::without_assurance,
     decode, is_key,
@@ -165,6 +165,9 @@ pub struct ExportFile {
     pub time_zone: Option<String>,
     /// For a table for spreadsheets: the mark before decimals, `point` or `comma`.
     pub spreadsheet_decimal: Option<String>,
+    /// Only the orders or rows of an actor or a channel.
+    pub source: SourceFilter,
+    pub(crate) by: Option<String>,
 }
 
 impl ExportFile {
@@ -177,12 +180,30 @@ impl ExportFile {
     pub fn ledger() -> Self {
         Self { what: "ledger", ..Exported::Orders.into() }
     }
+
+    /// All sold units and their money as exact CSV, by any of `item`, `channel` and `day`.
+    pub fn sales(by: &[&str]) -> Self {
+        Self {
+            what: "sales",
+            by: (!by.is_empty()).then(|| by.join(",")),
+            ..Exported::Orders.into()
+        }
+    }
 }
 
 impl From<Exported> for ExportFile {
     fn from(what: Exported) -> Self {
         let (what, format) = (what.as_str(), FileFormat::Csv);
-        Self { what, format, from: None, to: None, time_zone: None, spreadsheet_decimal: None }
+        Self {
+            what,
+            format,
+            from: None,
+            to: None,
+            time_zone: None,
+            spreadsheet_decimal: None,
+            source: SourceFilter::default(),
+            by: None,
+        }
     }
 }
 
@@ -273,6 +294,9 @@ impl Client {
         add_query(&mut url, "from", options.from.as_ref());
         add_query(&mut url, "to", options.to.as_ref());
         add_query(&mut url, "time_zone", options.time_zone.as_ref());
+        add_query(&mut url, "actor", options.source.actor.as_ref());
+        add_query(&mut url, "channel", options.source.channel.as_ref());
+        add_query(&mut url, "by", options.by.as_ref());
         let response = self.download(url, format.media_type()).await?;
         Ok(self.chunks(response))
     }

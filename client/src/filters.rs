@@ -95,6 +95,8 @@ pub struct OrderFilter {
     pub customer_contains: Option<String>,
     /// The time zone of dates, such as `Europe/Berlin`. `None` means UTC.
     pub time_zone: Option<String>,
+    /// Only those of an actor or a channel.
+    pub source: SourceFilter,
 }
 
 impl OrderFilter {
@@ -140,6 +142,8 @@ pub struct ReservationFilter {
     pub reference: Option<String>,
     /// Only reservations that have lost units, or only the others.
     pub short: Option<bool>,
+    /// Only those of an actor or a channel.
+    pub source: SourceFilter,
 }
 
 impl From<ReservationQuery> for ReservationFilter {
@@ -158,4 +162,14 @@ pub struct ChangeQuery {
     pub kinds: Vec<String>,
     /// Rows of the page, 1 to 1000; 100 by default. All changes of one log index are on one page.
     pub limit: Option<usize>,
+}
+
+/// Selects records by the token that has written them, and by their sales channel.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SourceFilter {
+    /// Only those of the token with this name.
+    pub actor: Option<String>,
+    /// Only those of this channel.
+    pub channel: Option<String>,
 }

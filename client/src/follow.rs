@@ -11,14 +11,14 @@ use std::{
 
 use flate2::write::GzDecoder;
 use futures_util::{
-    StreamExt,
+    StreamExt, TryStreamExt,
     stream::{self, BoxStream, Stream},
 };
 use reqwest::Url;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 
 use crate::{
-    Client, add_query,
+    Client, SourceFilter, add_query,
     api::{Change, ChangeDetails, Problem, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
@@ -101,6 +101,20 @@ impl FollowDetails {
     /// returned every change up to it: it moves after the last change of an index.
     pub fn position(&self) -> Option<u64> {
         self.position
+    }
+
+    /// Skips the changes of other actors and channels. The position still moves past them.
+    #[must_use]
+    pub fn source(self, source: &SourceFilter) -> Self {
+        let SourceFilter { actor, channel } = source.clone();
+        let events = self.events.map_ok(move |(index, mut changes)| {
+            changes.retain(|change| {
+                (actor.is_none() || actor == change.actor)
+                    && (channel.is_none() || channel == change.channel)
+            });
+            (index, changes)
+        });
+        Self { events: events.boxed(), ..self }
     }
 }
 

@@ -91,7 +91,7 @@ pub use self::{
     files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
     filters::{
         ChangeQuery, ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery,
-        ReservationFilter, ReservationQuery,
+        ReservationFilter, ReservationQuery, SourceFilter,
     },
     follow::{Follow, FollowDetails},
     readiness::Readiness,

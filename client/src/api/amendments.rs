@@ -432,3 +432,20 @@ pub struct NewReturn {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
 }
+
+impl NewReturn {
+    /// A return of these units for this amount.
+    pub fn new(
+        lines: impl IntoIterator<Item = LineUnits>,
+        restock: bool,
+        refund_cents: u64,
+    ) -> Self {
+        Self { lines: lines.into_iter().collect(), restock, refund_cents, ..Self::default() }
+    }
+
+    /// Sets the tax in the refund.
+    #[must_use]
+    pub fn tax_cents(self, cents: u64) -> Self {
+        Self { tax_cents: Some(cents), ..self }
+    }
+}

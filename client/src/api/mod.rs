@@ -11,6 +11,7 @@ mod cluster;
 mod cluster_settings;
 mod confirmations;
 mod customers;
+mod facts;
 mod files;
 mod item_writes;
 mod items;

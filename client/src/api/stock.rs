@@ -41,6 +41,18 @@ pub struct ChangeStockBody {
     pub happened_at: Option<String>,
 }
 
+impl ChangeStockBody {
+    /// A change that adds units, or removes them if they are negative.
+    pub fn delta(units: i64, reason: impl Into<String>) -> Self {
+        Self { delta: Some(units), reason: reason.into(), ..Self::default() }
+    }
+
+    /// A count that has found these units on hand.
+    pub fn count(units: u64) -> Self {
+        Self { set: Some(units), reason: "count".to_owned(), ..Self::default() }
+    }
+}
+
 /// `GET /v1/items/{id}/ledger`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = LedgerPage))]

@@ -71,6 +71,11 @@ pub struct StockSheetLine {
 }
 
 impl StockSheetLine {
+    /// Units of the item with a number.
+    pub fn of_item(item: u64, quantity: u64) -> Self {
+        Self { item: Some(item), quantity, ..Self::default() }
+    }
+
     /// Units of the item with a SKU.
     pub fn of_sku(sku: impl Into<String>, quantity: u64) -> Self {
         Self { sku: Some(sku.into()), quantity, ..Self::default() }
@@ -114,7 +119,8 @@ pub struct StockReportLine {
     pub title: String,
     /// The delivered or counted units.
     pub quantity: u64,
-    /// `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units.
+    /// `booked`; `already_booked` with this reference; or `before_count`, if a later count has
+    /// seen these units.
     pub status: String,
     /// The units that this request has added, or removed if negative.
     pub difference: i64,

@@ -3,7 +3,7 @@
 use reqwest::Method;
 
 use super::{Parts, Request};
-use crate::{ChangeQuery, api::ChangeDetailsPage};
+use crate::{ChangeQuery, SourceFilter, api::ChangeDetailsPage};
 
 requests! {
     /// Reads a page of changes.
@@ -13,5 +13,12 @@ requests! {
             .query("after", query.after)
             .query("kinds", (!query.kinds.is_empty()).then(|| query.kinds.join(",")))
             .query("limit", query.limit)
+    }
+}
+
+impl ListChanges<'_> {
+    /// The same request for the changes of an actor or a channel.
+    pub fn source(self, source: &SourceFilter) -> impl Request<Reply = ChangeDetailsPage> + use<> {
+        self.into_parts().source(source)
     }
 }

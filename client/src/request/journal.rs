@@ -1,9 +1,12 @@
-//! Requests for the journal.
+//! Requests for the journal and the report of sales.
 
 use reqwest::Method;
 
 use super::{Parts, Request};
-use crate::api::{JournalDays, JournalPage};
+use crate::{
+    SourceFilter,
+    api::{JournalDays, JournalPage, SalesReport},
+};
 
 requests! {
     /// Reads a page of the journal.
@@ -15,9 +18,15 @@ requests! {
     ListJournalDays<'a>(filter: &'a JournalFilter) -> JournalDays {
         Parts::new(Method::GET, &["journal", "days"]).journal(filter)
     }
+
+    /// Reads a page of sold units and their money, by any of `item`, `channel` and `day`.
+    GetSales<'a>(filter: &'a JournalFilter, by: &'a [&'a str]) -> SalesReport {
+        let by = (!by.is_empty()).then(|| by.join(","));
+        Parts::new(Method::GET, &["sales"]).journal(filter).query("by", by)
+    }
 }
 
-/// A period of the journal, and a page of it.
+/// A period of the journal or the sales, and a page of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JournalFilter {
@@ -31,6 +40,8 @@ pub struct JournalFilter {
     pub limit: Option<usize>,
     /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
+    /// Only those of an actor or a channel.
+    pub source: SourceFilter,
 }
 
 impl<T> Parts<T> {
@@ -40,5 +51,6 @@ impl<T> Parts<T> {
             .query("time_zone", filter.time_zone.as_ref())
             .query("limit", filter.limit)
             .query("cursor", filter.cursor.as_ref())
+            .source(&filter.source)
     }
 }

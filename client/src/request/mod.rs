@@ -34,16 +34,21 @@ pub use self::{
         CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics, SetItem,
         UpdateItem, UpdateItemOfSku,
     },
-    journal::{JournalFilter, ListJournal, ListJournalDays},
+    journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, EraseOrder, Refund, Return, Ship, Unship},
-    orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
+    orders::{
+        CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder,
+        ReturnWithoutOrder,
+    },
     past_orders::ImportOrders,
     policy::{GetCurrency, GetPolicy, GetStockPolicy, PutStockPolicy, SetCurrency, SetPolicy},
     reservations::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },
-    stock::{ChangeStockOfItem, ChangeStockOfSku, ListLedger},
+    stock::{
+        AdjustStock, BookStock, ChangeStockOfItem, ChangeStockOfSku, ListLedger, ListLedgerDetails,
+    },
     tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };
 pub use crate::request_error::RequestError;

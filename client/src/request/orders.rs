@@ -42,6 +42,11 @@ requests! {
         Parts::new(Method::POST, &["orders", &id.to_string(), "return"]).body(returned)
     }
 
+    /// Records a return whose sale is unknown. It becomes an order with a total of 0.
+    ReturnWithoutOrder<'a>(returned: &'a api::NewReturn) -> OrderDetails {
+        Parts::new(Method::POST, &["returns"]).body(returned)
+    }
+
     /// Reads an order.
     GetOrder(id: u64) -> OrderDetails { Parts::new(Method::GET, &["orders", &id.to_string()]) }
 
@@ -57,6 +62,7 @@ requests! {
             fulfillment,
             customer_contains,
             time_zone,
+            source,
         } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
@@ -73,5 +79,6 @@ requests! {
             .query("customer_contains", customer_contains.as_ref())
             .query("time_zone", time_zone.as_ref())
             .query("sort", newest_first.then_some("-id"))
+            .source(source)
     }
 }

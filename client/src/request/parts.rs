@@ -8,7 +8,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::Request;
 use crate::{
-    Client, Precondition,
+    Client, Precondition, SourceFilter,
     api::header,
     send::{Call, Reply},
 };
@@ -66,6 +66,10 @@ impl<T> Parts<T> {
     pub(super) fn query(mut self, name: &'static str, value: Option<impl ToString>) -> Self {
         self.query.extend(value.map(|value| (name, value.to_string())));
         self
+    }
+
+    pub(super) fn source(self, SourceFilter { actor, channel }: &SourceFilter) -> Self {
+        self.query("actor", actor.as_ref()).query("channel", channel.as_ref())
     }
 
     pub(crate) fn body(self, body: &impl Serialize) -> Self {

@@ -40,7 +40,7 @@ requests! {
 
     /// Reads a page of reservations, in the order of their numbers.
     ListReservations<'a>(filter: &'a ReservationFilter) -> ReservationDetailsPage {
-        let ReservationFilter { query, customer, reference, short } = filter;
+        let ReservationFilter { query, customer, reference, short, source } = filter;
         Parts::new(Method::GET, &["reservations"])
             .query("status", query.status.as_ref())
             .query("limit", query.limit)
@@ -48,6 +48,7 @@ requests! {
             .query("customer", customer.as_ref())
             .query("reference", reference.as_ref())
             .query("short", *short)
+            .source(source)
     }
 }
 

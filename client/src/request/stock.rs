@@ -1,11 +1,14 @@
-//! Requests for the stock of an item.
+//! Requests for the stock of items.
 
 use reqwest::Method;
 
 use super::{Parts, Request};
 use crate::{
-    LedgerQuery,
-    api::{ChangeStock, ItemDetails, LedgerPage},
+    LedgerQuery, SourceFilter,
+    api::{
+        ChangeStock, ChangeStockBody, ItemDetails, LedgerDetailsPage, LedgerPage, StockReport,
+        StockSheet,
+    },
 };
 
 requests! {
@@ -25,5 +28,77 @@ requests! {
         Parts::new(Method::GET, &["items", &id.to_string(), "ledger"])
             .query("limit", query.limit)
             .query("cursor", query.cursor.as_ref())
+    }
+
+    /// [`ListLedger`] with all fields and filters.
+    ListLedgerDetails<'a>(
+        id: u64, query: &'a LedgerQuery, source: &'a SourceFilter
+    ) -> LedgerDetailsPage {
+        Parts::like(ListLedger::new(id, query)).source(source)
+    }
+}
+
+/// [`ChangeStockOfItem`] and [`ChangeStockOfSku`] with all fields.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct AdjustStock<'a> {
+    collection: &'static str,
+    name: String,
+    change: &'a ChangeStockBody,
+}
+
+impl<'a> AdjustStock<'a> {
+    /// A request for the item with a number.
+    pub fn of_item(id: u64, change: &'a ChangeStockBody) -> Self {
+        Self { collection: "items", name: id.to_string(), change }
+    }
+
+    /// A request for the item that has a SKU when the change is applied.
+    pub fn of_sku(sku: impl Into<String>, change: &'a ChangeStockBody) -> Self {
+        Self { collection: "skus", name: sku.into(), change }
+    }
+}
+
+impl Request for AdjustStock<'_> {
+    type Reply = ItemDetails;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        Parts::new(Method::POST, &[self.collection, &self.name, "stock"]).body(self.change)
+    }
+}
+
+/// Books a delivery or a count: all lines or none, and each item once for the reference.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct BookStock<'a> {
+    collection: &'static str,
+    sheet: &'a StockSheet,
+    dry_run: bool,
+}
+
+impl<'a> BookStock<'a> {
+    /// A request that adds the units to the stock.
+    pub fn delivery(sheet: &'a StockSheet) -> Self {
+        Self { collection: "deliveries", sheet, dry_run: false }
+    }
+
+    /// A request that sets the units on hand, and keeps the movements after `happened_at`.
+    pub fn count(sheet: &'a StockSheet) -> Self {
+        Self { collection: "counts", sheet, dry_run: false }
+    }
+
+    /// With `true` the store reports the effect, and changes nothing.
+    #[must_use]
+    pub fn dry_run(self, dry_run: bool) -> Self {
+        Self { dry_run, ..self }
+    }
+}
+
+impl Request for BookStock<'_> {
+    type Reply = StockReport;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        let parts = Parts::new(Method::POST, &[self.collection]);
+        parts.query("dry_run", self.dry_run.then_some(true)).body(self.sheet)
     }
 }

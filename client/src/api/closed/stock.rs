@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::api::{ChangeStockBody, LedgerDetailsPage, LedgerRowDetails};
+
 /// `POST /v1/items/{id}/stock`: either `delta` or `set`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -65,4 +67,23 @@ pub struct LedgerRow {
     pub index: u64,
     /// Log time of the change, RFC 3339 UTC.
     pub at: String,
+}
+
+impl From<ChangeStock> for ChangeStockBody {
+    fn from(ChangeStock { delta, set, reason, reference }: ChangeStock) -> Self {
+        Self { delta, set, reason, reference, ..Self::default() }
+    }
+}
+
+impl From<LedgerDetailsPage> for LedgerPage {
+    fn from(LedgerDetailsPage { rows, next_cursor }: LedgerDetailsPage) -> Self {
+        Self { rows: rows.into_iter().map(Into::into).collect(), next_cursor }
+    }
+}
+
+impl From<LedgerRowDetails> for LedgerRow {
+    fn from(row: LedgerRowDetails) -> Self {
+        let LedgerRowDetails { delta, reason, reference, order, reservation, index, at, .. } = row;
+        Self { delta, reason, reference, order, reservation, index, at }
+    }
 }
