@@ -303,7 +303,7 @@ fn switch(value: Value<'_>) -> Result<Option<bool>, String> {
 }
 
 /// The state of a switch, or an empty cell.
-pub(crate) fn parse_switch(text: &str) -> Result<Option<bool>, String> {
+pub fn parse_switch(text: &str) -> Result<Option<bool>, String> {
     match text.to_ascii_lowercase().as_str() {
         "" => Ok(None),
         "true" | "yes" | "y" | "1" => Ok(Some(true)),

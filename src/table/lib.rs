@@ -54,7 +54,9 @@ use pygmy_client::api::ImportColumn;
 pub use self::{
     amount::DecimalMark,
     columns::{ColumnMap, STOCK_COMMANDS},
-    fields::{HasOptionalFields, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT},
+    fields::{
+        HasOptionalFields, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT, parse_switch,
+    },
     json::locate_error,
     reader::{Reader, Step},
     sample::{Sample, open, open_shared},

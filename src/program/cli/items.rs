@@ -215,23 +215,15 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
         ));
     }
     let write = PendingWrite::new(&args.writing)?;
-    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
-    let change = api::ChangeStock {
-        delta: args.delta,
-        set: args.set,
-        reason: args.reason,
-        reference: args.reference,
+    let mut change = api::ChangeStockBody::default();
+    (change.delta, change.set, change.reason) = (args.delta, args.set, args.reason);
+    (change.reference, change.unique_reference, change.happened_at) = args.fact.into_fields();
+    let adjust = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
+        ItemName::Number(number) => request::AdjustStock::of_item(number, &change),
+        ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, &change),
     };
-    let item = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
-        ItemName::Number(number) => {
-            let changed = write.client.change_stock_details(number, &change, condition, &write.key);
-            write.finish(changed.await)?
-        }
-        ItemName::Sku(sku) => {
-            write.execute_if(args.if_version, request::ChangeStockOfSku::new(&sku, &change)).await?
-        }
-    };
+    let item = write.execute_if(args.if_version, adjust).await?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
@@ -239,7 +231,8 @@ pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> 
     let Page { limit, cursor } = args.page;
     let query = LedgerQuery { limit: Some(limit.into()), cursor };
     let client = args.reading.remote.client()?;
-    let page = client.ledger(named_items::number(&client, &args.item).await?, &query).await?;
+    let (number, source) = (named_items::number(&client, &args.item).await?, args.source.into());
+    let page = client.execute(request::ListLedgerDetails::new(number, &query, &source)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }

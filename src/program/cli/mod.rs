@@ -33,15 +33,15 @@ use tokio::{
 
 pub use self::args::Cli;
 use self::{
-    args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand},
+    args::{ClusterCommand, Command, FlagNames, MaintenanceCommand, PolicyCommand},
     check::{backup, bench, restore, verify, wait},
     cluster::{
         certs, cluster_settings, join, machines, members, policy, relay, rolling_restart, serve,
         tokens, watch,
     },
-    files::{changes, load, order_history, restore_prices},
+    files::{changes, load, order_history, restore_prices, stock_sheets},
     local::shop::{Pipe, Shop, Terminal},
-    orders::{amend, batch, journal},
+    orders::{amend, batch, journal, sales},
     personal_data::{erase, purge},
     prepare::pending_write,
     text::printable::printable,
@@ -248,7 +248,9 @@ fn execute_boxed(command: Command) -> BoxFuture<'static, Result<CommandOutput, C
 }
 
 async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
-    pending_write::around(Box::pin(dispatch(command))).await
+    let flags = FlagNames::of(&command);
+    let result = pending_write::around(Box::pin(dispatch(command))).await;
+    result.map_err(|error| CommandError { message: flags.apply(&error.message), ..error })
 }
 
 async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
@@ -276,6 +278,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Unship(args) => amend::unship(args).await,
         Command::Refund(args) => amend::refund(args).await,
         Command::Journal(args) => journal::journal(args).await,
+        Command::Sales(args) => sales::sales(args).await,
         Command::Return(args) => amend::return_units(args).await,
         Command::PatchOrder(args) => amend::patch_order(args).await,
         Command::EraseCustomer(args) => erase::customer(args).await,
@@ -292,6 +295,8 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Changes(args) => changes::changes(args).await,
         Command::PutItem(args) => items::put_item(args).await,
         Command::Stock(args) => items::stock(args).await,
+        Command::Receive(args) => stock_sheets::receive(args).await,
+        Command::Count(args) => stock_sheets::count(args).await,
         Command::CreateItem(args) => items::create_item(args).await,
         Command::PatchItem(args) => items::patch_item(args).await,
         Command::DeleteItem(args) => items::delete_item(args).await,

@@ -25,7 +25,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
-    wanted.separate_lines = separate_lines;
+    (wanted.separate_lines, wanted.channel) = (separate_lines, args.sales.channel);
     let held = write.send(request::Reserve::new(&wanted)).await;
     // The store's message names all refused lines.
     let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
@@ -78,7 +78,7 @@ pub(super) async fn reservations(args: Reservations) -> Result<CommandOutput, Co
     let query = ReservationQuery { status: args.status, limit: Some(limit.into()), cursor };
     let mut filter = ReservationFilter::from(query);
     (filter.customer, filter.reference) = (args.customer, args.reference);
-    filter.short = args.short.then_some(true);
+    (filter.short, filter.source) = (args.short.then_some(true), args.source.into());
     let page = args.reading.remote.client()?.execute(ListReservations::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));

@@ -8,8 +8,9 @@ use pygmy_table::{DecimalMark, OptionalFields};
 
 use super::{
     Page, Reading, Remote, Writing,
+    facts::{Fact, Source},
     item_name::{ITEM_HELP, ItemName},
-    values::{parse_entry, parse_entry_change, parse_local_time},
+    values::{GROUPINGS, parse_entry, parse_entry_change, parse_local_time},
 };
 use crate::{
     api::{AMOUNT_MAX, PatchItemBody},
@@ -103,6 +104,8 @@ pub(in crate::cli) struct ReadItem {
 pub(in crate::cli) struct Ledger {
     #[arg(help = ITEM_HELP)]
     pub(in crate::cli) item: ItemName,
+    #[command(flatten)]
+    pub(in crate::cli) source: Source,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]
@@ -219,9 +222,8 @@ pub(in crate::cli) struct Stock {
     #[arg(long, default_value = "received", value_parser = REASONS)]
     #[arg(default_value_if("set", clap::builder::ArgPredicate::IsPresent, "count"))]
     pub(in crate::cli) reason: String,
-    /// Your reference, stored in the ledger
-    #[arg(long)]
-    pub(in crate::cli) reference: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) fact: Fact,
     /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
@@ -374,9 +376,10 @@ pub(in crate::cli) struct Import {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Export {
     /// Data to export
-    #[arg(long, default_value = "items", value_parser = ["items", "orders", "journal", "ledger"])]
+    #[arg(long, default_value = "items")]
+    #[arg(value_parser = ["items", "orders", "journal", "ledger", "sales"])]
     pub(in crate::cli) what: String,
-    /// Only orders or rows of journal or ledger from this time; a date means its first moment
+    /// Only orders or rows from this time; a date means its first moment
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
     /// Only those before this time
@@ -385,6 +388,11 @@ pub(in crate::cli) struct Export {
     /// Time zone of dates, for example Europe/Berlin [default: UTC]
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) source: Source,
+    /// Groups of the sales, separated by commas [default: item]
+    #[arg(long, value_delimiter = ',', value_parser = GROUPINGS)]
+    pub(in crate::cli) by: Vec<String>,
     /// File format [default: by the name of the file, else csv]
     #[arg(long, value_parser = FORMATS)]
     pub(in crate::cli) format: Option<String>,

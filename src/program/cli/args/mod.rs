@@ -2,6 +2,8 @@
 
 mod catalog;
 mod cluster_settings;
+mod facts;
+mod flag_names;
 mod item_name;
 mod join;
 mod local;
@@ -12,6 +14,7 @@ mod orders;
 mod overview;
 mod prices;
 mod relay;
+mod stock_sheets;
 mod target;
 mod tls;
 mod tokens;
@@ -27,6 +30,8 @@ pub(super) use self::{
         PutItem, ReadItem, Search, Stock,
     },
     cluster_settings::Settings,
+    facts::parse_happened_at,
+    flag_names::FlagNames,
     item_name::ItemName,
     join::{Init, Invitation, JoinCommand, MachineFlags, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
@@ -39,10 +44,11 @@ pub(super) use self::{
     order_history::ImportOrders,
     orders::{
         Amounts, Buy, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal, OrderBatch,
-        Orders, Release, ReplaceLines, Reservations, Reserve,
+        Orders, Release, ReplaceLines, Reservations, Reserve, Sales,
     },
     prices::RestorePrices,
     relay::Relay,
+    stock_sheets::{Count, Receive, Sheet},
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -144,6 +150,7 @@ The first start writes the configuration files. A later one starts the missing p
   pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
   pygmy buy 5:2 5 --separate-lines --line-price 1=0 --line-tax 0=1.40
   pygmy buy sku:RR-1 --already-sold --handed-over --reference till-17 --unique-reference
+  pygmy buy 5 --already-sold --channel town --happened-at '2026-12-18 09:30'
 If the command is repeated with the same key, the order is still placed only once.")]
     Buy(Buy),
     /// Place a batch of orders
@@ -154,8 +161,9 @@ If the command is repeated with the same key, the order is still placed only onc
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
-A CSV file has the columns item or sku, and optionally quantity, customer and reference; rows with
-the same reference are one order. Without --atomic, a large file is sent in several requests.
+A CSV file has the columns item or sku, and optionally quantity, customer, reference, channel,
+happened_at, already_sold, handed_over and unique_reference; rows with the same reference are one
+order. Without --atomic, a large file is sent in several requests.
 Exits with 1 if an order was not placed.")]
     OrderBatch(OrderBatch),
     /// List or search items
@@ -219,6 +227,13 @@ The store pays nothing itself. All refunds of an order together are at most its 
   pygmy journal --days --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
 Refunds are negative. Rows are only added, so the sums of a past day never change.")]
     Journal(Journal),
+    /// Show the sold units and their money by item, channel or day
+    #[command(after_help = "Examples:
+  pygmy sales --from 2025-01-20 --to 2025-01-27
+  pygmy sales --by channel,day --time-zone Europe/Berlin
+Each sale and refund counts at the time at which it has happened. The totals include all pages.
+`pygmy export --what sales` writes all rows as CSV.")]
+    Sales(Sales),
     /// Cancel an order or a part of it, and return the unshipped units to stock
     #[command(after_help = "Examples:
   pygmy cancel 1
@@ -231,6 +246,7 @@ Exits with 1 if the order is already cancelled, or completely shipped.")]
   pygmy return 1 5
   pygmy return 1 sku:RR-1:2 --line 3
   pygmy return 1 5:2 7 --damaged --refund 5.00 --reason 'torn cover'
+  pygmy return --without-order sku:RR-1 --refund 12.50 --reference till-18 --unique-reference
 An order can have several returns. Exits with 1 if more units are returned than were sold.")]
     Return(Return),
     /// Change the label, metadata, customer or reference of an order
@@ -318,6 +334,23 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
   pygmy stock sku:RR-1 --delta -1 --reason damaged
   pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
+    /// Add the units of a delivery to the stock, from a file
+    #[command(after_help = "Examples:
+  pygmy receive delivery.csv --dry-run
+  pygmy receive delivery.csv --reference DN-4711
+  pygmy receive note.xlsx --reference DN-4712 --map 'Code=sku,Shipped=quantity'
+The file is a table with SKUs and quantities, or a scanner's list of SKUs. Rows of one SKU add up.
+Only the stock changes, and an unknown SKU or a doubtful column stops the whole file. Each item is
+booked once for the reference, so you can repeat an interrupted command.")]
+    Receive(Receive),
+    /// Set the units on hand to those that were counted, from a file
+    #[command(after_help = "Examples:
+  pygmy count shelf.csv --dry-run
+  pygmy count shelf.csv --happened-at '2026-12-18 09:30' --reference december
+The file is read as by `pygmy receive`; items that it does not name keep their stock. Sales and
+deliveries since the counting are kept only with --happened-at. Count sold, unshipped units only if
+the policy has `commit_until_shipped`. The same command changes nothing a second time.")]
+    Count(Count),
     /// Create an item; the store assigns its number
     #[command(after_help = "Example:
   pygmy create-item --title 'Raft in Rhymes' --topic Misc --price 12.50 --stock 40")]
@@ -401,7 +434,7 @@ continues an interrupted one. Invalid orders are shown and skipped; then it exit
 Only prices change, and the shop sells meanwhile. `pygmy prices 5` shows when a price has changed.
 Exits with 1 if the price history of an item is too short, and names it.")]
     RestorePrices(RestorePrices),
-    /// Write all items, all orders, the journal or the stock ledger to a file
+    /// Write all items, all orders, the journal, the ledger or the sales to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv
   pygmy export --what orders --format ndjson | head
@@ -409,6 +442,7 @@ Exits with 1 if the price history of an item is too short, and names it.")]
   pygmy export --what orders --for spreadsheet --decimal comma -o orders.csv
   pygmy export --what journal --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
   pygmy export --what ledger --from 2025-01-01 --to 2025-02-01 -o movements.csv
+  pygmy export --what sales --by item,channel --from 2025-01-01 -o sales.csv
 The export shows the store at one point in time. Exported items can be imported again. An existing
 file is replaced once the new one is complete. A table for spreadsheets has amounts in place of
 cents, and ' before texts that a spreadsheet would change, such as 00042. Its columns can be added
@@ -532,6 +566,8 @@ pub(super) struct Changes {
     /// Only changes of these kinds, for example item,order [default: all]
     #[arg(long, value_delimiter = ',')]
     pub(super) kinds: Vec<String>,
+    #[command(flatten)]
+    pub(super) source: facts::Source,
     /// Wait for new changes and print them
     #[arg(long)]
     pub(super) follow: bool,

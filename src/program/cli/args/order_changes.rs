@@ -3,6 +3,7 @@
 use clap::Args;
 
 use super::{
+    facts::Fact,
     item_name::{LINES_HELP, parse_position_units, parse_sku_units, parse_units},
     orders::Conditional,
     values::parse_entry_change,
@@ -29,6 +30,8 @@ pub(in crate::cli) struct Cancel {
     /// Reason, stored with the order
     #[arg(long)]
     pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) fact: Fact,
     #[command(flatten)]
     pub(in crate::cli) writing: Conditional,
 }
@@ -84,9 +87,8 @@ pub(in crate::cli) struct Ship {
     pub(in crate::cli) number: u64,
     #[command(flatten)]
     pub(in crate::cli) units: Units,
-    /// Your reference, for example a tracking number
-    #[arg(long)]
-    pub(in crate::cli) reference: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) fact: Fact,
     /// The parcel has left: also accept units that wait for stock
     #[arg(long)]
     pub(in crate::cli) already_shipped: bool,
@@ -121,9 +123,8 @@ pub(in crate::cli) struct Refund {
     /// Pay back the shipping, with its tax
     #[arg(long)]
     pub(in crate::cli) shipping: bool,
-    /// Your reference, for example the number of the refund at the payment provider
-    #[arg(long)]
-    pub(in crate::cli) reference: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) fact: Fact,
     /// Tax in the refund [default: the share of the order's tax]
     #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
     pub(in crate::cli) tax: Option<TypedAmount>,
@@ -135,10 +136,24 @@ pub(in crate::cli) struct Refund {
 }
 
 #[derive(Debug, Args)]
-#[group(id = "returned", multiple = true, required = true, args = ["items", "sku", "line"])]
+#[group(
+    id = "returned",
+    multiple = true,
+    required = true,
+    args = ["items", "sku", "line", "without_order"]
+)]
 pub(in crate::cli) struct Return {
     /// Number of the order
-    pub(in crate::cli) number: u64,
+    #[arg(required_unless_present = "without_order")]
+    pub(in crate::cli) number: Option<u64>,
+    /// Take these items back without a receipt, in place of an order's. Needs --refund
+    #[arg(long, value_name = "ITEM[:QUANTITY]", num_args = 1.., value_parser = parse_units)]
+    #[arg(requires = "refund")]
+    #[arg(conflicts_with_all = ["number", "sku", "line", "reason", "if_version"])]
+    pub(in crate::cli) without_order: Vec<LineUnits>,
+    /// Sales channel of a return without an order [default: that of the token]
+    #[arg(long, value_name = "NAME", conflicts_with = "number")]
+    pub(in crate::cli) channel: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) units: Units,
     /// Write the units off as damaged, instead of returning them to the stock
@@ -153,6 +168,8 @@ pub(in crate::cli) struct Return {
     /// Reason, stored with the order
     #[arg(long)]
     pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) fact: Fact,
     #[command(flatten)]
     pub(in crate::cli) writing: Conditional,
 }

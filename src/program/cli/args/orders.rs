@@ -7,12 +7,14 @@ use pygmy_storage::model::{OrderStatus, ReservationStatus};
 
 use super::{
     Page, Reading, Writing,
+    facts::{FactTime, SalesChannel, Source},
     item_name::{ItemName, LINES_HELP, parse_line},
-    values::{parse_entry, parse_local_time},
+    values::{GROUPINGS, parse_entry, parse_local_time},
 };
 use crate::{
     api::{NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT},
     cli::text::amounts::TypedAmount,
+    client::request::JournalFilter,
 };
 
 #[derive(Debug, Args)]
@@ -43,6 +45,10 @@ pub(in crate::cli) struct Buy {
     pub(in crate::cli) separate_lines: bool,
     #[command(flatten)]
     pub(in crate::cli) report: SaleReport,
+    #[command(flatten)]
+    pub(in crate::cli) time: FactTime,
+    #[command(flatten)]
+    pub(in crate::cli) sales: SalesChannel,
     #[command(flatten)]
     pub(in crate::cli) amounts: Amounts,
     #[command(flatten)]
@@ -156,6 +162,8 @@ pub(in crate::cli) struct OrderBatch {
     #[command(flatten)]
     pub(in crate::cli) report: SaleReport,
     #[command(flatten)]
+    pub(in crate::cli) sales: SalesChannel,
+    #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
@@ -208,6 +216,26 @@ pub(in crate::cli) struct Journal {
     /// Show the sums of each day in place of the rows
     #[arg(long)]
     pub(in crate::cli) days: bool,
+    #[command(flatten)]
+    pub(in crate::cli) rows: BookRows,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Sales {
+    /// Groups, separated by commas
+    #[arg(long, value_delimiter = ',', default_value = "item", value_parser = GROUPINGS)]
+    pub(in crate::cli) by: Vec<String>,
+    #[command(flatten)]
+    pub(in crate::cli) rows: BookRows,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+/// A part of the journal or of the sales.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct BookRows {
     /// Only rows at or after this time; a date means its first moment
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
@@ -218,9 +246,19 @@ pub(in crate::cli) struct Journal {
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) page: Page,
+    pub(in crate::cli) source: Source,
     #[command(flatten)]
-    pub(in crate::cli) reading: Reading,
+    pub(in crate::cli) page: Page,
+}
+
+impl From<BookRows> for JournalFilter {
+    fn from(BookRows { from, to, time_zone, source, page }: BookRows) -> Self {
+        let mut filter = Self::default();
+        (filter.from, filter.to, filter.time_zone) = (from, to, time_zone);
+        (filter.limit, filter.cursor) = (Some(page.limit.into()), page.cursor);
+        filter.source = source.into();
+        filter
+    }
 }
 
 #[derive(Debug, Args)]
@@ -296,6 +334,8 @@ pub(in crate::cli) struct Reserve {
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
     pub(in crate::cli) metadata: Vec<(String, String)>,
     #[command(flatten)]
+    pub(in crate::cli) sales: SalesChannel,
+    #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
@@ -341,6 +381,8 @@ pub(in crate::cli) struct Orders {
     #[arg(long)]
     pub(in crate::cli) newest: bool,
     #[command(flatten)]
+    pub(in crate::cli) source: Source,
+    #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
@@ -360,6 +402,8 @@ pub(in crate::cli) struct Reservations {
     /// Only reservations with this status
     #[arg(long, value_parser = ReservationStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) source: Source,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]

@@ -45,15 +45,20 @@ pub(in crate::cli) enum TokenCommand {
     #[command(after_help = "Examples:
   pygmy token create ops --scope admin --config node1.toml > ops.token
   pygmy token create web --scope checkout --token-file ops.token
+  pygmy token create till-1 --scope channel --channel town --token-file ops.token
   pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
 The secret is shown only once.")]
     Create {
         /// A unique name, for the audit log
         name: String,
         /// Permissions, separated by commas: read, order, stock, admin; or the narrow ones catalog,
-        /// checkout, monitoring, backup
+        /// checkout, monitoring, backup, channel
         #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
         scope: Vec<Scope>,
+        /// Sales channel of its orders and reservations. With the scope channel, it sees and
+        /// changes no others; with other scopes, this is only a label
+        #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
+        channel: Option<String>,
         /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]
         #[arg(long, value_name = "DURATION", value_parser = parse_lifetime)]
         expires_in: Option<u64>,
@@ -85,8 +90,10 @@ pub(in crate::cli) struct Admin {
 }
 
 fn parse_scope(text: &str) -> Result<Scope, &'static str> {
-    Scope::parse(text)
-        .ok_or("the scopes are read, order, stock, admin, catalog, checkout, monitoring and backup")
+    Scope::parse(text).ok_or(
+        "the scopes are read, order, stock, admin, catalog, checkout, monitoring, backup and \
+         channel",
+    )
 }
 
 /// Parses a number with a unit into seconds.

@@ -3,6 +3,9 @@
 use jiff::Timestamp;
 use pygmy_rest::timestamp;
 
+/// What a report of sales can be grouped by.
+pub(super) const GROUPINGS: [&str; 3] = ["item", "channel", "day"];
+
 /// Parses `colour=red`.
 pub(super) fn parse_entry(text: &str) -> Result<(String, String), String> {
     match parse_entry_change(text)? {

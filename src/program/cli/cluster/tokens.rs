@@ -5,7 +5,7 @@ use pygmy_raft::credentials::SecretProof;
 
 use super::serve;
 use crate::{
-    api::CreateToken,
+    api::{CreateToken, Scope},
     cli::{
         CommandError, CommandOutput, Exit, admin_error,
         args::{Admin, TokenCommand},
@@ -17,9 +17,9 @@ use crate::{
 
 pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
     match command {
-        TokenCommand::Create { name, scope, expires_in, mut admin } => {
+        TokenCommand::Create { name, scope, channel, expires_in, mut admin } => {
             let mut new = CreateToken::new(name, scope);
-            new.ttl_seconds = expires_in;
+            (new.ttl_seconds, new.channel) = (expires_in, channel);
             let created = client(&mut admin)?.create_token(&new).await;
             let created = created.map_err(admin_error)?;
             if admin.reading.json {
@@ -35,11 +35,19 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             }
             let rows = all.tokens.into_iter().map(|token| {
                 let scopes = token.scopes.iter().chain(&token.narrow_scopes);
+                let scopes = scopes.chain(token.channel_only.then_some(&Scope::Channel));
                 let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
                 let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
-                vec![token.name, scopes.join(", "), token.created_at, expires]
+                vec![
+                    token.name,
+                    scopes.join(", "),
+                    token.created_at,
+                    expires,
+                    show::cell(token.channel),
+                ]
             });
-            Ok(CommandOutput::ok(show::table(&["token", "scopes", "created", "expires"], rows)))
+            let headings = ["token", "scopes", "created", "expires"];
+            Ok(CommandOutput::ok(show::sparse_table(&headings, &["channel"], rows)))
         }
         TokenCommand::Revoke { name, mut admin } => {
             client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;

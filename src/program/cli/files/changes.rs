@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use crate::{
     api::{ChangeDetails, ChangeDetailsPage, PAGE_LIMIT_MAX},
     cli::{CommandError, CommandOutput, Exit, args::Changes, print, text::show},
-    client::{ChangeQuery, Client, ClientError},
+    client::{ChangeQuery, Client, ClientError, SourceFilter, request::ListChanges},
 };
 
 /// The factor by which the search for the last changes reaches further back.
@@ -15,27 +15,28 @@ const RANGE_GROWTH: u64 = 8;
 
 pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let json = args.reading.json;
+    let (json, source) = (args.reading.json, SourceFilter::from(args.source));
     if !args.follow {
         let Changes { after, kinds, limit, .. } = args;
         let query = ChangeQuery { after, kinds, limit: Some(limit.into()) };
-        let mut page = client.changes_details(&query).await?;
+        let mut page = client.execute(ListChanges::new(&query).source(&source)).await?;
         if json {
             return Ok(CommandOutput::json(&page, Exit::Ok));
         }
         if after.is_none() {
-            page = last_changes(&client, query, page.next_after).await?;
+            page = last_changes(&client, query, &source, page.next_after).await?;
         }
         let row = |change: &ChangeDetails| {
             let (kind, what) = (change.kind.clone(), change.what.clone());
-            let event = change.event.clone().unwrap_or_default();
-            vec![change.index.to_string(), kind, change.id.to_string(), what, event]
+            let [event, actor, channel] =
+                [&change.event, &change.actor, &change.channel].map(|it| show::cell(it.as_ref()));
+            vec![change.index.to_string(), kind, change.id.to_string(), what, event, actor, channel]
         };
         let text = match page.changes.is_empty() {
             true => String::new(),
             false => show::sparse_table(
                 &["#index", "kind", "#id", "what"],
-                &["event"],
+                &["event", "actor", "channel"],
                 page.changes.iter().map(row),
             ),
         };
@@ -43,7 +44,7 @@ pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, Comm
         return Ok(CommandOutput { text, note, exit: Exit::Ok });
     }
     let kinds: Vec<&str> = args.kinds.iter().map(String::as_str).collect();
-    let mut changes = client.follow_details(args.after, &kinds);
+    let mut changes = client.follow_details(args.after, &kinds).source(&source);
     while let Some(change) = changes.next().await {
         let change = change.map_err(|error| {
             let mut error = CommandError::from(error);
@@ -55,9 +56,10 @@ pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, Comm
         let line = match json {
             true => CommandOutput::json(&change, Exit::Ok).text,
             false => {
-                let ChangeDetails { index, kind, id, what, event, .. } = change;
-                let event = event.map(|event| format!(" {event}")).unwrap_or_default();
-                format!("{index} {kind} {id} {what}{event}")
+                let ChangeDetails { index, kind, id, what, event, actor, channel, .. } = change;
+                let rest = [("", event), ("actor=", actor), ("channel=", channel)]
+                    .map(|(name, value)| show::cell(value.map(|value| format!(" {name}{value}"))));
+                format!("{index} {kind} {id} {what}{}", rest.concat())
             }
         };
         match print(&line) {
@@ -77,6 +79,7 @@ pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, Comm
 async fn last_changes(
     client: &Client,
     query: ChangeQuery,
+    source: &SourceFilter,
     end: u64,
 ) -> Result<ChangeDetailsPage, ClientError> {
     let rows = query.limit.unwrap_or(PAGE_LIMIT_MAX);
@@ -85,7 +88,7 @@ async fn last_changes(
     let mut indexes = rows as u64;
     loop {
         let start = end.saturating_sub(indexes);
-        let (page, is_pruned) = last_in_range(client, &query, start..end, rows).await?;
+        let (page, is_pruned) = last_in_range(client, &query, source, start..end, rows).await?;
         if page.changes.len() == rows || start == 0 || is_pruned {
             return Ok(page);
         }
@@ -98,6 +101,7 @@ async fn last_changes(
 async fn last_in_range(
     client: &Client,
     query: &ChangeQuery,
+    source: &SourceFilter,
     Range { start: mut after, end }: Range<u64>,
     rows: usize,
 ) -> Result<(ChangeDetailsPage, bool), ClientError> {
@@ -106,7 +110,7 @@ async fn last_in_range(
     while after < end {
         let limit = Some(PAGE_LIMIT_MAX);
         let next = ChangeQuery { after: Some(after), limit, kinds: query.kinds.clone() };
-        match client.changes_details(&next).await {
+        match client.execute(ListChanges::new(&next).source(source)).await.map_err(Into::into) {
             Ok(page) if page.next_after > after => {
                 changes.extend(page.changes);
                 changes.drain(..changes.len().saturating_sub(rows));

@@ -6,6 +6,7 @@ pub(super) mod load;
 pub(super) mod order_history;
 pub(super) mod restore_prices;
 mod sorter;
+pub(super) mod stock_sheets;
 
 use std::{
     fs::{self, File},
@@ -27,7 +28,10 @@ use super::{
     prepare::pending_write::PendingWrite,
 };
 use crate::{
-    client::{ClientError, ExportFile, Exported, Failure, FileFormat, ImportFile, ImportOptions},
+    client::{
+        ClientError, ExportFile, Exported, Failure, FileFormat, ImportFile, ImportOptions,
+        SourceFilter,
+    },
     partial_file::{Partial, cannot},
 };
 
@@ -177,6 +181,7 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
     let mut options = match args.what.as_str() {
         "journal" => ExportFile::journal(),
         "ledger" => ExportFile::ledger(),
+        "sales" => ExportFile::sales(&args.by.iter().map(String::as_str).collect::<Vec<_>>()),
         "orders" => Exported::Orders.into(),
         _ => Exported::Items.into(),
     };
@@ -197,6 +202,13 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         return Err(CommandError::usage(
             "--from, --to and --time-zone select orders or the journal; add --what orders",
         ));
+    }
+    options.source = args.source.into();
+    if args.what == "items" && options.source != SourceFilter::default() {
+        return Err(CommandError::usage("items have no --actor or --channel; add --what orders"));
+    }
+    if args.what != "sales" && !args.by.is_empty() {
+        return Err(CommandError::usage("--by groups the sales; add --what sales"));
     }
     let is_for_spreadsheet = args.purpose == "spreadsheet";
     if is_for_spreadsheet && format == FileFormat::Ndjson {

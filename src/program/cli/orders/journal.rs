@@ -17,9 +17,7 @@ use crate::{
 
 pub(in crate::cli) async fn journal(args: Journal) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let mut filter = JournalFilter::default();
-    (filter.from, filter.to, filter.time_zone) = (args.from, args.to, args.time_zone);
-    (filter.limit, filter.cursor) = (Some(args.page.limit.into()), args.page.cursor);
+    let filter = JournalFilter::from(args.rows);
     let (text, cursor) = if args.days {
         let page = client.execute(ListJournalDays::new(&filter)).await?;
         if args.reading.json {
@@ -36,7 +34,7 @@ pub(in crate::cli) async fn journal(args: Journal) -> Result<CommandOutput, Comm
     Ok(CommandOutput { text, note: more(cursor.as_deref()), exit: Exit::Ok })
 }
 
-fn money(cents: i128, decimals: Option<u8>) -> String {
+pub(super) fn money(cents: i128, decimals: Option<u8>) -> String {
     amount::format_signed(cents, decimals.unwrap_or(DECIMALS_DEFAULT), DecimalMark::Point)
 }
 
@@ -49,10 +47,14 @@ fn rows(rows: &[JournalRow]) -> String {
             money(row.amount_cents, row.currency_decimals),
             money(row.tax_cents, row.currency_decimals),
             row.currency.clone().unwrap_or_default(),
+            show::cell(row.actor.as_ref()),
+            show::cell(row.channel.as_ref()),
+            show::cell(row.happened_at.as_deref().map(show::time)),
         ]
     };
     let headings = ["id", "at", "#order", "#amount", "#tax"];
-    show::sparse_table(&headings, &["currency"], rows.iter().map(cells))
+    let optional = ["currency", "actor", "channel", "happened at"];
+    show::sparse_table(&headings, &optional, rows.iter().map(cells))
 }
 
 fn days(days: &[JournalDay]) -> String {

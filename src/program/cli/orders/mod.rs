@@ -3,6 +3,7 @@
 pub(super) mod amend;
 pub(super) mod batch;
 pub(super) mod journal;
+pub(super) mod sales;
 
 use super::{
     CommandError, CommandOutput, Exit,
@@ -13,7 +14,7 @@ use super::{
 use crate::{
     api,
     client::{
-        OrderFilter, OrderQuery,
+        OrderFilter, OrderQuery, SourceFilter,
         request::{self, GetOrder, ListOrders, RequestError},
     },
 };
@@ -41,6 +42,7 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     order.separate_lines = args.separate_lines;
     (order.already_sold, order.handed_over) = (args.report.already_sold, args.report.handed_over);
     order.unique_reference = args.report.unique_reference;
+    (order.channel, order.happened_at) = (args.sales.channel, args.time.happened_at);
     let placed = write.send(request::PlaceOrder::new(&order)).await;
     let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
     Ok(show_new_order(&placed, args.writing.reading.json))
@@ -73,11 +75,12 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     let fulfillment = args.ready.then_some("ready").or(args.waiting.then_some("waiting"));
     filter.fulfillment = fulfillment.map(str::to_owned);
     (filter.customer_contains, filter.time_zone) = (args.customer_contains, args.time_zone);
+    filter.source = args.source.into();
     let client = args.reading.remote.client()?;
     let mut page = client.execute(ListOrders::new(&filter)).await?;
-    // An empty page would look as if the customer had no orders.
-    while filter.customer_contains.is_some() && page.orders.is_empty() && page.next_cursor.is_some()
-    {
+    // An empty page would look as if the customer or the channel had no orders.
+    let is_search = filter.customer_contains.is_some() || filter.source != SourceFilter::default();
+    while is_search && page.orders.is_empty() && page.next_cursor.is_some() {
         filter.query.cursor = page.next_cursor;
         page = client.execute(ListOrders::new(&filter)).await?;
     }

@@ -3,6 +3,7 @@
 mod backup;
 mod channels;
 mod decimals;
+mod facts;
 mod files;
 mod item_names;
 mod load;
@@ -10,6 +11,7 @@ mod operate;
 mod restore_prices;
 mod shop;
 mod stock_and_money;
+mod stock_sheets;
 
 use std::{
     io::Write as _,

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 pub(in crate::cli) use super::layout::table;
 use pygmy_table::amount::{self, DECIMALS_DEFAULT};
 
-use crate::api::{ItemDetails, LedgerRow, Metadata, OrderDetails, PreviewRow, ReservationDetails};
+use crate::api::{
+    ItemDetails, LedgerRowDetails, Metadata, OrderDetails, PreviewRow, ReservationDetails,
+};
 
 /// An amount of a reply that has the field `currency_decimals`.
 pub(in crate::cli) fn money(cents: u64, currency_decimals: Option<u8>) -> String {
@@ -147,7 +149,7 @@ pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.
-const OPTIONAL_COLUMNS: [&str; 20] = [
+const OPTIONAL_COLUMNS: [&str; 23] = [
     "customer",
     "reference",
     "#line total",
@@ -168,6 +170,9 @@ const OPTIONAL_COLUMNS: [&str; 20] = [
     "#to ship",
     "#cancelled",
     "already sold",
+    "actor",
+    "channel",
+    "happened at",
 ];
 
 /// A table of orders, with a row for each line of an order.
@@ -177,13 +182,46 @@ pub(in crate::cli) fn orders(orders: &[OrderDetails]) -> String {
     sparse_table(&headings, &OPTIONAL_COLUMNS, orders.iter().flat_map(order_rows))
 }
 
-/// A table of one order, and one of its shipments.
+/// A table of one order, and tables of its later changes.
 pub(in crate::cli) fn order(order: &OrderDetails) -> String {
     let lines = orders(std::slice::from_ref(order));
+    let tables = [Some(lines), shipments(order), refunds(order)];
+    tables.into_iter().flatten().collect::<Vec<_>>().join("\n")
+}
+
+/// The returns, refunds and cancellations, if one of them has an actor or a time of its own.
+fn refunds(order: &OrderDetails) -> Option<String> {
+    let mut has_source = false;
+    let mut row =
+        |id: &str, at: &str, cents, [reference, actor, happened]: [&Option<String>; 3]| {
+            has_source |= actor.is_some() || happened.is_some();
+            vec![
+                id.to_owned(),
+                time(at),
+                money(cents, order.currency_decimals),
+                cell(reference.as_ref()),
+                cell(actor.as_ref()),
+                cell(happened.as_deref().map(time)),
+            ]
+        };
+    let mut rows = Vec::new();
+    for one in &order.returns {
+        let fact = [&one.reference, &one.actor, &one.happened_at];
+        rows.push(row(&one.id, &one.returned_at, one.refund_cents, fact));
+    }
+    if let Some(at) = &order.cancelled_at {
+        let fact = [&order.cancel_reference, &order.cancel_actor, &order.cancel_happened_at];
+        rows.push(row("cancellation", at, order.cancel_refund_cents.unwrap_or(0), fact));
+    }
+    let optional = ["reference", "actor", "happened at"];
+    has_source.then(|| sparse_table(&["refund", "at", "#amount"], &optional, rows.into_iter()))
+}
+
+fn shipments(order: &OrderDetails) -> Option<String> {
     let mut shipments: Vec<_> = order.shipments.iter().chain(&order.shipments_taken_back).collect();
     shipments.sort_by_key(|shipment| shipment.index);
     if shipments.is_empty() {
-        return lines;
+        return None;
     }
     let rows = shipments.iter().flat_map(|shipment| {
         shipment.lines.iter().map(move |line| {
@@ -194,15 +232,13 @@ pub(in crate::cli) fn order(order: &OrderDetails) -> String {
                 shipment.reference.clone().unwrap_or_default(),
                 shipment.index.to_string(),
                 shipment.taken_back_at.as_deref().map(time).unwrap_or_default(),
+                cell(shipment.actor.as_ref()),
+                cell(shipment.happened_at.as_deref().map(time)),
             ]
         })
     });
-    let shipments = sparse_table(
-        &["shipped at", "#item", "#quantity"],
-        &["reference", "#shipment", "taken back at"],
-        rows,
-    );
-    format!("{lines}\n{shipments}")
+    let optional = ["reference", "#shipment", "taken back at", "actor", "happened at"];
+    Some(sparse_table(&["shipped at", "#item", "#quantity"], &optional, rows))
 }
 
 /// The rows of an order, with values for the [`OPTIONAL_COLUMNS`], too.
@@ -244,6 +280,9 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
             units(line.to_ship),
             units(line.cancelled),
             first(switch(order.already_sold.then_some(true))),
+            first(cell(order.actor.as_ref())),
+            first(cell(order.channel.as_ref())),
+            first(cell(order.happened_at.as_deref().map(time))),
         ]
     })
 }
@@ -268,6 +307,8 @@ pub(in crate::cli) fn reservations(reservations: &[ReservationDetails]) -> Strin
                 first(reservation.reference.clone().unwrap_or_default()),
                 units(line.backordered),
                 units(line.short),
+                first(cell(reservation.actor.as_ref())),
+                first(cell(reservation.channel.as_ref())),
             ]
         })
     });
@@ -284,14 +325,14 @@ pub(in crate::cli) fn reservations(reservations: &[ReservationDetails]) -> Strin
             "customer",
             "expires at",
         ],
-        &["reference", "#waiting", "#short"],
+        &["reference", "#waiting", "#short", "actor", "channel"],
         rows,
     )
 }
 
 /// A table of the stock changes of an item.
-pub(in crate::cli) fn ledger(rows: &[LedgerRow]) -> String {
-    let row = |row: &LedgerRow| {
+pub(in crate::cli) fn ledger(rows: &[LedgerRowDetails]) -> String {
+    let row = |row: &LedgerRowDetails| {
         vec![
             row.index.to_string(),
             time(&row.at),
@@ -299,10 +340,13 @@ pub(in crate::cli) fn ledger(rows: &[LedgerRow]) -> String {
             row.reason.clone(),
             row.order.map(|id| id.to_string()).unwrap_or_default(),
             row.reference.clone().unwrap_or_default(),
+            cell(row.actor.as_ref()),
+            cell(row.channel.as_ref()),
+            cell(row.happened_at.as_deref().map(time)),
         ]
     };
     let headings = ["#index", "at", "#units", "reason", "#order", "reference"];
-    table(&headings, rows.iter().map(row))
+    sparse_table(&headings, &["actor", "channel", "happened at"], rows.iter().map(row))
 }
 
 pub(in crate::cli) fn more(cursor: Option<&str>) -> Option<String> {

@@ -3,14 +3,28 @@
 use std::collections::{HashMap, hash_map::Entry};
 
 use pygmy_rest::parse_json_in_file;
-use pygmy_table::{Content, Options};
+use pygmy_table::{Content, Options, parse_switch};
 
-use crate::{api::NewBatchOrderBody, cli::args::ItemName};
+use crate::{
+    api::NewBatchOrderBody,
+    cli::args::{ItemName, parse_happened_at},
+};
 
 /// Maximum size of a file.
 pub(super) const FILE_BYTES_MAX: u64 = 64 << 20;
 
-const COLUMNS: [&str; 5] = ["item", "sku", "quantity", "customer", "reference"];
+const COLUMNS: [&str; 10] = [
+    "item",
+    "sku",
+    "quantity",
+    "customer",
+    "reference",
+    "channel",
+    "happened_at",
+    "already_sold",
+    "handed_over",
+    "unique_reference",
+];
 
 pub(super) fn parse(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
     let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
@@ -76,20 +90,35 @@ fn parse_table(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
                 None
             }
         });
-        match first.map(|place| &mut orders[place]) {
-            None => orders.push(order),
-            Some(first) if order.customer.is_none() || order.customer == first.customer => {
-                first.lines.extend(order.lines);
-            }
-            Some(_) => {
-                return Err(format!(
-                    "line {line}: the first row with this reference has another customer; give \
-                     each order its own reference"
-                ));
-            }
+        let Some(first) = first.map(|place| &mut orders[place]) else {
+            orders.push(order);
+            continue;
+        };
+        if let Some(column) = differences(first, &order).find(|column| cell(column).is_some()) {
+            return Err(format!(
+                "line {line}: the first row with this reference has another {column}; give each \
+                 order its own reference"
+            ));
         }
+        first.lines.extend(order.lines);
     }
     Ok(orders)
+}
+
+/// The columns of a whole order in which two rows differ.
+fn differences(
+    one: &NewBatchOrderBody,
+    other: &NewBatchOrderBody,
+) -> impl Iterator<Item = &'static str> + use<> {
+    let columns = [
+        ("customer", one.customer != other.customer),
+        ("channel", one.channel != other.channel),
+        ("happened_at", one.happened_at != other.happened_at),
+        ("already_sold", one.already_sold != other.already_sold),
+        ("handed_over", one.handed_over != other.handed_over),
+        ("unique_reference", one.unique_reference != other.unique_reference),
+    ];
+    columns.into_iter().filter_map(|(name, differs)| differs.then_some(name))
 }
 
 /// An order with one line. `cell` returns the text in a column, unless it is empty.
@@ -106,6 +135,15 @@ fn order_of_row<'a>(cell: impl Fn(&str) -> Option<&'a str>) -> Result<NewBatchOr
     order.lines.push(item.into_line(quantity));
     order.customer = cell("customer").map(str::to_owned);
     order.reference = cell("reference").map(str::to_owned);
+    order.channel = cell("channel").map(str::to_owned);
+    let time = cell("happened_at").map(parse_happened_at).transpose();
+    order.happened_at = time.map_err(|remedy| format!("happened_at: {remedy}"))?;
+    let switch = |name| match parse_switch(cell(name).unwrap_or_default()) {
+        Ok(is_on) => Ok(is_on == Some(true)),
+        Err(why) => Err(format!("{name}: {why}")),
+    };
+    (order.already_sold, order.handed_over) = (switch("already_sold")?, switch("handed_over")?);
+    order.unique_reference = switch("unique_reference")?;
     Ok(order)
 }
 
@@ -133,6 +171,9 @@ mod tests {
             ("item,sku\n5,\n5,RR-1".to_owned(), "line 3: name the item"),
             ("item,quantity\n5,1.5".to_owned(), "line 2: the quantity"),
             ("item,customer,reference\n5,ada,a\n6,lin,a".to_owned(), "line 3: the first row"),
+            ("item,channel,reference\n5,town,a\n6,web,a".to_owned(), "another channel"),
+            ("item,happened_at\n5,2026-12-18".to_owned(), "line 2: happened_at"),
+            ("item,already_sold\n5,maybe".to_owned(), "line 2: already_sold"),
             (" \n".to_owned(), "no orders"),
             ("[]".to_owned(), "no orders"),
         ] {

@@ -35,6 +35,7 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
         order.already_sold |= args.report.already_sold;
         order.handed_over |= args.report.handed_over;
         order.unique_reference |= args.report.unique_reference;
+        order.channel = order.channel.take().or_else(|| args.sales.channel.clone());
     }
     let write = PendingWrite::new(&args.writing)?;
     let parts =

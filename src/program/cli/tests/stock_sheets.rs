@@ -1,0 +1,103 @@
+//! `pygmy receive` and `pygmy count`.
+
+use super::*;
+use crate::api::{StockReport, StockReportLine, StockSheet};
+
+const FILE: &str = "SKU,Quantity\nB,2\nA,3\nB,4\n";
+
+/// A report with a line for each status and difference. The SKUs are S0, S1 and so on.
+fn report(lines: &[(&str, i64)]) -> MockReply {
+    let mut report = StockReport::default();
+    for (at, (status, difference)) in lines.iter().enumerate() {
+        let mut line = StockReportLine::default();
+        line.sku = Some(format!("S{at}"));
+        (line.status, line.difference) = ((*status).to_owned(), *difference);
+        report.lines.push(line);
+    }
+    (report.waiting_count, report.waiting_orders) = (1, vec![17]);
+    MockReply::json(200, report)
+}
+
+async fn run(line: &str, text: &str, replies: Vec<MockReply>) -> (Ran, Vec<MockRequest>) {
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    file.write_all(text.as_bytes()).unwrap();
+    let words: Vec<_> = line.split(' ').chain(file.path().to_str()).collect();
+    let store = Mock::script(replies).await;
+    (pygmy(&store.url, &words).await, store.seen())
+}
+
+fn long_file() -> String {
+    let rows: Vec<_> = (0..StockSheet::ITEMS_MAX).map(|n| format!("S{n},1\n")).collect();
+    FILE.to_owned() + &rows.concat()
+}
+
+#[tokio::test]
+async fn delivery_adds_up_rows_of_one_sku() {
+    let reply = report(&[("booked", 6), ("already_booked", 0), ("before_count", 0)]);
+    let (ran, seen) = run("receive --reference N", FILE, vec![reply]).await;
+    let lines = [("B", 6, 2), ("A", 3, 3)]
+        .map(|(sku, quantity, row)| json!({"sku": sku, "quantity": quantity, "row": row}));
+    assert_eq!((seen.len(), &*seen[0].line), (1, "POST /v1/deliveries"));
+    assert_eq!(seen[0].body, json!({"lines": lines, "reference": "N"}));
+    for text in ["Booked as N: 6 units", "this reference: S1.", "counted later: S2."] {
+        assert!(ran.out.contains(text), "{text}: {}", ran.out);
+    }
+    assert!(ran.error.contains("quantity from \"Quantity\""), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn count_shows_largest_differences_and_waiting_orders() {
+    let lines = [vec![("booked", 1); 40], vec![("booked", 0), ("booked", -77)]].concat();
+    let ran = run("count", FILE, vec![report(&lines)]).await.0;
+    for text in ["41 differ; 77 units missing, 40 found", "-77", "and 11 more", "now wait: 17."] {
+        assert!(ran.out.contains(text), "{text}: {}", ran.out);
+    }
+    assert!(ran.error.contains("only with --happened-at"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn same_count_has_same_reference() {
+    let reference = async |line: &str, text: &str| {
+        let (ran, seen) = run(line, text, vec![report(&[("already_booked", 0)])]).await;
+        assert!(ran.out.starts_with("Nothing was changed") && ran.out.contains("--happened-at"));
+        seen[0].body["reference"].clone()
+    };
+    let first = reference("count", FILE).await;
+    assert_eq!(first, reference("count", "sku;quantity\nA;3\nB;6").await);
+    assert_ne!(first, reference("count", "sku;quantity\nA;3\nB;7").await);
+    assert_ne!(first, reference("count --happened-at 2025-01-31T09:30:00Z", FILE).await);
+}
+
+#[tokio::test]
+async fn long_count_is_checked_and_dated_once() {
+    let (ran, seen) = run("count", &long_file(), vec![report(&[("booked", 1)])]).await;
+    let checks: Vec<_> = seen.iter().map(|one| one.line.ends_with("dry_run=true")).collect();
+    assert_eq!(checks, [true, true, false, false]);
+    for field in ["reference", "happened_at"] {
+        assert!(seen[2].body[field].is_string() && seen[2].body[field] == seen[3].body[field]);
+    }
+    assert!(ran.out.ends_with("now wait: 17."), "{}", ran.out);
+}
+
+#[tokio::test]
+async fn failure_says_whether_to_repeat() {
+    let missing = MockReply::problem(404, "not_found", Some("not_applied"), false);
+    let unreadable = MockReply::text(200, "<html>");
+    for (successes, last, exit) in [
+        (1, missing.clone(), Exit::No),
+        (3, missing, Exit::Unknown),
+        (2, unreadable, Exit::Unknown),
+    ] {
+        let replies = [vec![report(&[("booked", 1)]); successes], vec![last]].concat();
+        let (ran, seen) = run("receive --reference N", &long_file(), replies).await;
+        assert_eq!((ran.exit, seen.len()), (exit, successes + 1), "{}", ran.error);
+        assert_eq!(ran.error.contains("books no item twice"), exit == Exit::Unknown);
+    }
+}
+
+#[tokio::test]
+async fn unclear_column_stops_before_any_request() {
+    let (ran, seen) = run("count", "SKU,Left,Right\nA,1,2\n", Vec::new()).await;
+    assert_eq!((ran.exit, seen.len()), (Exit::Usage, 0));
+    assert!(ran.error.contains("--map '"), "{}", ran.error);
+}
