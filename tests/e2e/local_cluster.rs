@@ -84,6 +84,29 @@ async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
     assert!(!local.0.directory().join("run/node1").exists());
 }
 
+#[tokio::test]
+async fn up_starts_restored_store() {
+    let local = Local::new();
+    let path = |name| local.0.directory().join(name).display().to_string();
+    let (url, backup) = (local.0.facade(""), path("store.backup"));
+    local.fails(&["up", "--restore", &backup], "store.backup");
+    local.ok(&["up", "--example"], "7 items created");
+    pygmy_ok(&["buy", "5", "--url", &url]).await;
+    pygmy_ok(&["backup", &backup, "--url", &url]).await;
+    local.ok(&["down"], "stopping node3");
+    local.fails(&["up", "--restore", &backup], "it has a store");
+
+    local.ok(&["down", "--delete"], "deleted");
+    local.ok(&["up", "--restore", &backup], "1 orders, 7 items");
+    pygmy_ok(&["order", "1", "--url", &url]).await;
+
+    // This command has another working directory than the nodes.
+    local.ok(&["down", "--delete"], "stopping node3");
+    pygmy_ok(&["restore", "--config", &path("config/cluster/node2.toml"), &backup]).await;
+    local.ok(&["up"], "The store is at");
+    pygmy_ok(&["order", "1", "--url", &url]).await;
+}
+
 #[test]
 fn failed_start_names_its_cause() {
     let local = Local::new();

@@ -34,7 +34,7 @@ use tokio::{
 pub use self::args::Cli;
 use self::{
     args::{ClusterCommand, Command, FlagNames, MaintenanceCommand, PolicyCommand},
-    check::{backup, bench, restore, verify, wait},
+    check::{backup, bench, verify, wait},
     cluster::{
         certs, cluster_settings, join, machines, members, policy, relay, rolling_restart, serve,
         tokens, watch,
@@ -335,7 +335,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::ImportOrders(args) => order_history::import(args).await,
         Command::Export(args) => files::export(args).await,
         Command::Backup(args) => backup::backup(args).await,
-        Command::Restore(args) => restore::restore(args).await,
+        Command::Restore(args) => local::restore::restore(args).await,
         Command::Wait(args) => wait::wait(args).await,
         Command::Bench(args) => bench::bench(args).await,
         Command::Completions(args) => Ok(completions(args.shell)),

@@ -26,6 +26,9 @@ pub(in crate::cli) struct Up {
     /// Load this catalog; existing items stay unchanged
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) catalog: Option<PathBuf>,
+    /// Start with the data of this backup or archive; the cluster must have no data
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["example", "catalog"])]
+    pub(in crate::cli) restore: Option<PathBuf>,
     /// Three nodes, or with "seed" the five of the legacy system
     #[arg(long, default_value = PROFILES[0], value_parser = PROFILES)]
     pub(in crate::cli) profile: String,

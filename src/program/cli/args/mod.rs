@@ -93,6 +93,7 @@ pub(super) enum Command {
     #[command(after_help = "Examples:
   pygmy up --example
   pygmy up --dir shop --catalog items.csv
+  pygmy up --dir copy --restore store.backup
 The first start writes the configuration files. A later one starts the missing processes.")]
     Up(Up),
     /// Stop the processes of `pygmy up`; the data stays
@@ -463,13 +464,14 @@ Exits with 1 if the file exists or the backup is damaged.")]
     /// Restore a backup or an archive into the empty data directory of a node
     #[command(
         after_help = "Example, for a cluster of three stopped nodes with empty data directories:
-  pygmy restore --config config/cluster/node1.toml store.backup
-  pygmy serve --config config/cluster/node1.toml
-  pygmy serve --config config/cluster/node2.toml --join
-  pygmy serve --config config/cluster/node3.toml --join
+  pygmy restore --config node1.toml store.backup
+  pygmy serve --config node1.toml
+  pygmy serve --config node2.toml --join
+  pygmy serve --config node3.toml --join
 The node becomes the only member of a new cluster, and serves the data of the backup. The other
 nodes join with empty directories and copy the data from it. Writes after the backup are lost.
 Restore on one node only. An interrupted restore can be repeated.
+With a configuration of `pygmy up`, the data goes into that cluster, and `pygmy up` starts it.
 To a point in time, from the archive:
   pygmy restore --config node1.toml s3://shop/archive --time 2025-01-31T14:02:00Z --dry-run
 Exits with 1 if the directory is not empty, or the source is damaged or has a gap, and with 3 if it

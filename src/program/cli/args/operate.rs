@@ -13,7 +13,7 @@ use super::{
 use crate::bench::Mix;
 
 /// The configuration of a node on this machine.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(in crate::cli) struct Own {
     /// Configuration file of the node
     #[arg(long, value_name = "FILE", required_unless_present = "single")]
@@ -284,7 +284,7 @@ pub(in crate::cli) struct Backup {
     pub(in crate::cli) reading: Reading,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(in crate::cli) struct Restore {
     /// A backup file, - for standard input, the directory of an archive, or the s3:// address of
     /// either
@@ -306,7 +306,8 @@ pub(in crate::cli) struct Restore {
     #[arg(long)]
     pub(in crate::cli) lost_key: bool,
     /// Time for which a read from S3 is retried, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = seconds())]
+    #[arg(long, value_name = "SECONDS", default_value_t = Restore::TIMEOUT_S)]
+    #[arg(value_parser = seconds())]
     pub(in crate::cli) timeout: u64,
     /// Skip this many further numbers of orders and of reservations, which lost ones may have had
     #[arg(long, value_name = "N", default_value_t = 0)]
@@ -326,6 +327,10 @@ pub(in crate::cli) struct Restore {
     /// Print a JSON document on one line
     #[arg(long)]
     pub(in crate::cli) json: bool,
+}
+
+impl Restore {
+    pub(in crate::cli) const TIMEOUT_S: u64 = 300;
 }
 
 #[derive(Debug, Args)]

@@ -4,6 +4,7 @@
 mod process;
 mod process_table;
 mod profile;
+pub(super) mod restore;
 pub(crate) mod shop;
 
 use std::{fs, time::Duration};
@@ -18,11 +19,11 @@ use self::{
 };
 use super::{
     CommandError, CommandOutput,
-    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Up, Wait},
+    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Restore, Up, Wait},
     check::wait,
     cluster::members,
     files::load,
-    no, print,
+    no, print, print_error,
 };
 use crate::{
     client::{Client, Timeouts},
@@ -85,10 +86,18 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);
     directory.provide(&format!("config/{profile}"))?;
     let processes = directory.processes(profile)?;
+    let mut restored = CommandOutput::ok("");
+    if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
+        let backup = Restore { file, timeout: Restore::TIMEOUT_S, ..Restore::default() };
+        restored = restore::restore_node(local, first, backup).await?;
+        say(&restored.text);
+        restored.note.iter().for_each(|note| print_error(note));
+    }
     let url = start_and_wait(local, &processes, false).await?;
     let (store, program) = (Client::new(&url)?, program());
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
+        None if args.restore.is_some() => {}
         None => say(format!("{} --example loads sample items", local.command("up", ""))),
     }
     let mut output = members::report(&store.cluster_status().await?);
@@ -102,7 +111,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         local.command("kill", "leader"),
         local.command("status", ""),
     );
-    Ok(CommandOutput::ok(output.text))
+    Ok(CommandOutput { text: output.text, note: None, exit: restored.exit })
 }
 
 pub(super) async fn start(args: LocalProcess) -> Result<CommandOutput, CommandError> {
@@ -166,6 +175,8 @@ async fn start_and_wait(
         // A majority answers without a node that is about to fail.
         for process in processes {
             wait(process.url()?, true, true).await?;
+            // A marker that stays is harmless while the node has its data.
+            let _ = fs::remove_file(process.join_marker());
         }
         Ok(url)
     };

@@ -47,20 +47,35 @@ impl Process {
         self.directory().join("log")
     }
 
-    fn config(&self) -> String {
+    /// While this file exists, the node joins a restored one and does not bootstrap a cluster.
+    pub(super) fn join_marker(&self) -> PathBuf {
+        self.directory().join("join")
+    }
+
+    pub(super) fn config(&self) -> String {
         format!("config/{}/{}.toml", self.profile, self.name)
     }
 
-    fn arguments(&self) -> [String; 3] {
-        [if self.is_facade() { "facade" } else { "serve" }.into(), "--config".into(), self.config()]
+    /// The end of its command line.
+    fn arguments(&self) -> [String; 2] {
+        ["--config".into(), self.config()]
+    }
+
+    fn settings(&self) -> Result<toml::Table, CommandError> {
+        let path = self.root.join(self.config());
+        let table =
+            fs::read_to_string(&path).and_then(|text| text.parse().map_err(io::Error::other));
+        Ok(table.map_err(|error| cannot("read", &path, &error))?)
+    }
+
+    /// The data directory in its file. A relative one is below `root`.
+    pub(super) fn data_dir(&self) -> Option<PathBuf> {
+        Some(self.settings().ok()?.get("node")?.get("data_dir")?.as_str()?.into())
     }
 
     /// The `listen` addresses in its file, that of the REST interface first.
     fn addresses(&self) -> Result<Vec<String>, CommandError> {
-        let path = self.root.join(self.config());
-        let table = fs::read_to_string(&path)
-            .and_then(|text| text.parse::<toml::Table>().map_err(io::Error::other))
-            .map_err(|error| cannot("read", &path, &error))?;
+        let table = self.settings()?;
         let listen = |section| Some(table.get(section)?.get("listen")?.as_str()?.to_owned());
         Ok(["facade", "api", "peer"].into_iter().filter_map(listen).collect())
     }
@@ -108,6 +123,8 @@ impl Process {
         }
         let log = File::options().append(true).create(true).open(self.log())?;
         let mut child = Command::new(std::env::current_exe()?)
+            .arg(if self.is_facade() { "facade" } else { "serve" })
+            .args(self.join_marker().exists().then_some("--join"))
             .args(self.arguments())
             .current_dir(&self.root)
             // Outside the group of this process, it receives no Ctrl-C of the terminal.

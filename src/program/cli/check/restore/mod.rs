@@ -75,11 +75,15 @@ struct Job {
     correct_times: bool,
     json: bool,
     now_ms: LogTimeMs,
-    /// The command that starts the node.
-    serve_with: String,
+    /// The command that starts the node, unless `pygmy up` does that.
+    serve_with: Option<String>,
 }
 
-pub(in crate::cli) async fn restore(args: Restore) -> Result<CommandOutput, CommandError> {
+/// `is_local`: whether the node is one of `pygmy up`.
+pub(in crate::cli) async fn restore(
+    args: Restore,
+    is_local: bool,
+) -> Result<CommandOutput, CommandError> {
     let Restore { file, own, skip_orders, dry_run, correct_times, json, .. } = args;
     let mut serve_with = match &own.config {
         Some(file) => format!("pygmy serve --config {}", file.display()),
@@ -101,7 +105,7 @@ pub(in crate::cli) async fn restore(args: Restore) -> Result<CommandOutput, Comm
         dry_run,
         correct_times,
         json,
-        serve_with,
+        serve_with: (!is_local).then_some(serve_with),
     };
     // First, so that a wrong name leads to this error only.
     let source = Source::find(&file, job.retries).await?;

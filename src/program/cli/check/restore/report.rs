@@ -109,10 +109,9 @@ impl Outcome {
             all => format!("Valid tokens: {all}. Tokens that were created later are missing."),
         });
         lines.extend(self.settings(job));
-        if self.restored.is_some() {
-            lines.push(format!("Next: {}", job.serve_with));
-        }
-        if self.restored.is_some() && !job.is_single {
+        let next = job.serve_with.as_ref().filter(|_| self.restored.is_some());
+        lines.extend(next.map(|command| format!("Next: {command}")));
+        if next.is_some() && !job.is_single {
             lines.push(
                 "On each other member, move only the data directory away, and start the member. \
                  Add --join unless the cluster is from `pygmy cluster init`.\nWhen all are back, \
