@@ -28,6 +28,7 @@ fn rule(plot: Plot) -> (&'static str, fn(&Scene) -> Expected) {
         Plot::OwnNames => ("a unique reference is booked once; a SKU names its item", own_names),
         Plot::Unshipping => ("a shipment is taken back once, with uncounted goods", unshipping),
         Plot::LedgerSpan => ("an export during the load has the rows of its span", ledger_span),
+        Plot::LateFacts => ("repeated and late facts are booked once, at their time", late_facts),
     }
 }
 
@@ -165,4 +166,20 @@ fn unshipping(&Scene { units, .. }: &Scene) -> Expected {
 fn ledger_span(&Scene { units, .. }: &Scene) -> Expected {
     let replies = json!({"export": [{"deltas": [units, 20 - units, -2]}]});
     Expected { replies, ledger: vec![20 - units, -2], journal: vec![2000] }
+}
+
+/// The shelf is the same whether the count or the sale before it is reported first.
+fn late_facts(&Scene { item, units, spare, .. }: &Scene) -> Expected {
+    let booked = json!([{"lines": [{"status": "already_booked"}]}]);
+    let taken = json!([{"code": "reference_taken"}]);
+    let replies = json!({
+        "delivery": booked, "old delivery": booked, "count": booked,
+        "sale": taken, "early sale": taken, "return": taken, "credit": taken,
+        "item": [{"stock": units + spare + 9}],
+        "report": [{"rows": [{"item": item, "sold": 3, "returned": 2, "amount_cents": 1300}]}],
+    });
+    // A count that misses two units is corrected when their sale arrives.
+    let counts: &[i64] = if spare > 0 { &[0] } else { &[-2, 2] };
+    let ledger = [&[10, -1, -2, 1, 1], counts].concat();
+    Expected { replies, ledger, journal: vec![1000, 2000, -1000, -700] }
 }

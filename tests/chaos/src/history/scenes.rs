@@ -27,6 +27,8 @@ pub enum Plot {
     Unshipping,
     /// The ledger is exported for the time in which an item has changed.
     LedgerSpan,
+    /// A delivery, a dated count, sales of a till and returns are each sent under several keys.
+    LateFacts,
 }
 
 impl Plot {
@@ -35,6 +37,12 @@ impl Plot {
         [Self::Refunds, Self::RecordedSales, Self::LatePayment, Self::OwnNames, Self::LedgerSpan]
             .into_iter()
             .chain(commits.then_some(Self::Unshipping))
+            .chain([Self::LateFacts])
+    }
+
+    /// The feature level that it needs.
+    pub fn level(self) -> u64 {
+        if self == Self::LateFacts { 15 } else { 14 }
     }
 }
 

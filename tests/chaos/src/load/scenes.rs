@@ -13,15 +13,13 @@ use crate::{
     protocol::exported_movements,
 };
 
-/// The feature level that scenes need.
-const LEVEL: u64 = 14;
 /// The pause between two scenes, and between two polls.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Waits for the feature level, and then plays a plot until the load ends, at least once.
 pub(super) async fn run(stage: Stage, plot: Plot) -> Vec<Scene> {
     let mut scenes: Vec<Scene> = Vec::new();
-    while stage.level().await < Some(LEVEL) {
+    while stage.level().await < Some(plot.level()) {
         if stage.shared.has_ended() {
             return scenes;
         }
@@ -34,6 +32,7 @@ pub(super) async fn run(stage: Stage, plot: Plot) -> Vec<Scene> {
             Plot::RecordedSales => 2,
             // With spare units, no lack of stock hides a second sale.
             Plot::LatePayment if stage.rng.borrow_mut().random() => 20,
+            Plot::LateFacts => stage.rng.borrow_mut().random_range(0..2),
             _ => 0,
         };
         let scene = Scene { plot, item, units, spare, answers: Vec::new() };
@@ -55,6 +54,9 @@ async fn play(stage: &Stage, scene: &Scene, first: &Scene) -> Option<Value> {
         Plot::OwnNames => own_names(stage, item, first.item).await,
         Plot::Unshipping => unshipping(stage, item, units).await,
         Plot::LedgerSpan => ledger_span(stage, item, created["created_at"].as_str()?).await,
+        Plot::LateFacts => {
+            late_facts(stage, scene, created["created_at"].as_str()?, first.item).await
+        }
     }
 }
 
@@ -155,4 +157,52 @@ async fn ledger_span(stage: &Stage, item: ItemId, from: &str) -> Option<Value> {
     let deltas: Vec<_> = own.map(|row| row.delta).collect();
     reply.body = json!({"deltas": deltas}).to_string().into();
     stage.record("export", &reply)
+}
+
+/// A till sells two units before a count and one after it. With a spare unit, the earlier sale is
+/// also reported first. The times are derived from log time, because the clocks have faults.
+async fn late_facts(
+    stage: &Stage,
+    scene: &Scene,
+    created_at: &str,
+    first: ItemId,
+) -> Option<Value> {
+    let &Scene { item, units, spare, .. } = scene;
+    let created: jiff::Timestamp = created_at.parse().ok()?;
+    let [sold_at, counted_at] = [2, 1].map(|ms| (created - Duration::from_millis(ms)).to_string());
+    let named = |step: &str, item, units, mut body: Value| {
+        body["reference"] = json!(format!("{step} {item}"));
+        body["unique_reference"] = json!(true);
+        with_line(item, units, body)
+    };
+    let book = async |step: &'static str, path: &str, units, body| {
+        let body = named(step, item, units, body);
+        let sent =
+            tokio::join!(stage.upload("race", path, &body), stage.upload("race", path, &body));
+        sent.0.and(sent.1)?;
+        stage.upload(step, path, &body).await
+    };
+    let till = format!("till{item}");
+    let sale = |at: &str| {
+        json!({
+            "already_sold": true, "handed_over": true, "channel": till, "happened_at": at,
+        })
+    };
+    book("delivery", "deliveries", 10, json!({})).await?;
+    let taken = book("sale", "orders", 1, sale(created_at)).await?;
+    let mut late = [
+        ("count", "counts", units + spare - 2, json!({"happened_at": counted_at})),
+        ("early sale", "orders", 2, sale(&sold_at)),
+    ];
+    late.rotate_left(usize::from(spare > 0));
+    for (step, path, units, body) in late {
+        book(step, path, units, body).await?;
+    }
+    let path = format!("orders/{}/return", taken["order"]["id"]);
+    book("return", &path, 1, json!({"restock": true})).await?;
+    let credit = json!({"restock": true, "refund_cents": 700, "channel": till});
+    book("credit", "returns", 1, credit).await?;
+    stage.upload("old delivery", "deliveries", &named("delivery", first, 10, json!({}))).await?;
+    stage.get("item", &format!("items/{item}")).await?;
+    stage.get("report", &format!("sales?channel={till}&from={sold_at}")).await
 }

@@ -56,7 +56,7 @@ impl Stage {
     pub(super) async fn peek(&self, path: &str) -> Option<Reply> {
         let mark = if path.contains('?') { '&' } else { '?' };
         let path = format!("{path}{mark}consistency=linearizable");
-        self.send(Method::GET, &path, None, Bytes::new()).await
+        self.send(Method::GET, &path, &|| None, Bytes::new()).await
     }
 
     pub(super) async fn get(&self, step: &'static str, path: &str) -> Option<Value> {
@@ -81,13 +81,31 @@ impl Stage {
         path: &str,
         body: &Value,
     ) -> Option<Value> {
-        let key = format!("scene-{:x}", self.rng.borrow_mut().random::<u128>());
-        self.record(step, &self.send(method, path, Some(&key), body.to_string().into()).await?)
+        let (key, body) = (self.new_key(), body.to_string().into());
+        self.record(step, &self.send(method, path, &|| Some(key.clone()), body).await?)
+    }
+
+    /// Sends each attempt under a new key, like a till that has lost its records.
+    pub(super) async fn upload(
+        &self,
+        step: &'static str,
+        path: &str,
+        body: &Value,
+    ) -> Option<Value> {
+        let key = || Some(self.new_key());
+        self.record(step, &self.send(Method::POST, path, &key, body.to_string().into()).await?)
+    }
+
+    fn new_key(&self) -> String {
+        format!("scene-{:x}", self.rng.borrow_mut().random::<u128>())
     }
 
     /// Places an order without a key, so that only its reference protects the retries.
     pub(super) async fn report(&self, step: &'static str, order: &Value) -> Option<Value> {
-        self.record(step, &self.send(Method::POST, "orders", None, order.to_string().into()).await?)
+        self.record(
+            step,
+            &self.send(Method::POST, "orders", &|| None, order.to_string().into()).await?,
+        )
     }
 
     pub(super) fn record(&self, step: &'static str, reply: &Reply) -> Option<Value> {
@@ -102,7 +120,7 @@ impl Stage {
         &self,
         method: Method,
         path: &str,
-        key: Option<&str>,
+        key: &dyn Fn() -> Option<String>,
         body: Bytes,
     ) -> Option<Reply> {
         let Self { shared, rng, selector, .. } = self;
@@ -112,7 +130,8 @@ impl Stage {
         while Instant::now() < deadline {
             let node = selector.borrow().select(shared.clock.now(), &mut rng.borrow_mut());
             client.set_timeout(shared.attempt_timeout(&mut rng.borrow_mut()));
-            let sent = client.send(node, method.clone(), &path, key, body.clone()).await;
+            let sent =
+                client.send(node, method.clone(), &path, key().as_deref(), body.clone()).await;
             shared.count_operation();
             let response = sent.as_ref().map_err(|failure| *failure);
             if shared.inspector.borrow_mut().is_decided(kind, response, &path) {

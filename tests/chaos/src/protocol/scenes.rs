@@ -28,7 +28,7 @@ impl Inspector {
 pub fn exported_movements(csv: &[u8]) -> Option<Vec<Movement>> {
     let row = |line: &str| {
         let cells: Vec<_> = line.split(',').collect();
-        let [_, _, item, _, delta, reason, _, order, _, index] = cells[..] else { return None };
+        let [_, _, item, _, delta, reason, _, order, _, index, ..] = cells[..] else { return None };
         let kind = MovementKind::of(reason, order.parse().ok());
         Some(Movement {
             item: item.parse().ok()?,

@@ -168,3 +168,19 @@ fn wrong_export_is_found() {
         assert_eq!(scenes(&run)[1].violations, 1, "{number}");
     }
 }
+
+#[test]
+fn fact_booked_twice_is_found() {
+    for ledger in [&[4, 10, -1, -2, -2, 2, 1, 1][..], &[5, 10, -1, -2, 0, 1, 1]] {
+        let row = json!({"item": ITEM, "sold": 3, "returned": 2, "amount_cents": 1300});
+        let mut replies =
+            vec![("item", json!({"stock": ledger[0] + 9})), ("report", json!({"rows": [row]}))];
+        for step in ["delivery", "old delivery", "count"] {
+            replies.push((step, json!({"lines": [{"status": "already_booked"}]})));
+        }
+        for step in ["sale", "early sale", "return", "credit"] {
+            replies.push((step, json!({"code": "reference_taken"})));
+        }
+        expect_strict(Plot::LateFacts, &replies, ledger, &[1000, 2000, -1000, -700]);
+    }
+}
