@@ -37,6 +37,7 @@ mod rate_limit;
 mod reads;
 mod refunds;
 mod refusals;
+mod reorder;
 mod reservations;
 mod retries;
 mod sales;

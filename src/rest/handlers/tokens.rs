@@ -104,6 +104,10 @@ pub(super) async fn create(
         let Json(mut new) = body?;
         new.scopes.append(&mut new.narrow_scopes);
         new.scopes.extend(new.channel_only.then_some(Scope::Channel));
+        // A program may ask for all scopes that its client knows.
+        if new.channel.is_none() && new.scopes.contains(&Scope::Order) {
+            new.scopes.retain(|scope| *scope != Scope::Channel);
+        }
         let mut validator = Validator::default();
         validator.check_channel(new.channel.as_deref(), "");
         if new.scopes.contains(&Scope::Channel) {

@@ -1,6 +1,6 @@
 //! A token with the scope `channel` sees and changes nothing of other channels.
 
-use pygmy_client::api::WriteOutcome;
+use pygmy_client::api::{CreateToken, Scope, WriteOutcome};
 use pygmy_http::{
     endpoints::{ENDPOINTS, operations},
     problem::Code,
@@ -118,4 +118,10 @@ async fn scope_needs_channel_and_stands_alone() {
         let body = json!({ "name": "till", "scopes": scopes, "channel": channel });
         store.send(post("/v1/tokens", &body)).await.problem(Code::Invalid, NOT_APPLIED);
     }
+}
+
+#[tokio::test]
+async fn token_with_all_scopes_needs_no_channel() {
+    let all = CreateToken::new("all", Scope::ALL.to_vec());
+    assert_eq!(Store::start().await.send(post("/v1/tokens", &json!(all))).await.status, 201);
 }

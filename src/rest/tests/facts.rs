@@ -230,3 +230,14 @@ async fn import_refuses_sale_that_was_reported() {
         assert_eq!(ok(&store, post(&path, &json!({ "orders": orders }))).await["refused"], refused);
     }
 }
+
+#[tokio::test]
+async fn return_without_order_is_no_new_sale() {
+    let store = Store::start().await;
+    let path = format!("/v1/changes?kinds=order&after={}", store.position().0);
+    ok(&store, post("/v1/returns", &of(1, json!({ "restock": true, "refund_cents": 80 })))).await;
+    assert_eq!(
+        table(&store.get(&path).await.json()["changes"], "what event"),
+        ["changed credited"]
+    );
+}

@@ -225,7 +225,8 @@ async fn report_and_question_name_columns() {
         "active",
         "track_stock",
         "customer_limit",
-        "requires_shipping"
+        "requires_shipping",
+        "reorder_point"
     ]);
     assert_eq!(reply["fields_without_column"], without);
     assert!(reply["notes"][1].as_str().unwrap().starts_with("No column has the stock"), "{reply}");

@@ -278,7 +278,8 @@ pub(super) fn add_order(
 }
 
 pub(super) fn push_order(state: &mut State, order: Order) {
-    state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), Event::Placed);
+    let event = if order.credit.is_some() { Event::Credited } else { Event::Placed };
+    state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), event);
     if let Some(amendment) = Amendment::of_sale(&order) {
         state.amend(amendment);
     }

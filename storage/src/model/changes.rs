@@ -106,6 +106,9 @@ pub enum Event {
     UnitsCancelled,
     /// A shipment of the order, or with units of the item, was taken back.
     Unshipped,
+    /// The order is a return without a receipt. It is no sale, so its action is not that of one.
+    #[doc(hidden)]
+    Credited,
 }
 
 impl Event {
@@ -135,6 +138,7 @@ impl Event {
             Self::Imported => "imported",
             Self::UnitsCancelled => "units_cancelled",
             Self::Unshipped => "unshipped",
+            Self::Credited => "credited",
         }
     }
 

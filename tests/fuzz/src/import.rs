@@ -98,5 +98,7 @@ fn file_row(row: &PutItemsRow) -> ItemFileRow {
     file_row.metadata = row.metadata.as_ref().map(|metadata| metadata.entries().collect());
     (file_row.backorder_limit, file_row.customer_limit) = (row.backorder_limit, row.customer_limit);
     (file_row.active, file_row.track_stock) = (row.flags.is_active, row.flags.is_tracked);
+    file_row.requires_shipping = row.flags.requires_shipping.flatten();
+    file_row.reorder_point = row.flags.reorder_point.flatten();
     file_row
 }

@@ -6,7 +6,7 @@ use pygmy_raft::{identity::Identity, member::ClusterId};
 use pygmy_storage::{
     disk::{Level, Record, codec},
     model::{
-        Amendment, Applied, Cancellation, Change, Changes, Item, KeyRecord, LedgerRow, Order,
+        Amendment, Applied, Cancellation, ChangeRow, Changes, Item, KeyRecord, LedgerRow, Order,
         PriceHistory, PriceSpan, Proposal, Reservation, StockReason,
     },
     packed::{Chunk, Summary},
@@ -26,7 +26,7 @@ const KINDS: [Check; 13] = [
     is_stable::<Chunk<Arc<LedgerRow>>>,
     is_stable::<Chunk<Arc<Cancellation>>>,
     is_stable::<Chunk<KeyRecord>>,
-    is_stable::<Chunk<Change>>,
+    is_stable::<Chunk<ChangeRow>>,
     is_stable::<Vec<Arc<Reservation>>>,
     is_stable::<Summary>,
     is_stable::<Identity>,

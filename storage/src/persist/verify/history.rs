@@ -56,7 +56,9 @@ impl ReportedChanges {
             (ChangeKind::Order, ChangeAction::Cancelled) => {
                 self.cancelled.insert(change.id, change.index);
             }
-            (ChangeKind::Order, ChangeAction::Changed) if change.event != Some(Event::Imported) => {
+            (ChangeKind::Order, ChangeAction::Changed)
+                if !matches!(change.event, Some(Event::Imported | Event::Credited)) =>
+            {
                 self.amended.insert(change.id, change.index);
             }
             (ChangeKind::Order, _) => self.placed.push((change.id, change.index)),
