@@ -47,8 +47,9 @@ const commands = {
   },
   method({ name, arguments: values, fields, if_version }) {
     const method = name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    const options = { ifVersion: if_version ?? undefined };
-    const value = store[method](...values, ...(fields ? [fields] : []), options);
+    const { dry_run: dryRun, ...body } = fields ?? {};
+    const options = { ifVersion: if_version ?? undefined, dryRun };
+    const value = store[method](...values, ...(fields ? [body] : []), options);
     return name.startsWith("list_") ? all(value) : value;
   },
   request: ({ method, path, ...parts }) => store.request(method, path, parts),

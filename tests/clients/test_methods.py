@@ -70,6 +70,47 @@ def test_goods_and_money_move_separately(store, client):
     assert call("unship", order, shipment=shipment)["lines"][0]["to_ship"] == 2
 
 
+def test_facts_are_booked_once_and_reported(store, client, body):
+    shop, name = client(store.url), body["customer"]
+
+    def call(*arguments, **fields):
+        return shop.ok(**method(*arguments, **fields))
+
+    def units(quantity):
+        return {"lines": [{"sku": name, "quantity": quantity}], "reference": name}
+
+    item = call("create_item", title="Tea", topic=name, price_cents=5, stock=0, sku=name)["id"]
+    for dry_run, status in [(True, "booked"), (False, "booked"), (False, "already_booked")]:
+        [line] = call("book_delivery", **units(12), dry_run=dry_run)["lines"]
+        assert (line["status"], line["on_hand"]) == (status, 12)
+    again = {"delta": 12, "reason": "received", "reference": name, "unique_reference": True}
+    shop.fails("refused", "reference_taken", **method("change_stock", item, **again))
+
+    sale = call("place_order", **units(3), channel=name, already_sold=True, handed_over=True)
+    assert call("list_orders", channel=name) == [sale]
+    assert call("list_orders", channel=name, actor="till") == []
+    for dry_run in (True, False):
+        report = call("book_count", **units(11), happened_at=sale["placed_at"], dry_run=dry_run)
+        assert [(line["difference"], line["on_hand"]) for line in report["lines"]] == [(-1, 8)]
+
+    back = {**units(1), "restock": True, "refund_cents": 4, "unique_reference": True}
+    assert call("return_without_order", **back, channel=name)["refunded_cents"] == 4
+    shop.fails("refused", "reference_taken", **method("return_without_order", **back, channel=name))
+    [row] = call("list_sales", channel=name, by="item,channel")
+    assert (row["sku"], row["sold"], row["returned"], row["available"]) == (name, 3, 1, 9)
+    assert call("get_sales", channel=name)["totals"][0]["amount_cents"] == 11
+
+
+def test_reorder_point_is_set_and_removed(store, client, body):
+    shop, topic = client(store.url), body["customer"]
+    fields = {"title": "Tea", "topic": topic, "price_cents": 5, "stock": 0, "reorder_point": 0}
+    item = shop.ok(**method("create_item", **fields))
+    low = method("list_items", topic=topic, reorder=True)
+    assert shop.ok(**low) == [item]
+    shop.ok(**method("patch_item", item["id"], reorder_point=None))
+    assert shop.ok(**low) == []
+
+
 def test_sale_at_till_takes_held_unit(store, client, body, language):
     shop, name = client(store.url), body["customer"]
 

@@ -22,6 +22,11 @@ export interface WriteOptions extends ReadOptions {
   ifVersion?: number | undefined;
 }
 
+export interface SheetOptions extends Omit<WriteOptions, "ifVersion"> {
+  /** Reports the result, and changes nothing. */
+  dryRun?: boolean | undefined;
+}
+
 /** A position in the change feed, as JSON. It is valid only in its cluster. */
 export interface Position {
   cluster: string;
@@ -135,6 +140,18 @@ export class Client {
     return this.request("POST", "/v1/items/{id}/stock", { ...options, path: { id }, body });
   }
 
+  /** Adds the units of all lines, or of none. Each item is booked once for the `reference`. */
+  bookDelivery(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+    const query = { dry_run: options.dryRun };
+    return this.#send("POST", "/v1/deliveries", { ...options, query, body });
+  }
+
+  /** Sets the units on hand, and keeps the movements after `happened_at`. */
+  bookCount(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+    const query = { dry_run: options.dryRun };
+    return this.#send("POST", "/v1/counts", { ...options, query, body });
+  }
+
   /** Holds units for a limited time. */
   reserve(body: t.NewReservation, options?: WriteOptions): Promise<t.Reservation> {
     return this.request("POST", "/v1/reservations", { ...options, body });
@@ -199,6 +216,11 @@ export class Client {
     return this.request("POST", "/v1/orders/{id}/return", { ...options, path: { id }, body });
   }
 
+  /** Takes back goods without a receipt, as an order whose units are all returned. */
+  returnWithoutOrder(body: t.NewReturn, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/returns", { ...options, body });
+  }
+
   /** Refunds lines, the shipping or an amount, and moves no goods. */
   refundOrder(id: number, body: t.RefundOrder, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/refund", { ...options, path: { id }, body });
@@ -225,6 +247,16 @@ export class Client {
   /** Iterates over sales and refunds. */
   listJournal(query?: Query<"/v1/journal">, options?: ReadOptions): Rows<t.JournalRow> {
     return this.#rows("/v1/journal", "rows", query, options);
+  }
+
+  /** Iterates over the units and the money of a period, `by` item, channel or day. */
+  listSales(query?: Query<"/v1/sales">, options?: ReadOptions): Rows<t.SalesRow> {
+    return this.#rows("/v1/sales", "rows", query, options);
+  }
+
+  /** Reads one page of `listSales`, with the `totals` of all pages. */
+  getSales(query: Query<"/v1/sales"> = {}, options?: ReadOptions): Promise<t.SalesReport> {
+    return this.request("GET", "/v1/sales", { ...options, query });
   }
 
   /** The present end of the change feed. */

@@ -1,7 +1,7 @@
 // A client of Pygmy's REST API, on `fetch`.
 
 export { Client } from "./client.js";
-export type { FeedPage, Position, ReadOptions, WriteOptions } from "./client.js";
+export type { FeedPage, Position, ReadOptions, SheetOptions, WriteOptions } from "./client.js";
 export type { ClientOptions, Fetch } from "./core.js";
 export {
   isRefused,

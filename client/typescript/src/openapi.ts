@@ -211,6 +211,23 @@ export interface paths {
         patch: operations["patch_cluster_settings"];
         trace?: never;
     };
+    "/v1/counts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Sets the units on hand to those that were counted: all lines or none */
+        post: operations["book_count"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/customers/erase": {
         parameters: {
             query?: never;
@@ -222,6 +239,23 @@ export interface paths {
         put?: never;
         /** Erases a customer's personal data from orders and reservations */
         post: operations["erase_customer"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/deliveries": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Adds the units of a delivery to the stock: all lines or none */
+        post: operations["book_delivery"];
         delete?: never;
         options?: never;
         head?: never;
@@ -767,6 +801,40 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/returns": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Records a return whose sale is unknown */
+        post: operations["return_without_order"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/sales": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Adds up sold and returned units and their money, by item, channel and day */
+        get: operations["get_sales"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/skus/{sku}": {
         parameters: {
             query?: never;
@@ -907,10 +975,17 @@ export interface components {
         };
         /** @description `POST /v1/orders/{id}/cancel`. */
         CancelOrder: {
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
             /** @description Only these unshipped units; the order stays placed. Without it, the whole order. */
             lines?: components["schemas"]["ReturnedLine"][];
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
+            /** @description The caller's own reference. At most 200 bytes in UTF-8. */
+            reference?: string | null;
             /**
              * Format: int64
              * @description The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones.
@@ -921,9 +996,15 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, the share of the tax of the order.
              */
             tax_cents?: number | null;
+            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description A change of an item, an order, a reservation or the policy. */
         Change: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
+            /** @description The sales channel. */
+            channel?: string | null;
             /** @description What has happened, such as `sold`, `shipped` or `returned`. Later versions may add names. Missing for changes from before feature level 8. */
             event?: string | null;
             /**
@@ -958,6 +1039,11 @@ export interface components {
              * @description Units to add, or to remove if negative.
              */
             delta?: number | null;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
             /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
             reason: string;
             /** @description The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8. */
@@ -967,6 +1053,8 @@ export interface components {
              * @description The units on hand, including those that are sold and not shipped. Also named `on_hand`.
              */
             set?: number | null;
+            /** @description `true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`. */
+            unique_reference?: boolean;
         };
         /** @description One check of a `Verification`. */
         Check: {
@@ -1157,6 +1245,10 @@ export interface components {
         Consistency: "linearizable" | "session" | "stale";
         /** @description `POST /v1/tokens`. */
         CreateToken: {
+            /** @description The channel of the reservations and orders that it makes. */
+            channel?: string | null;
+            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            channel_only?: boolean;
             /** @description A unique name, which the audit log shows: letters, digits, `-` and `_`. */
             name: string;
             /** @description Its narrow scopes. */
@@ -1267,6 +1359,10 @@ export interface components {
         };
         /** @description `GET /v1/identity`: the client, as the store sees it. */
         Identity: {
+            /** @description The channel of the reservations and orders that it makes. */
+            channel?: string | null;
+            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            channel_only?: boolean;
             /**
              * Format: date-time
              * @description The time at which it expires, RFC 3339 UTC; missing for never.
@@ -1548,6 +1644,8 @@ export interface components {
         };
         /** @description A payment or a refund. It never changes. */
         JournalRow: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
             /**
              * Format: int64
              * @description The amount that the shop gets, in cents; negative if it pays it back.
@@ -1558,6 +1656,8 @@ export interface components {
              * @description Log time, RFC 3339 UTC.
              */
             at: string;
+            /** @description The sales channel. */
+            channel?: string | null;
             /** @description The currency, an ISO 4217 code. Missing if the store had none. */
             currency?: string | null;
             /**
@@ -1565,6 +1665,11 @@ export interface components {
              * @description The decimals of its amounts. Missing if they are 2.
              */
             currency_decimals?: number | null;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             */
+            happened_at?: string | null;
             /** @description Its identity, such as `sale-17` or `return-17-2`. */
             id: string;
             /**
@@ -1594,16 +1699,30 @@ export interface components {
         };
         /** @description A change of an item's stock. */
         LedgerRow: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
             /**
              * Format: date-time
              * @description Log time of the change, RFC 3339 UTC.
              */
             at: string;
+            /** @description The sales channel. */
+            channel?: string | null;
+            /**
+             * Format: int64
+             * @description For a count: the units that it has found.
+             */
+            counted?: number | null;
             /**
              * Format: int64
              * @description Added units; removed ones if negative.
              */
             delta: number;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             */
+            happened_at?: string | null;
             /**
              * Format: int64
              * @description Log index of the change.
@@ -1831,6 +1950,8 @@ export interface components {
         NewBatchOrder: {
             /** @description As in a single order; not in an atomic batch. */
             already_sold?: boolean;
+            /** @description The sales channel; without it, that of the token. */
+            channel?: string | null;
             /** @description The customer. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1845,6 +1966,11 @@ export interface components {
             expected_total_cents?: number | null;
             /** @description As in a single order. */
             handed_over?: boolean;
+            /**
+             * Format: date-time
+             * @description With `already_sold`: the time of the sale, RFC 3339 with an offset.
+             */
+            happened_at?: string | null;
             /** @description The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8. */
             idempotency_key?: string | null;
             /** @description The ordered items; all lines are sold, or none. */
@@ -1930,6 +2056,8 @@ export interface components {
         NewOrder: {
             /** @description `true`: the sale has happened, as at a marketplace. It is never refused for stock, and takes units from reservations if it must. */
             already_sold?: boolean;
+            /** @description The sales channel; without it, that of the token. */
+            channel?: string | null;
             /** @description The customer. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1944,6 +2072,11 @@ export interface components {
             expected_total_cents?: number | null;
             /** @description With `already_sold`: the customer has the goods, as at a till. It also takes units from unshipped orders, and needs no shipment. */
             handed_over?: boolean;
+            /**
+             * Format: date-time
+             * @description With `already_sold`: the time of the sale, RFC 3339 with an offset.
+             */
+            happened_at?: string | null;
             /** @description The ordered items; all lines are sold, or none. */
             lines: components["schemas"]["NewOrderLine"][];
             metadata?: components["schemas"]["Metadata"] | null;
@@ -2018,6 +2151,8 @@ export interface components {
         };
         /** @description `POST /v1/reservations`. */
         NewReservation: {
+            /** @description The sales channel; without it, that of the token. */
+            channel?: string | null;
             /** @description The customer. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /** @description The reserved items; all lines are reserved, or none. */
@@ -2034,16 +2169,55 @@ export interface components {
              */
             ttl_seconds?: number;
         };
+        /** @description `POST /v1/returns`: goods that come back without a known sale. */
+        NewReturn: {
+            /** @description The sales channel; without it, that of the token. */
+            channel?: string | null;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
+            /** @description The returned units, each by `item` or `sku`. */
+            lines: components["schemas"]["ReturnedLine"][];
+            /** @description The caller's own reference. At most 200 bytes in UTF-8. */
+            reference?: string | null;
+            /**
+             * Format: int64
+             * @description The refunded amount, in cents.
+             */
+            refund_cents: number;
+            /** @description `true`: the units go back to the stock. */
+            restock: boolean;
+            /**
+             * Format: int64
+             * @description The tax in it, in cents; 0 if left out.
+             */
+            tax_cents?: number | null;
+            /** @description `true`: refused with `reference_taken` if such a return has this `reference`. */
+            unique_reference?: boolean;
+        };
         /**
          * @description An order.
          *
          *     If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
          */
         Order: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
             /** @description `true`: it had happened elsewhere when it was reported. Missing otherwise. */
             already_sold?: boolean;
+            /** @description The name of the token that has cancelled it. */
+            cancel_actor?: string | null;
+            /**
+             * Format: date-time
+             * @description When it was cancelled, RFC 3339 UTC, if the request has said so.
+             */
+            cancel_happened_at?: string | null;
             /** @description `cancelled`: the reason, if the request had one. */
             cancel_reason?: string | null;
+            /** @description The caller's own reference of the cancellation. */
+            cancel_reference?: string | null;
             /**
              * Format: int64
              * @description `cancelled`: the amount that the cancellation has refunded, in cents.
@@ -2064,6 +2238,8 @@ export interface components {
              * @description The total at the prices of the catalog, in cents. Like `discount_cents`, `shipping_cents`, `tax_cents` and `tax_included`, missing if the shop gave no amounts: then it equals `total_cents`.
              */
             catalog_total_cents?: number | null;
+            /** @description The sales channel. */
+            channel?: string | null;
             /** @description The currency of the store at the time of the sale, an ISO 4217 code. Missing if it had none. */
             currency?: string | null;
             /**
@@ -2080,6 +2256,11 @@ export interface components {
             discount_cents?: number | null;
             /** @description `waiting`: some units wait for stock. `ready`: all unshipped units are on the shelf. `shipped`: its shipments have all units. Missing if it is cancelled, or its units left the shelf without shipments. */
             fulfillment?: string | null;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             */
+            happened_at?: string | null;
             /**
              * Format: int64
              * @description The order number: from 1, in log order. Only a restore skips numbers.
@@ -2257,8 +2438,15 @@ export interface components {
         OrderResultStatus: "placed" | "refused" | "not_applied";
         /** @description A return of units of an order, or a refund without any. */
         OrderReturn: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
             /** @description The unshipped units that were cancelled with this refund. Missing without any. */
             cancelled_lines?: components["schemas"]["OrderShipmentLine"][];
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             */
+            happened_at?: string | null;
             /** @description Its `id` in the journal. */
             id?: string;
             /**
@@ -2329,6 +2517,13 @@ export interface components {
         };
         /** @description Units of an order that left the shelf together. */
         OrderShipment: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             */
+            happened_at?: string | null;
             /**
              * Format: int64
              * @description Log index of the shipment: the `Pygmy-Index` of its reply.
@@ -2921,6 +3116,11 @@ export interface components {
         };
         /** @description `POST /v1/orders/{id}/refund`. */
         RefundOrder: {
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
             /** @description The units that are paid back. They stay where they are. */
             lines?: components["schemas"]["ReturnedLine"][];
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
@@ -2939,6 +3139,8 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, that of `lines` and `shipping`.
              */
             tax_cents?: number | null;
+            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description The requests to one node or facade in the last hour. */
         RequestHistory: {
@@ -2975,6 +3177,10 @@ export interface components {
         };
         /** @description A reservation. */
         Reservation: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
+            /** @description The sales channel. */
+            channel?: string | null;
             /**
              * Format: date-time
              * @description Log time of the creation, RFC 3339 UTC.
@@ -3052,10 +3258,17 @@ export interface components {
         };
         /** @description `POST /v1/orders/{id}/return`. */
         ReturnOrder: {
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
             /** @description The returned units. Without lines it is a refund alone, which needs `refund_cents`. */
             lines?: components["schemas"]["ReturnedLine"][];
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
+            /** @description The caller's own reference. At most 200 bytes in UTF-8. */
+            reference?: string | null;
             /**
              * Format: int64
              * @description The refunded amount, in cents. Without it, the returned share of what the customer paid for the goods.
@@ -3068,6 +3281,8 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, the share of the tax of the order.
              */
             tax_cents?: number | null;
+            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description Units of an order line, in a shipment, a return, a cancellation or a refund. */
         ReturnedLine: {
@@ -3101,6 +3316,78 @@ export interface components {
             /** @description The column, or the RFC 6901 JSON pointer into the line; empty for the whole row. */
             pointer: string;
         };
+        /** @description `GET /v1/sales`. */
+        SalesReport: {
+            /** @description The `cursor` of the next page; null on the last page. */
+            next_cursor?: string | null;
+            /** @description The rows: by date, and then those with the most sold units first. */
+            rows: components["schemas"]["SalesRow"][];
+            /** @description The sums of all pages, for each currency. */
+            totals: components["schemas"]["SalesRow"][];
+        };
+        /** @description The sums of one group in one currency. */
+        SalesRow: {
+            /**
+             * Format: int64
+             * @description The sum of both, in cents.
+             */
+            amount_cents: number;
+            /**
+             * Format: int64
+             * @description The units that can be sold now. Missing if the item is deleted or untracked.
+             */
+            available?: number | null;
+            /** @description By `channel`: the sales channel. Missing for orders without one. */
+            channel?: string | null;
+            /** @description The currency, an ISO 4217 code. Missing if the store had none. */
+            currency?: string | null;
+            /**
+             * Format: int32
+             * @description The decimals of its amounts. Missing if they are 2.
+             */
+            currency_decimals?: number | null;
+            /** @description By `day`: the date in the requested time zone, like `2026-12-18`. */
+            date?: string | null;
+            /**
+             * Format: int64
+             * @description By `item`: the item number. Missing for shipping, and for refunds that name no units.
+             */
+            item?: number | null;
+            /**
+             * Format: int64
+             * @description What they have got back, in cents: 0 or negative.
+             */
+            refunds_cents: number;
+            /**
+             * Format: int64
+             * @description The item's reorder point.
+             */
+            reorder_point?: number | null;
+            /**
+             * Format: int64
+             * @description Returned and cancelled units.
+             */
+            returned: number;
+            /**
+             * Format: int64
+             * @description What customers have paid, in cents.
+             */
+            sales_cents: number;
+            /** @description The item's SKU. */
+            sku?: string | null;
+            /**
+             * Format: int64
+             * @description Sold units.
+             */
+            sold: number;
+            /**
+             * Format: int64
+             * @description The tax in it, in cents.
+             */
+            tax_cents: number;
+            /** @description The item's title. */
+            title?: string | null;
+        };
         /**
          * @description A permission. Each one includes `read`, and `admin` includes all.
          * @enum {string}
@@ -3110,10 +3397,17 @@ export interface components {
         ShipOrder: {
             /** @description `true`: the parcel has left, so units that wait for stock are accepted, too. */
             already_shipped?: boolean;
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
             /** @description The shipped units. Without lines, all that are not shipped yet. */
             lines?: components["schemas"]["ReturnedLine"][];
             /** @description The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8. */
             reference?: string | null;
+            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description `/v1/policy/stock`: when sold units leave the shelf. */
         StockPolicy: {
@@ -3124,6 +3418,104 @@ export interface components {
              * @description The most orders with unshipped units; 1,000,000 if left out.
              */
             open_order_limit?: number | null;
+        };
+        /** @description What a delivery or a count has changed, or would change. */
+        StockReport: {
+            /** @description For a file: its columns, and what they were taken for. */
+            columns: components["schemas"]["ImportColumn"][];
+            /** @description Whether nothing was changed. */
+            dry_run: boolean;
+            /** @description One for each item, by item number. */
+            lines: components["schemas"]["StockReportLine"][];
+            /** @description For a file: how it was read. */
+            notes: string[];
+            /**
+             * Format: int64
+             * @description The number of orders that have got their last units.
+             */
+            ready_count: number;
+            /** @description The first 100 of them. */
+            ready_orders: number[];
+            /**
+             * Format: int64
+             * @description The number of orders that have lost units, and now wait.
+             */
+            waiting_count: number;
+            /** @description The first 100 of them. */
+            waiting_orders: number[];
+        };
+        /** @description The result for one item. */
+        StockReportLine: {
+            /**
+             * Format: int64
+             * @description The units that can be sold afterwards.
+             */
+            available: number;
+            /**
+             * Format: int64
+             * @description The sold and unshipped units afterwards.
+             */
+            committed: number;
+            /**
+             * Format: int64
+             * @description The units that this request has added, or removed if negative.
+             */
+            difference: number;
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /**
+             * Format: int64
+             * @description The units on hand afterwards.
+             */
+            on_hand: number;
+            /**
+             * Format: int64
+             * @description The delivered or counted units.
+             */
+            quantity: number;
+            /** @description The item's SKU. */
+            sku?: string | null;
+            /** @description `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. */
+            status: string;
+            /** @description The first 60 characters of its title. */
+            title: string;
+        };
+        /** @description `POST /v1/deliveries` and `POST /v1/counts`. */
+        StockSheet: {
+            /**
+             * Format: date-time
+             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
+            /** @description The units. Lines of one item add up. */
+            lines: components["schemas"]["StockSheetLine"][];
+            /** @description The number of the delivery note, or a name for the count. Only a dry run needs none. At most 200 bytes in UTF-8. */
+            reference?: string | null;
+            /** @description Unless it is `false`, each item is booked once for the reference. */
+            unique_reference?: boolean | null;
+        };
+        /** @description Delivered or counted units of an item. */
+        StockSheetLine: {
+            /**
+             * Format: int64
+             * @description The item number. Either `item` or `sku` names the item.
+             */
+            item?: number | null;
+            /**
+             * Format: int64
+             * @description The units.
+             */
+            quantity: number;
+            /**
+             * Format: int64
+             * @description Its row in a file, which an error then names.
+             */
+            row?: number | null;
+            /** @description The item's SKU. At most 200 bytes in UTF-8. */
+            sku?: string | null;
         };
         /**
          * @description `GET` and `PUT /v1/policy/currency`: the currency of all amounts in the store.
@@ -3136,6 +3528,10 @@ export interface components {
         };
         /** @description A token without its secret. */
         Token: {
+            /** @description The channel of the reservations and orders that it makes. */
+            channel?: string | null;
+            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            channel_only?: boolean;
             /**
              * Format: date-time
              * @description The time of its creation, RFC 3339 UTC.
@@ -3271,6 +3667,7 @@ export type NewOrder = components['schemas']['NewOrder'];
 export type NewOrderBatch = components['schemas']['NewOrderBatch'];
 export type NewOrderLine = components['schemas']['NewOrderLine'];
 export type NewReservation = components['schemas']['NewReservation'];
+export type NewReturn = components['schemas']['NewReturn'];
 export type Order = components['schemas']['Order'];
 export type OrderBatch = components['schemas']['OrderBatch'];
 export type OrderHistory = components['schemas']['OrderHistory'];
@@ -3312,9 +3709,15 @@ export type Restocked = components['schemas']['Restocked'];
 export type ReturnOrder = components['schemas']['ReturnOrder'];
 export type ReturnedLine = components['schemas']['ReturnedLine'];
 export type RowProblem = components['schemas']['RowProblem'];
+export type SalesReport = components['schemas']['SalesReport'];
+export type SalesRow = components['schemas']['SalesRow'];
 export type Scope = components['schemas']['Scope'];
 export type ShipOrder = components['schemas']['ShipOrder'];
 export type StockPolicy = components['schemas']['StockPolicy'];
+export type StockReport = components['schemas']['StockReport'];
+export type StockReportLine = components['schemas']['StockReportLine'];
+export type StockSheet = components['schemas']['StockSheet'];
+export type StockSheetLine = components['schemas']['StockSheetLine'];
 export type StoreCurrency = components['schemas']['StoreCurrency'];
 export type Token = components['schemas']['Token'];
 export type Tokens = components['schemas']['Tokens'];
@@ -3361,8 +3764,14 @@ export interface operations {
                 kinds?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
+                /** @description For a live feed. With `cluster`, the id of an event also names the cluster, so that a restored store refuses to resume the feed. */
+                ids?: "index" | "cluster";
                 /** @description If there is no change yet: the time to wait for one, in milliseconds. */
                 wait_ms?: number;
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
             };
             header?: never;
             path?: never;
@@ -3669,6 +4078,44 @@ export interface operations {
             };
         };
     };
+    book_count: {
+        parameters: {
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+                /** @description For a file: the field `reference`. */
+                reference?: string;
+                /** @description For a file: the field `happened_at`. */
+                happened_at?: string;
+                /** @description The columns of a file, as in `Code=sku,Found=quantity`. */
+                map?: string;
+                /** @description The encoding of a file, such as `windows-1252`. */
+                encoding?: string;
+                /** @description The mark before decimals. */
+                decimal?: "point" | "comma";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StockSheet"];
+                "text/csv": string;
+            };
+        };
+        responses: {
+            /** @description The result for each item */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockReport"];
+                };
+            };
+        };
+    };
     erase_customer: {
         parameters: {
             query?: never;
@@ -3693,13 +4140,51 @@ export interface operations {
             };
         };
     };
+    book_delivery: {
+        parameters: {
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+                /** @description For a file: the field `reference`. */
+                reference?: string;
+                /** @description For a file: the field `happened_at`. */
+                happened_at?: string;
+                /** @description The columns of a file, as in `Code=sku,Found=quantity`. */
+                map?: string;
+                /** @description The encoding of a file, such as `windows-1252`. */
+                encoding?: string;
+                /** @description The mark before decimals. */
+                decimal?: "point" | "comma";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StockSheet"];
+                "text/csv": string;
+            };
+        };
+        responses: {
+            /** @description The result for each item */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockReport"];
+                };
+            };
+        };
+    };
     export: {
         parameters: {
             query?: {
                 /** @description The file format. */
                 format?: "csv" | "ndjson";
                 /** @description The exported collection. */
-                what?: "items" | "orders" | "journal" | "ledger";
+                what?: "items" | "orders" | "journal" | "ledger" | "sales";
                 /** @description Only orders, or rows of journal or ledger, from this time on. */
                 from?: string;
                 /** @description Only orders, or rows of journal or ledger, before this time. */
@@ -3710,6 +4195,12 @@ export interface operations {
                 for?: "exchange" | "spreadsheet";
                 /** @description For spreadsheets: the mark before decimals. With `comma`, semicolons separate the cells. */
                 decimal?: "point" | "comma";
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
+                /** @description What sales are grouped by, separated by commas. Default: `item`. */
+                by?: string;
                 /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
                 consistency?: components["schemas"]["Consistency"];
                 /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
@@ -3808,6 +4299,8 @@ export interface operations {
                 active?: boolean;
                 /** @description Only items whose title or topic has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this SKU. */
                 q?: string;
+                /** @description Only items at or below their reorder point, or only the others. */
+                reorder?: boolean;
                 /** @description Only items that have available units, or only those without. */
                 in_stock?: boolean;
                 /** @description Only items with fewer available units: those to be ordered again. */
@@ -3996,6 +4489,10 @@ export interface operations {
     get_item_ledger: {
         parameters: {
             query?: {
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4102,6 +4599,10 @@ export interface operations {
                 to?: string;
                 /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
                 time_zone?: string;
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4139,6 +4640,10 @@ export interface operations {
                 to?: string;
                 /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
                 time_zone?: string;
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4234,6 +4739,10 @@ export interface operations {
                 time_zone?: string;
                 /** @description `id`: the oldest orders first; `-id`: the newest first. */
                 sort?: "id" | "-id";
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4796,6 +5305,10 @@ export interface operations {
                 short?: boolean;
                 /** @description Only reservations with this status. */
                 status?: "held" | "confirmed" | "released" | "expired";
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4993,6 +5506,73 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Reservation"];
+                };
+            };
+        };
+    };
+    return_without_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewReturn"];
+            };
+        };
+        responses: {
+            /** @description The order */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Order"];
+                };
+            };
+        };
+    };
+    get_sales: {
+        parameters: {
+            query?: {
+                /** @description Only rows from this time on. A date means its first moment. */
+                from?: string;
+                /** @description Only rows before this time. A date means its first moment. */
+                to?: string;
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                time_zone?: string;
+                /** @description Only what the token with this name has written. */
+                actor?: string;
+                /** @description Only what belongs to this sales channel. */
+                channel?: string;
+                /** @description What sales are grouped by, separated by commas. Default: `item`. */
+                by?: string;
+                /** @description The maximum number of rows on the page. */
+                limit?: number;
+                /** @description The `next_cursor` of the previous page. */
+                cursor?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SalesReport"];
                 };
             };
         };

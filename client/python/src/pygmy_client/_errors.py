@@ -114,7 +114,7 @@ class RefundRequired(Refused):
 
 
 class ReferenceTaken(Refused):
-    """An order has this unique reference already. It is the `order` of the problem."""
+    """This unique reference is booked already. For a sale, the problem has its `order`."""
 
 
 class VersionMismatch(Refused):

@@ -154,6 +154,20 @@ class Operations:
         return self._write("POST", _path("items", item, "stock"), body, key, if_version)
 
     @Operation
+    def book_delivery(
+        self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
+    ) -> Steps[t.StockReport]:
+        """Adds the units of all lines, or of none. Each item is booked once for the `reference`."""
+        return self._write("POST", _with_query("/v1/deliveries", {"dry_run": dry_run}), body, key)
+
+    @Operation
+    def book_count(
+        self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
+    ) -> Steps[t.StockReport]:
+        """Sets the units on hand, and keeps the movements after `happened_at`."""
+        return self._write("POST", _with_query("/v1/counts", {"dry_run": dry_run}), body, key)
+
+    @Operation
     def reserve(
         self, *, key: str | None = None, **body: Unpack[t.NewReservation]
     ) -> Steps[t.Reservation]:
@@ -279,6 +293,13 @@ class Operations:
         return self._write("POST", _path("orders", order, "return"), body, key, if_version)
 
     @Operation
+    def return_without_order(
+        self, *, key: str | None = None, **body: Unpack[t.NewReturn]
+    ) -> Steps[t.Order]:
+        """Takes back goods without a receipt, as an order whose units are all returned."""
+        return self._write("POST", "/v1/returns", body, key)
+
+    @Operation
     def refund_order(
         self,
         order: int,
@@ -322,6 +343,20 @@ class Operations:
     ) -> Pages[t.JournalRow]:
         """Iterates over sales and refunds. `from_` is the parameter `from`."""
         return self._pages("/v1/journal", "rows", {"from": from_, **query})
+
+    @Listing
+    def list_sales(
+        self, *, from_: str | None = None, **query: Unpack[t.GetSalesParametersQuery]
+    ) -> Pages[t.SalesRow]:
+        """Iterates over the units and the money of a period, `by` item, channel or day."""
+        return self._pages("/v1/sales", "rows", {"from": from_, **query})
+
+    @Operation
+    def get_sales(
+        self, *, from_: str | None = None, **query: Unpack[t.GetSalesParametersQuery]
+    ) -> Steps[t.SalesReport]:
+        """Reads one page of `list_sales`, with the `totals` of all pages."""
+        return self._read("/v1/sales", {"from": from_, **query})
 
     @Operation
     def position(self) -> Steps[Position]:

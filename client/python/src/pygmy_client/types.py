@@ -34,6 +34,10 @@ class Bought(TypedDict):
 class Change(TypedDict):
     """A change of an item, an order, a reservation or the policy."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
+    channel: NotRequired[str | None]
+    """The sales channel."""
     event: NotRequired[str | None]
     """What has happened, such as `sold`, `shipped` or `returned`. Later versions may add names. Missing for changes from before feature level 8."""
     id: int
@@ -60,12 +64,16 @@ class ChangeStock(TypedDict):
 
     delta: NotRequired[int | None]
     """Units to add, or to remove if negative."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
     reason: str
     """`received`, `count`, `damaged`, `returned` or `correction`."""
     reference: NotRequired[str | None]
     """The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8."""
     set: NotRequired[int | None]
     """The units on hand, including those that are sold and not shipped. Also named `on_hand`."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`."""
 
 
 class Check(TypedDict):
@@ -301,14 +309,20 @@ class JournalDays(TypedDict):
 class JournalRow(TypedDict):
     """A payment or a refund. It never changes."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
     amount_cents: int
     """The amount that the shop gets, in cents; negative if it pays it back."""
     at: str
     """Log time, RFC 3339 UTC."""
+    channel: NotRequired[str | None]
+    """The sales channel."""
     currency: NotRequired[str | None]
     """The currency, an ISO 4217 code. Missing if the store had none."""
     currency_decimals: NotRequired[int | None]
     """The decimals of its amounts. Missing if they are 2."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 UTC, if the request has said so."""
     id: str
     """Its identity, such as `sale-17` or `return-17-2`."""
     index: int
@@ -324,10 +338,18 @@ class JournalRow(TypedDict):
 class LedgerRow(TypedDict):
     """A change of an item's stock."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
     at: str
     """Log time of the change, RFC 3339 UTC."""
+    channel: NotRequired[str | None]
+    """The sales channel."""
+    counted: NotRequired[int | None]
+    """For a count: the units that it has found."""
     delta: int
     """Added units; removed ones if negative."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 UTC, if the request has said so."""
     index: int
     """Log index of the change."""
     order: NotRequired[int | None]
@@ -545,6 +567,8 @@ class NewOrderLine(TypedDict):
 class NewReservation(TypedDict):
     """`POST /v1/reservations`."""
 
+    channel: NotRequired[str | None]
+    """The sales channel; without it, that of the token."""
     customer: NotRequired[str | None]
     """The customer. At most 200 bytes in UTF-8."""
     lines: list[NewOrderLine]
@@ -908,6 +932,10 @@ class RequestSample(TypedDict):
 class Reservation(TypedDict):
     """A reservation."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
+    channel: NotRequired[str | None]
+    """The sales channel."""
     created_at: str
     """Log time of the creation, RFC 3339 UTC."""
     currency_decimals: NotRequired[int | None]
@@ -987,6 +1015,41 @@ class RowProblem(TypedDict):
     """The column, or the RFC 6901 JSON pointer into the line; empty for the whole row."""
 
 
+class SalesRow(TypedDict):
+    """The sums of one group in one currency."""
+
+    amount_cents: int
+    """The sum of both, in cents."""
+    available: NotRequired[int | None]
+    """The units that can be sold now. Missing if the item is deleted or untracked."""
+    channel: NotRequired[str | None]
+    """By `channel`: the sales channel. Missing for orders without one."""
+    currency: NotRequired[str | None]
+    """The currency, an ISO 4217 code. Missing if the store had none."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of its amounts. Missing if they are 2."""
+    date: NotRequired[str | None]
+    """By `day`: the date in the requested time zone, like `2026-12-18`."""
+    item: NotRequired[int | None]
+    """By `item`: the item number. Missing for shipping, and for refunds that name no units."""
+    refunds_cents: int
+    """What they have got back, in cents: 0 or negative."""
+    reorder_point: NotRequired[int | None]
+    """The item's reorder point."""
+    returned: int
+    """Returned and cancelled units."""
+    sales_cents: int
+    """What customers have paid, in cents."""
+    sku: NotRequired[str | None]
+    """The item's SKU."""
+    sold: int
+    """Sold units."""
+    tax_cents: int
+    """The tax in it, in cents."""
+    title: NotRequired[str | None]
+    """The item's title."""
+
+
 Scope: TypeAlias = Literal['read', 'order', 'stock', 'admin']
 """A permission. Each one includes `read`, and `admin` includes all."""
 
@@ -996,10 +1059,14 @@ class ShipOrder(TypedDict):
 
     already_shipped: NotRequired[bool]
     """`true`: the parcel has left, so units that wait for stock are accepted, too."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The shipped units. Without lines, all that are not shipped yet."""
     reference: NotRequired[str | None]
     """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
 
 
 class StockPolicy(TypedDict):
@@ -1009,6 +1076,42 @@ class StockPolicy(TypedDict):
     """`true`: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale."""
     open_order_limit: NotRequired[int | None]
     """The most orders with unshipped units; 1,000,000 if left out."""
+
+
+class StockReportLine(TypedDict):
+    """The result for one item."""
+
+    available: int
+    """The units that can be sold afterwards."""
+    committed: int
+    """The sold and unshipped units afterwards."""
+    difference: int
+    """The units that this request has added, or removed if negative."""
+    item: int
+    """The item number."""
+    on_hand: int
+    """The units on hand afterwards."""
+    quantity: int
+    """The delivered or counted units."""
+    sku: NotRequired[str | None]
+    """The item's SKU."""
+    status: str
+    """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units."""
+    title: str
+    """The first 60 characters of its title."""
+
+
+class StockSheetLine(TypedDict):
+    """Delivered or counted units of an item."""
+
+    item: NotRequired[int | None]
+    """The item number. Either `item` or `sku` names the item."""
+    quantity: int
+    """The units."""
+    row: NotRequired[int | None]
+    """Its row in a file, which an error then names."""
+    sku: NotRequired[str | None]
+    """The item's SKU. At most 200 bytes in UTF-8."""
 
 
 class StoreCurrency(TypedDict):
@@ -1025,6 +1128,10 @@ class StoreCurrency(TypedDict):
 class Token(TypedDict):
     """A token without its secret."""
 
+    channel: NotRequired[str | None]
+    """The channel of the reservations and orders that it makes."""
+    channel_only: NotRequired[bool]
+    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
     created_at: str
     """The time of its creation, RFC 3339 UTC."""
     expires_at: NotRequired[str | None]
@@ -1100,7 +1207,10 @@ class ListChangesParametersQuery(TypedDict):
     after: NotRequired[int]
     kinds: NotRequired[str]
     limit: NotRequired[int]
+    ids: NotRequired[Literal['index', 'cluster']]
     wait_ms: NotRequired[int]
+    actor: NotRequired[str]
+    channel: NotRequired[str]
 
 
 class GetMachinesParametersQuery(TypedDict):
@@ -1121,16 +1231,39 @@ class GetClusterSettingsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class BookCountParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+    reference: NotRequired[str]
+    happened_at: NotRequired[str]
+    map: NotRequired[str]
+    """At most 4096 bytes in UTF-8."""
+    encoding: NotRequired[str]
+    decimal: NotRequired[Literal['point', 'comma']]
+
+
+class BookDeliveryParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+    reference: NotRequired[str]
+    happened_at: NotRequired[str]
+    map: NotRequired[str]
+    """At most 4096 bytes in UTF-8."""
+    encoding: NotRequired[str]
+    decimal: NotRequired[Literal['point', 'comma']]
+
+
 ExportParametersQuery = TypedDict(
     'ExportParametersQuery',
     {
         'format': NotRequired[Literal['csv', 'ndjson']],
-        'what': NotRequired[Literal['items', 'orders', 'journal', 'ledger']],
+        'what': NotRequired[Literal['items', 'orders', 'journal', 'ledger', 'sales']],
         'from': NotRequired[str],
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
         'for': NotRequired[Literal['exchange', 'spreadsheet']],
         'decimal': NotRequired[Literal['point', 'comma']],
+        'actor': NotRequired[str],
+        'channel': NotRequired[str],
+        'by': NotRequired[str],
         'consistency': NotRequired[Consistency],
         'min_index': NotRequired[int],
         'max_staleness_ms': NotRequired[int],
@@ -1156,6 +1289,7 @@ class ListItemsParametersQuery(TypedDict):
     active: NotRequired[bool]
     q: NotRequired[str]
     """At most 200 bytes in UTF-8."""
+    reorder: NotRequired[bool]
     in_stock: NotRequired[bool]
     available_below: NotRequired[int]
     sort: NotRequired[
@@ -1177,6 +1311,8 @@ class GetItemParametersQuery(TypedDict):
 
 
 class GetItemLedgerParametersQuery(TypedDict):
+    actor: NotRequired[str]
+    channel: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -1196,6 +1332,8 @@ ListJournalParametersQuery = TypedDict(
         'from': NotRequired[str],
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
+        'actor': NotRequired[str],
+        'channel': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1211,6 +1349,8 @@ ListJournalDaysParametersQuery = TypedDict(
         'from': NotRequired[str],
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
+        'actor': NotRequired[str],
+        'channel': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1235,6 +1375,8 @@ ListOrdersParametersQuery = TypedDict(
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
         'sort': NotRequired[Literal['id', '-id']],
+        'actor': NotRequired[str],
+        'channel': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1283,6 +1425,8 @@ class ListReservationsParametersQuery(TypedDict):
     reference: NotRequired[str]
     short: NotRequired[bool]
     status: NotRequired[Literal['held', 'confirmed', 'released', 'expired']]
+    actor: NotRequired[str]
+    channel: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -1294,6 +1438,24 @@ class GetReservationParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
+
+
+GetSalesParametersQuery = TypedDict(
+    'GetSalesParametersQuery',
+    {
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'time_zone': NotRequired[str],
+        'actor': NotRequired[str],
+        'channel': NotRequired[str],
+        'by': NotRequired[str],
+        'limit': NotRequired[int],
+        'cursor': NotRequired[str],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
 
 
 class ListTokensParametersQuery(TypedDict):
@@ -1317,14 +1479,20 @@ class VerifyParametersQuery(TypedDict):
 class CancelOrder(TypedDict):
     """`POST /v1/orders/{id}/cancel`."""
 
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """Only these unshipped units; the order stays placed. Without it, the whole order."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
     refund_cents: NotRequired[int | None]
     """The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, the share of the tax of the order."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
 
 
 class Cluster(TypedDict):
@@ -1381,6 +1549,10 @@ class ConfirmReservation(TypedDict):
 class CreateToken(TypedDict):
     """`POST /v1/tokens`."""
 
+    channel: NotRequired[str | None]
+    """The channel of the reservations and orders that it makes."""
+    channel_only: NotRequired[bool]
+    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
     name: str
     """A unique name, which the audit log shows: letters, digits, `-` and `_`."""
     narrow_scopes: NotRequired[list[NarrowScope]]
@@ -1394,6 +1566,10 @@ class CreateToken(TypedDict):
 class Identity(TypedDict):
     """`GET /v1/identity`: the client, as the store sees it."""
 
+    channel: NotRequired[str | None]
+    """The channel of the reservations and orders that it makes."""
+    channel_only: NotRequired[bool]
+    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
     name: NotRequired[str | None]
@@ -1569,6 +1745,8 @@ class NewBatchOrder(TypedDict):
 
     already_sold: NotRequired[bool]
     """As in a single order; not in an atomic batch."""
+    channel: NotRequired[str | None]
+    """The sales channel; without it, that of the token."""
     customer: NotRequired[str | None]
     """The customer. At most 200 bytes in UTF-8."""
     discount_cents: NotRequired[int | None]
@@ -1577,6 +1755,8 @@ class NewBatchOrder(TypedDict):
     """Refuse the order if its total is not this one."""
     handed_over: NotRequired[bool]
     """As in a single order."""
+    happened_at: NotRequired[str | None]
+    """With `already_sold`: the time of the sale, RFC 3339 with an offset."""
     idempotency_key: NotRequired[str | None]
     """The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8."""
     lines: list[NewOrderLine]
@@ -1605,6 +1785,8 @@ class NewOrder(TypedDict):
 
     already_sold: NotRequired[bool]
     """`true`: the sale has happened, as at a marketplace. It is never refused for stock, and takes units from reservations if it must."""
+    channel: NotRequired[str | None]
+    """The sales channel; without it, that of the token."""
     customer: NotRequired[str | None]
     """The customer. At most 200 bytes in UTF-8."""
     discount_cents: NotRequired[int | None]
@@ -1613,6 +1795,8 @@ class NewOrder(TypedDict):
     """Refuse the order if its total is not this one."""
     handed_over: NotRequired[bool]
     """With `already_sold`: the customer has the goods, as at a till. It also takes units from unshipped orders, and needs no shipment."""
+    happened_at: NotRequired[str | None]
+    """With `already_sold`: the time of the sale, RFC 3339 with an offset."""
     lines: list[NewOrderLine]
     """The ordered items; all lines are sold, or none."""
     metadata: NotRequired[Metadata | None]
@@ -1639,6 +1823,27 @@ class NewOrderBatch(TypedDict):
     """The orders."""
 
 
+class NewReturn(TypedDict):
+    """`POST /v1/returns`: goods that come back without a known sale."""
+
+    channel: NotRequired[str | None]
+    """The sales channel; without it, that of the token."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
+    lines: list[ReturnedLine]
+    """The returned units, each by `item` or `sku`."""
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
+    refund_cents: int
+    """The refunded amount, in cents."""
+    restock: bool
+    """`true`: the units go back to the stock."""
+    tax_cents: NotRequired[int | None]
+    """The tax in it, in cents; 0 if left out."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if such a return has this `reference`."""
+
+
 class OrderHistory(TypedDict):
     """The orders of the whole store in the last hour."""
 
@@ -1649,8 +1854,12 @@ class OrderHistory(TypedDict):
 class OrderReturn(TypedDict):
     """A return of units of an order, or a refund without any."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
     cancelled_lines: NotRequired[list[OrderShipmentLine]]
     """The unshipped units that were cancelled with this refund. Missing without any."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 UTC, if the request has said so."""
     id: NotRequired[str]
     """Its `id` in the journal."""
     index: NotRequired[int]
@@ -1678,6 +1887,10 @@ class OrderReturn(TypedDict):
 class OrderShipment(TypedDict):
     """Units of an order that left the shelf together."""
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 UTC, if the request has said so."""
     index: int
     """Log index of the shipment: the `Pygmy-Index` of its reply."""
     lines: list[OrderShipmentLine]
@@ -1710,6 +1923,8 @@ class PastRefund(TypedDict):
 class RefundOrder(TypedDict):
     """`POST /v1/orders/{id}/refund`."""
 
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The units that are paid back. They stay where they are."""
     reason: NotRequired[str | None]
@@ -1722,6 +1937,8 @@ class RefundOrder(TypedDict):
     """`true`: the shipping is paid back."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, that of `lines` and `shipping`."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
 
 
 class RequestHistory(TypedDict):
@@ -1734,16 +1951,67 @@ class RequestHistory(TypedDict):
 class ReturnOrder(TypedDict):
     """`POST /v1/orders/{id}/return`."""
 
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The returned units. Without lines it is a refund alone, which needs `refund_cents`."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
     refund_cents: NotRequired[int | None]
     """The refunded amount, in cents. Without it, the returned share of what the customer paid for the goods."""
     restock: NotRequired[bool | None]
     """Required with `lines`. `true`: the units go back to the stock. `false`: they are written off as damaged."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, the share of the tax of the order."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
+
+
+class SalesReport(TypedDict):
+    """`GET /v1/sales`."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    rows: list[SalesRow]
+    """The rows: by date, and then those with the most sold units first."""
+    totals: list[SalesRow]
+    """The sums of all pages, for each currency."""
+
+
+class StockReport(TypedDict):
+    """What a delivery or a count has changed, or would change."""
+
+    columns: list[ImportColumn]
+    """For a file: its columns, and what they were taken for."""
+    dry_run: bool
+    """Whether nothing was changed."""
+    lines: list[StockReportLine]
+    """One for each item, by item number."""
+    notes: list[str]
+    """For a file: how it was read."""
+    ready_count: int
+    """The number of orders that have got their last units."""
+    ready_orders: list[int]
+    """The first 100 of them."""
+    waiting_count: int
+    """The number of orders that have lost units, and now wait."""
+    waiting_orders: list[int]
+    """The first 100 of them."""
+
+
+class StockSheet(TypedDict):
+    """`POST /v1/deliveries` and `POST /v1/counts`."""
+
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 with an offset; without it, now."""
+    lines: list[StockSheetLine]
+    """The units. Lines of one item add up."""
+    reference: NotRequired[str | None]
+    """The number of the delivery note, or a name for the count. Only a dry run needs none. At most 200 bytes in UTF-8."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, each item is booked once for the reference."""
 
 
 class Order(TypedDict):
@@ -1753,10 +2021,18 @@ class Order(TypedDict):
     If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
     """
 
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
     already_sold: NotRequired[bool]
     """`true`: it had happened elsewhere when it was reported. Missing otherwise."""
+    cancel_actor: NotRequired[str | None]
+    """The name of the token that has cancelled it."""
+    cancel_happened_at: NotRequired[str | None]
+    """When it was cancelled, RFC 3339 UTC, if the request has said so."""
     cancel_reason: NotRequired[str | None]
     """`cancelled`: the reason, if the request had one."""
+    cancel_reference: NotRequired[str | None]
+    """The caller's own reference of the cancellation."""
     cancel_refund_cents: NotRequired[int | None]
     """`cancelled`: the amount that the cancellation has refunded, in cents."""
     cancel_tax_cents: NotRequired[int | None]
@@ -1765,6 +2041,8 @@ class Order(TypedDict):
     """`cancelled`: log time of the cancellation, RFC 3339 UTC."""
     catalog_total_cents: NotRequired[int | None]
     """The total at the prices of the catalog, in cents. Like `discount_cents`, `shipping_cents`, `tax_cents` and `tax_included`, missing if the shop gave no amounts: then it equals `total_cents`."""
+    channel: NotRequired[str | None]
+    """The sales channel."""
     currency: NotRequired[str | None]
     """The currency of the store at the time of the sale, an ISO 4217 code. Missing if it had none."""
     currency_decimals: NotRequired[int | None]
@@ -1775,6 +2053,8 @@ class Order(TypedDict):
     """Discount on the whole order, in cents."""
     fulfillment: NotRequired[str | None]
     """`waiting`: some units wait for stock. `ready`: all unshipped units are on the shelf. `shipped`: its shipments have all units. Missing if it is cancelled, or its units left the shelf without shipments."""
+    happened_at: NotRequired[str | None]
+    """When it has happened, RFC 3339 UTC, if the request has said so."""
     id: int
     """The order number: from 1, in log order. Only a restore skips numbers."""
     imported: NotRequired[bool]
