@@ -83,7 +83,8 @@ export async function settle(page, expected, selector = ".notice, .note") {
   function isSettled([expected, selector]) {
     const results = [...document.querySelectorAll(selector)];
     if (results.some((result) => result.textContent.includes(expected))) return true;
-    const isRetry = (button) => /^(Retry safely|(Check|Import) again)$/.test(button.textContent);
+    const isRetry = (button) =>
+      /^(Retry safely|(Check|Import|Book) again)$/.test(button.textContent);
     [...document.querySelectorAll("button")].find(isRetry)?.click();
     document.querySelector("[role=alert]:has(.note) + .row .primary")?.click();
     return false;

@@ -12,6 +12,7 @@ import * as orders from "./steps/orders.mjs";
 import * as sales from "./steps/sales.mjs";
 import * as scans from "./steps/scans.mjs";
 import * as serving from "./steps/serving.mjs";
+import * as sheets from "./steps/sheets.mjs";
 import * as shop from "./steps/shop.mjs";
 import * as tokens from "./steps/tokens.mjs";
 
@@ -64,6 +65,12 @@ const STEPS = [
   channels.recordedSaleLeavesReservationShort,
   channels.expiredReservationIsSold,
   channels.ledgerIsExported,
+  sheets.itemIsReceivedWhileItSells,
+  sheets.deliveryFileIsBookedOnce,
+  sheets.scannedCountKeepsSales,
+  forms.unclearRefundIsEntered,
+  sales.channelIsReportedAndFiltered,
+  items.reorderPointShowsLowStock,
   channels.earlierLevelKeepsItsForms,
   serving.facadeServesPagesWithoutNodes,
 ];

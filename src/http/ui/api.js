@@ -1,6 +1,6 @@
 // Requests to the REST API of the server that served this page.
 
-import { setToken, token } from "./token.js";
+import { isConfined, setToken, token } from "./token.js";
 
 const TIMEOUT_MS = 20_000;
 /** The headers of a refusal that holds for all attempts. Earlier versions send only the second. */
@@ -46,6 +46,10 @@ let newestIndex = 0;
 /** The cluster whose log has that index. A restore makes another one. */
 let cluster = null;
 
+let repliedAt;
+/** The server's time of its last reply, in whole seconds. The browser's clock may be wrong. */
+export const storeTime = () => repliedAt;
+
 const indexOf = (response) => Number(response.headers.get("Pygmy-Index"));
 const readJson = async (response) => parse(await response.text());
 
@@ -60,6 +64,7 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   } catch {
     throw new Problem({});
   }
+  repliedAt = Date.parse(response.headers.get("Date")) || Date.now();
   const index = indexOf(response);
   // After a restore, the index of this page may be higher than that of the store.
   const named = response.headers.get("Pygmy-Cluster-Id") ?? cluster;
@@ -108,14 +113,21 @@ export const hasShipments = async (signal) =>
   (await find("/v1/policy/stock", signal))?.commit_until_shipped ?? false;
 
 const CHANNELS_LEVEL = 14;
+const FACTS_LEVEL = 15;
 let level = 0;
 
-/** Whether the cluster has recorded sales, partial cancellations and the rest of their level. */
-export async function hasChannels(signal) {
+async function hasLevel(wanted, signal) {
+  // Such a token cannot read the level, but exists only from this one on.
+  if (isConfined()) return wanted <= FACTS_LEVEL;
   // A level never falls.
-  if (level < CHANNELS_LEVEL) level = (await get("/v1/cluster", {}, signal)).level ?? 1;
-  return level >= CHANNELS_LEVEL;
+  if (level < wanted) level = (await get("/v1/cluster", {}, signal)).level ?? 1;
+  return level >= wanted;
 }
+
+/** Whether the cluster has recorded sales, partial cancellations and the rest of their level. */
+export const hasChannels = (signal) => hasLevel(CHANNELS_LEVEL, signal);
+/** Whether it has deliveries, counts, reorder points and the report of sales. */
+export const hasFacts = (signal) => hasLevel(FACTS_LEVEL, signal);
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {
@@ -159,9 +171,10 @@ function attempts(send) {
   return () => attempt(true);
 }
 
-/** The fields of the catalog need no version, because each sale gives an item a new one. */
+/** Deliveries and fields of the catalog need no version, because each sale makes a new one. */
 function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
+  if (kind === "items" && body?.reason === "received") return false;
   const isPatch = kind === "items" && method === "PATCH";
   return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
 }
@@ -187,11 +200,11 @@ export function prepare(method, path, body, shown) {
   );
 }
 
-/** Returns a function that imports a file. The store recognizes a table's form by its content. */
-export function prepareImport(file, parameters) {
+/** Returns a function that sends a file. The store recognizes a table's form by its content. */
+export function prepareFile(path, file, parameters) {
   const type = /\.(ndjson|jsonl)(\.gz)?$/i.test(file.name) ? "application/x-ndjson" : "text/csv";
   return attempts((headers) =>
-    request(url("/v1/import", parameters), {
+    request(url(path, parameters), {
       method: "POST",
       headers: { ...headers, "Content-Type": type },
       body: file,

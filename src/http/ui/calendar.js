@@ -1,5 +1,7 @@
 // Dates such as "2026-12-18" and months such as "2026-12", in the browser's time zone.
 
+const DAY_MS = 86_400_000;
+
 const pad = (value, digits) => String(value).padStart(digits, "0");
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -16,13 +18,30 @@ const monthOf = (time) => `${pad(time.getFullYear(), 4)}-${pad(time.getMonth() +
 export const thisMonth = () => monthOf(new Date());
 export const isMonth = (text) => /^[1-9]\d{3}-(0[1-9]|1[0-2])$/.test(text);
 
-export function addMonths(month, months) {
+function addMonths(month, months) {
   const start = startOf(`${month}-01`);
   start.setMonth(start.getMonth() + months);
   return monthOf(start);
 }
 
-export function datesOf(month) {
-  const length = startOf(`${addMonths(month, 1)}-01`, -1).getDate();
-  return Array.from({ length }, (_, place) => `${month}-${pad(place + 1, 2)}`);
+export function addDays(date, days) {
+  const start = startOf(date, days);
+  return `${monthOf(start)}-${pad(start.getDate(), 2)}`;
+}
+
+/** A period is its first and its last date. */
+export const periodOf = (month) => ({
+  from: `${month}-01`,
+  to: addDays(`${addMonths(month, 1)}-01`, -1),
+});
+
+export const lengthOf = ({ from, to }) => Math.round((startOf(to, 1) - startOf(from)) / DAY_MS);
+
+/** The next period, or with -1 the previous one: a month after a month, or as many days. */
+export function shift({ from, to }, direction) {
+  const month = from.slice(0, 7);
+  const whole = periodOf(month);
+  if (from === whole.from && to === whole.to) return periodOf(addMonths(month, direction));
+  const days = direction * lengthOf({ from, to });
+  return { from: addDays(from, days), to: addDays(to, days) };
 }

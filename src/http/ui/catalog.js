@@ -9,14 +9,22 @@ import { findExactly, findItems } from "./search.js";
 const PAGE_ITEMS = 48;
 const LOW_STOCK = 10;
 const SORTS = { "": "Number", title: "Title", price: "Lowest price", "-price": "Highest price" };
-const LEVELS = { "": "Any", [LOW_STOCK]: `Below ${LOW_STOCK}`, 1: "Sold out" };
+const LEVELS = {
+  "": "Any",
+  [LOW_STOCK]: `Below ${LOW_STOCK}`,
+  1: "Sold out",
+  reorder: "To reorder",
+};
 
-export function availability({ available, active, track_stock }) {
+export function availability({ available, active, track_stock, reorder_point = LOW_STOCK - 1 }) {
   if (active === false) return badge("Not for sale", "bad");
   if (track_stock === false) return badge("Available", "good");
   if (!available) return badge("Sold out", "bad");
-  return badge(`${number(available)} available`, available < LOW_STOCK ? "warn" : "good");
+  return badge(`${number(available)} available`, available <= reorder_point ? "warn" : "good");
 }
+
+const parametersOf = ({ available_below, ...others }) =>
+  available_below === "reorder" ? { ...others, reorder: true } : { ...others, available_below };
 
 /** The chosen topic stays an option without items, or the filter would be invisible. */
 function topicSelect(topics, chosen) {
@@ -55,7 +63,7 @@ export function catalog(context, render) {
 
   const restart = listing(context, PAGE_ITEMS, async (wanted, more, signal) => {
     const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
-      findItems(valuesOf(form), wanted, signal),
+      findItems(parametersOf(valuesOf(form)), wanted, signal),
       get("/v1/topics", {}, signal),
       getMoney(signal).then(storeCurrency),
     ]);

@@ -93,7 +93,7 @@ export function select(label, name, options, chosen) {
 }
 
 /** The label of an input, without a remark such as "(optional)". */
-export const labelOf = (input) => input.labels[0].textContent.replace(/ \([^(]*\)$/, "");
+export const labelOf = (input) => input.closest("label").textContent.replace(/ \([^(]*\)$/, "");
 
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 

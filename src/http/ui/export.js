@@ -13,15 +13,15 @@ const FORMATS = {
 };
 
 /** `exports` returns the parameters of each link, and `update` calls it again. */
-export function exporter(exports) {
+export function exporter(exports, fields) {
   const names = Object.fromEntries(Object.keys(FORMATS).map((name) => [name, name]));
   const links = h("div.row");
-  const download = (parameters) => {
+  const download = ({ name, ...parameters }) => {
     const href = url("/v1/export", { ...parameters, ...FORMATS[valuesOf(form).kind] });
-    return downloadLink(`Export ${parameters.what}`, href);
+    return downloadLink(`Export ${name ?? parameters.what}`, href);
   };
   const update = () => patch(links, exports().map(download));
-  const form = filters(update, select("Format", "kind", names));
+  const form = filters(update, select("Format", "kind", names), fields);
   update();
   return { element: card("Export", form, links), update };
 }

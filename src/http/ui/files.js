@@ -3,11 +3,17 @@
 import { h, heading } from "./dom.js";
 import { exporter } from "./export.js";
 import { importer } from "./import.js";
+import { sourceFilter } from "./source.js";
 import { can } from "./token.js";
 
-export function page({ signal }) {
+export function page({ query, signal }) {
   const { chooser, preview } = can("stock") ? importer(signal) : {};
-  const exports = exporter(() => ["items", "orders", "ledger"].map((what) => ({ what })));
+  const source = sourceFilter(query);
+  // This page reads no rows, and a store without tokens can have channels.
+  source.reveal([{ channel: true }]);
+  const filtered = (what) => ({ what, ...source.values() });
+  const links = () => [{ what: "items" }, filtered("orders"), filtered("ledger")];
+  const exports = exporter(links, source.fields);
   return [
     heading("Import and export", "The catalog, the orders and the stock ledger as files."),
     h("div.columns", chooser, exports.element),

@@ -12,6 +12,8 @@ function format(Format, options, value) {
 export const number = (value) => format(Intl.NumberFormat, { maximumFractionDigits: 2 }, value);
 export const signed = (value) => (value > 0 ? "+" : "") + number(value);
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
+/** The name of an item, or of a line of an order. */
+export const withSku = ({ title, sku }) => (sku ? `${title} (${sku})` : title);
 export const millis = (value) => `${number(value)} ms`;
 
 // A `currency` below is an object with the optional fields `currency` and `currency_decimals`: an

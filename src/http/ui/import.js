@@ -1,7 +1,8 @@
 // Imports a file that is dropped or chosen, after a dry run has shown its effect.
 
-import { KEY_FORGOTTEN, prepareImport } from "./api.js";
-import { button, card, field, h, patch, select, stats, table, valuesOf } from "./dom.js";
+import { KEY_FORGOTTEN, prepareFile } from "./api.js";
+import { button, card, field, h, link, patch, select, stats, table, valuesOf } from "./dom.js";
+import { columnChooser, dropZone } from "./file-choice.js";
 import { count, money, number } from "./format.js";
 import { openItem, takeScans } from "./scanner.js";
 
@@ -11,7 +12,7 @@ const rowColumns = (report) => [
   ["Title", (row) => row.title, "wide"],
   ["Topic", (row) => row.topic],
   ["Price", (row) => ("price_cents" in row ? money(row.price_cents, report) : null), "right"],
-  ["Stock after import", (row) => row.stock, "right"],
+  ["On hand after import", (row) => row.stock, "right"],
 ];
 const PROBLEM_COLUMNS = [
   ["Line", (row) => row.line],
@@ -28,9 +29,10 @@ const FIELDS = {
   topic: "Topic",
   price: "Price",
   price_cents: "Price in cents",
-  stock: "Stock",
+  stock: "On hand",
   backorder_limit: "Back-order limit",
   customer_limit: "Limit per customer",
+  reorder_point: "Reorder point",
   active: "For sale",
   track_stock: "Has stock",
   requires_shipping: "Is shipped",
@@ -46,6 +48,9 @@ const SOURCES = {
   etsy: "Etsy",
   wix: "Wix",
   lightspeed: "Lightspeed",
+  loyverse: "Loyverse",
+  ebay: "eBay",
+  vendure: "Vendure",
 };
 const nameOf = (field) => FIELDS[field] ?? field;
 
@@ -70,12 +75,22 @@ function changeColumns(report) {
 /** A button takes the place of this advice. */
 const isAboutNewItems = (note) => note.includes("(none)=topic");
 
+/** Links take the place of the advice for the command line. */
+const isAboutStockFiles = (text) => text.includes("pygmy receive");
+const stockPages = () => [
+  " To add the units of the file, use ",
+  link("/receive", "Receive a delivery"),
+  ". If they were counted on the shelf, use ",
+  link("/count", "Count the stock"),
+  ".",
+];
+
 function describe(report) {
   const section = (title, rows, columns) =>
     rows?.length > 0 && [h("h3", title), table(title, rows, columns)];
   const notes = [
     SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
-    ...(report.notes ?? []).filter((note) => !isAboutNewItems(note)),
+    ...(report.notes ?? []).filter((note) => !isAboutNewItems(note) && !isAboutStockFiles(note)),
     report.repeated && `${count(report.repeated, "row")} for items that the file has already.`,
     report.fields_without_column?.length &&
       `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
@@ -103,85 +118,6 @@ const unusedStock = ({ stock_kept }) =>
 const promiseOf = ({ created, refused, changes = [] }) =>
   JSON.stringify([created, refused, changes.filter(({ field }) => field !== "stock")]);
 
-/** A select for the field of each column. `map` has the choices, which `onchange` follows. */
-function columnChooser(onchange) {
-  const element = h("fieldset.mapping", { hidden: true });
-  const chosen = new Map();
-  let shown = [];
-
-  const fieldOf = ({ name, field }) => chosen.get(name) ?? field ?? "";
-
-  function choose({ name }, field) {
-    // A field has one column, and both kinds of prices are one field.
-    const isRival = (other) => fieldOf(other).replace("_cents", "") === field.replace("_cents", "");
-    if (field) for (const rival of shown.filter(isRival)) chosen.set(rival.name, "");
-    chosen.set(name, field);
-    onchange();
-  }
-
-  /** Answers the question of the store about the columns that it cannot place. */
-  function leaveOutOthers() {
-    for (const column of shown) if (!fieldOf(column)) chosen.set(column.name, "");
-    onchange();
-  }
-
-  function show(columns) {
-    const named = columns.filter(({ name }) => name);
-    const isSameFile =
-      JSON.stringify(named.map(({ name }) => name)) ===
-      JSON.stringify(shown.map(({ name }) => name));
-    shown = named;
-    element.hidden = !named.length;
-    // The selects are kept, because one of them has the focus.
-    if (!isSameFile) {
-      const selects = named.map(({ name }) => select(name, name, FIELDS));
-      element.replaceChildren(h("legend", "Columns of the file"), ...selects);
-    }
-    named.forEach((column, place) => {
-      const input = element.elements[place];
-      input.value = fieldOf(column);
-      input.onchange = () => choose(column, input.value);
-    });
-  }
-
-  function reset() {
-    chosen.clear();
-    show([]);
-  }
-
-  /** Lets a table without topics create items. */
-  function allowNewItems() {
-    chosen.set("(none)", "topic");
-    onchange();
-  }
-
-  const map = () => [...chosen].map((pair) => pair.join("=")).join();
-  return { element, show, reset, map, leaveOutOthers, allowNewItems };
-}
-
-/** Calls `choose` with a file that is dropped anywhere on the page. */
-function dropZone(choose, signal) {
-  const onchange = ({ target }) => {
-    choose(target.files[0]);
-    // Otherwise a corrected file with the same name would cause no event.
-    target.value = "";
-  };
-  const zone = h(
-    "label.drop",
-    h("strong", "Drop a file on this page, or choose one"),
-    h("span.muted", "CSV, Excel or JSON. You see a preview first."),
-    h("input", { type: "file", onchange }),
-  );
-  const onDrag = (event) => {
-    if (!event.dataTransfer.types.includes("Files")) return;
-    event.preventDefault();
-    zone.classList.toggle("over", event.type === "dragover");
-    if (event.type === "drop") choose(event.dataTransfer.files[0]);
-  };
-  for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal });
-  return zone;
-}
-
 export function importer(signal) {
   let file;
   /** Counts the dry runs, so that only the newest one is shown. */
@@ -196,7 +132,7 @@ export function importer(signal) {
     select("Decimal mark", "decimal", { "": "Detect", point: "Point", comma: "Comma" }),
     field("Encoding", "encoding", { placeholder: "Detect" }),
   );
-  const columns = columnChooser(check);
+  const columns = columnChooser(FIELDS, check);
   const settings = h("div.stack", columns.element, options);
   const preview = h("section.card", { hidden: true }, title, settings, status, details);
 
@@ -221,7 +157,7 @@ export function importer(signal) {
   }
 
   const parameters = () => ({ ...valuesOf(options), map: columns.map() });
-  const dryRun = () => prepareImport(file, { ...parameters(), dry_run: true })();
+  const dryRun = () => prepareFile("/v1/import", file, { ...parameters(), dry_run: true })();
   const setsStock = () => parameters().stock === "set";
 
   /** `warning` says why the page asks again. */
@@ -230,9 +166,8 @@ export function importer(signal) {
     const rows = report.rows - report.refused;
     const start =
       rows > 0 && button(`Import ${count(rows, "row")}`, () => confirm(report), { primary: true });
-    const advice =
-      report.stock_kept &&
-      h("strong", ` ${unusedStock(report)} To use it, choose “For all items” above.`);
+    const unused = report.stock_kept > 0 && h("strong", ` ${unusedStock(report)}`);
+    const advice = (unused || report.notes?.some(isAboutStockFiles)) && [unused, stockPages()];
     const message = [warning ?? "This is a preview. Nothing is stored yet.", advice];
     const create =
       report.refused > 0 &&
@@ -252,6 +187,7 @@ export function importer(signal) {
       if (!problem.columns) return offerCheck("bad", problem.message, warning);
       columns.show(problem.columns);
       const message = [h("strong", "Choose the columns above. "), problem.message];
+      if (isAboutStockFiles(problem.message)) message.unshift(stockPages(), " ");
       show("warn", message, null, button("Use these columns", columns.leaveOutOthers));
     }
   }
@@ -282,7 +218,7 @@ export function importer(signal) {
         return offer(now, "Items have changed since the preview. Nothing is stored. Check again.");
       }
       const unchanged_since = setsStock() ? shown.index : null;
-      await store(prepareImport(file, { ...parameters(), unchanged_since }));
+      await store(prepareFile("/v1/import", file, { ...parameters(), unchanged_since }));
     });
 
   async function store(send) {
@@ -314,5 +250,5 @@ export function importer(signal) {
     if (!preview.hidden) throw new Error("Close the import first.");
     openItem(item);
   });
-  return { chooser: card("Import", dropZone(choose, signal)), preview };
+  return { chooser: card("Import", dropZone("CSV, Excel or JSON", choose, signal)), preview };
 }

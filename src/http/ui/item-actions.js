@@ -1,9 +1,9 @@
 // The forms that create, edit, deactivate and delete an item.
 
-import { get, getMoney, hasChannels, prepare } from "./api.js";
+import { get, getMoney, hasChannels, hasFacts, prepare } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link, select } from "./dom.js";
-import { count, storeCurrency, toCents } from "./format.js";
+import { count, storeCurrency, toCents, withSku } from "./format.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
@@ -13,7 +13,13 @@ function shippingField({ requires_shipping: own }) {
   return select("Is packed and shipped", "ships", options, own?.toString());
 }
 
-const fieldsOf = (item, currency, hasShippingField, topics = []) => [
+/** The fields that the feature level of the cluster allows. */
+export const newerFields = async (signal) => ({
+  shipping: await hasChannels(signal),
+  reorder: await hasFacts(signal),
+});
+
+const fieldsOf = (item, currency, newer, topics = []) => [
   field("Title", "title", { required: true, value: item.title }),
   field("Topic", "topic", { required: true, value: item.topic, list: "topics" }),
   h(
@@ -25,15 +31,21 @@ const fieldsOf = (item, currency, hasShippingField, topics = []) => [
   h(
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
-    item.id === undefined && units("Units in stock", "stock", { min: 0, value: 0 }),
+    item.id === undefined && units("Units on hand", "stock", { min: 0, value: 0 }),
     units("Back-order limit", "backorder_limit", { min: 0, value: item.backorder_limit ?? 0 }),
   ),
   units("Limit per customer (0 for none)", "customer_limit", {
     min: 0,
     value: item.customer_limit ?? 0,
   }),
+  newer.reorder &&
+    units("Reorder point (optional)", "reorder_point", {
+      min: 0,
+      value: item.reorder_point,
+      required: false,
+    }),
   checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
-  hasShippingField && shippingField(item),
+  newer.shipping && shippingField(item),
 ];
 
 /** An item that is read leaves out the fields that have these values. */
@@ -41,6 +53,7 @@ const DEFAULTS = {
   sku: null,
   backorder_limit: 0,
   customer_limit: 0,
+  reorder_point: null,
   track_stock: true,
   requires_shipping: null,
 };
@@ -55,6 +68,7 @@ function changes(item, { title, topic, sku, price, tracks, ships, ...limits }, c
     price_cents: toCents(price, currency),
     backorder_limit: Number(limits.backorder_limit),
     customer_limit: Number(limits.customer_limit),
+    reorder_point: limits.reorder_point ? Number(limits.reorder_point) : null,
     track_stock: Boolean(tracks),
     requires_shipping: ships ? ships === "true" : null,
   };
@@ -68,7 +82,7 @@ async function creationForm() {
   return {
     action: "Create",
     subject: "new item",
-    fields: fieldsOf({}, currency, await hasChannels(), topics),
+    fields: fieldsOf({}, currency, await newerFields(), topics),
     request: (values) =>
       prepare("POST", "/v1/items", {
         ...changes({}, values, currency),
@@ -80,12 +94,12 @@ async function creationForm() {
 
 export const createItem = () => askAfter(creationForm());
 
-function edit(item, currency, hasShippingField) {
+function edit(item, currency, newer) {
   ask({
     action: "Edit",
     submitText: "Save",
-    subject: item.title,
-    fields: fieldsOf(item, currency, hasShippingField),
+    subject: withSku(item),
+    fields: fieldsOf(item, currency, newer),
     request: (values) => prepare("PATCH", `/v1/items/${item.id}`, changes(item, values, currency)),
     done: ({ title }) => `“${title}” is saved.`,
   });
@@ -94,7 +108,7 @@ function edit(item, currency, hasShippingField) {
 function setActive(item, action, active) {
   ask({
     action,
-    subject: item.title,
+    subject: withSku(item),
     hint: active
       ? "It can be ordered again."
       : "New orders are refused. Its stock stays, and its orders can be shipped and returned.",
@@ -105,21 +119,21 @@ function setActive(item, action, active) {
 
 const deletionForm = (item, change) => ({
   action: "Delete",
-  subject: item.title,
+  subject: withSku(item),
   hint:
-    `It has ${count(item.stock, "unit")} in stock. ` +
+    `It has ${count(item.stock, "unit")} on hand. ` +
     "Its orders keep their copy of title, SKU and price. This cannot be undone.",
   obstacle: item.active !== false && "The item is for sale again.",
   request: () => change("DELETE", ""),
   done: () => `“${item.title}” is deleted.`,
 });
 
-export function itemActions(item, currency, hasShippingField) {
+export function itemActions(item, currency, newer) {
   if (!can("stock")) return null;
   const isInactive = item.active === false;
   const action = isInactive ? "Activate" : "Deactivate";
   return [
-    button("Edit", () => edit(item, currency, hasShippingField)),
+    button("Edit", () => edit(item, currency, newer)),
     button(action, () => setActive(item, action, isInactive)),
     isInactive && button("Delete", () => askAbout("item", item.id, deletionForm)),
   ];

@@ -1,20 +1,23 @@
 // One item: its stock, reservations, ledger and prices.
 
-import { find, get, getMoney, hasChannels, list } from "./api.js";
+import { find, get, getMoney, list } from "./api.js";
 import { availability } from "./catalog.js";
 import { chart } from "./chart.js";
-import { button, card, facts, h, heading, link, patch, stats, table } from "./dom.js";
+import { button, card, facts, filters, h, heading, link, patch, stats, table } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
-import { itemActions } from "./item-actions.js";
+import { itemActions, newerFields } from "./item-actions.js";
 import { listing } from "./listing.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
+import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
 import { stockActions } from "./stock.js";
 import { can } from "./token.js";
 
 const PAGE_ROWS = 50;
+/** The ledger subtracts units when they are sold, and not when they are shipped. */
+const BALANCE = "On hand − committed";
 
-/** Adds the stock after each row, backwards from the present. Sold units do not count. */
+/** Adds the balance after each row, backwards from the present. */
 function withBalance(item, rows) {
   let balance = item.available + item.reserved - (item.backordered ?? 0);
   return rows.map((row) => {
@@ -40,26 +43,36 @@ const ledgerTable = (rows) =>
     ["Reason", (row) => row.reason],
     ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
     ["Reference", (row) => row.reference],
-    ["Change", (row) => signed(row.delta), "right"],
-    ["Stock", (row) => ("balance" in row ? number(row.balance) : null), "right"],
+    ...sourceColumns(rows),
+    ...usedColumns(rows, [
+      ["Counted", (row) => ("counted" in row ? number(row.counted) : null), "right"],
+      ["Change", (row) => signed(row.delta), "right"],
+      [BALANCE, (row) => ("balance" in row ? number(row.balance) : null), "right"],
+    ]),
   ]);
 
 export function page(context) {
   const { id } = context;
   const view = h("div.stack");
   const path = `/v1/items/${id}`;
+  const source = sourceFilter(context.query);
+  const movements = h("div.stack");
+  const form = filters(() => restart(source.values()), source.fields);
+  const ledgerCard = h("section.card", { hidden: true }, h("h2", "Ledger"), form, movements);
 
-  listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+  const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     const item = await find(path, signal);
+    ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
-    const [ledger, history, currency, reservations, hasShippingField] = await Promise.all([
-      list(`${path}/ledger`, "rows", {}, wanted, signal),
+    const [ledger, history, currency, reservations, newer] = await Promise.all([
+      can("read") ? list(`${path}/ledger`, "rows", source.values(), wanted, signal) : { rows: [] },
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
-      hasChannels(signal),
+      newerFields(signal),
     ]);
-    const rows = withBalance(item, ledger.rows);
+    const isWhole = can("read") && !Object.values(source.values()).some(Boolean);
+    const rows = isWhole ? withBalance(item, ledger.rows) : ledger.rows;
     const amount = (cents) => money(cents, currency);
     const ifKnown = (cents) => (Number.isInteger(cents) ? amount(cents) : null);
     const isForSale = item.active !== false;
@@ -76,7 +89,7 @@ export function page(context) {
           [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
           !isForSale && [" ", availability(item)],
         ],
-        itemActions(item, currency, hasShippingField),
+        itemActions(item, currency, newer),
         isForSale &&
           can("order") && [
             button("Reserve", () => reserve(item, currency)),
@@ -88,18 +101,21 @@ export function page(context) {
         ...("lowest_before_reduction_cents" in history
           ? { "Lowest before the reduction": ifKnown(history.lowest_before_reduction_cents) }
           : { "Lowest in 30 days": ifKnown(history.lowest_30_days_cents) }),
-        "In stock": number(item.stock),
+        "On hand": number(item.stock),
+        Committed: number(item.committed ?? 0),
         Reserved: number(item.reserved),
-        Committed: item.committed || undefined,
         Available: number(item.available),
         Backordered: item.backordered,
+        "Reorder point": item.reorder_point,
       }),
       can("stock") && h("div.row", stockActions(item, currency)),
-      h("div.columns", steps("Stock", balances, number), steps("Price", prices, amount)),
+      h("div.columns", isWhole && steps(BALANCE, balances, number), steps("Price", prices, amount)),
       reservations,
       item.metadata && card("Metadata", facts(item.metadata)),
-      card("Ledger", ledgerTable(rows), ledger.hasMore && more),
     );
+    source.reveal(rows);
+    patch(movements, ledgerTable(rows), ledger.hasMore && more);
+    ledgerCard.hidden = !can("read");
   });
-  return view;
+  return [view, ledgerCard];
 }

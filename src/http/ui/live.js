@@ -2,9 +2,12 @@
 
 import { get } from "./api.js";
 import { h, patch } from "./dom.js";
+import { isConfined } from "./token.js";
 
 /** The shortest time between two updates that changes of the store cause. */
 const THROTTLE_MS = 400;
+/** The time between two updates for a token that cannot read the feed. */
+const NO_FEED_MS = 2000;
 const RETRY_MS = 500;
 /** Short, because a server that shuts down waits for its requests. */
 const LONG_POLL_MS = 1000;
@@ -56,6 +59,7 @@ export function poll(page, pauseMs, step) {
  * feed would deliver each of thousands of changes a second.
  */
 export function follow(page, load) {
+  if (isConfined()) return poll(page, NO_FEED_MS, load);
   return poll(page, THROTTLE_MS, async (signal) => {
     // The position is read first, so that no change during `load` is missed.
     const { next_after: after } = await get("/v1/changes", {}, signal);

@@ -3,7 +3,7 @@
 import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
 import "./scanner.js";
-import { setToken, token } from "./token.js";
+import { isConfined, setToken, token } from "./token.js";
 
 /** The pattern of the path, the module, and the entry of the navigation. */
 const ROUTES = [
@@ -14,12 +14,16 @@ const ROUTES = [
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
   [/^\/reservations$/, "./reservation-list.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
+  [/^\/(receive|count)$/, "./sheet.js", "Stock"],
   [/^\/files$/, "./files.js", "Stock"],
   [/^\/sales$/, "./sales.js", "Sales"],
   [/^\/cluster$/, "./cluster.js", "Cluster"],
   [/^\/numbers$/, "./numbers.js", "Numbers"],
 ];
 const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
+/** The pages that show more than one channel. */
+const STORE_WIDE = ["/files", "/sales", "/cluster", "/numbers"];
+const isClosed = (path) => isConfined() && STORE_WIDE.includes(path);
 
 let needsToken = false;
 /** Ends the requests and listeners of the current page. */
@@ -43,22 +47,24 @@ async function show() {
   const [path, query] = location.hash.slice(1).split("?");
   const route = needsToken ? SIGN_IN : ROUTES.find(([pattern]) => pattern.test(path));
   const [pattern, file, section] = route ?? [];
-  const module = file && (await import(file).catch(() => null));
+  const module = file && !isClosed(path) && (await import(file).catch(() => null));
   if (signal.aborted) return;
 
   const id = pattern?.exec(path)[1];
   document.title = `${[section ?? "Not found", id].join(" ").trim()} · Pygmy`;
   for (const link of document.querySelectorAll("nav a")) {
     link.ariaCurrent = link.textContent === section ? "page" : null;
+    link.hidden = isClosed(link.hash.slice(1));
   }
   document.querySelector("dialog")?.close();
   const signOut = token && button(`Sign out ${token.name}`, () => setToken(null));
   patch(document.querySelector("#token"), signOut);
   showConnection(null);
   const failure = file ? "It could not be loaded. Reload to try again." : "It does not exist.";
-  const contents =
-    module?.page({ id, query: new URLSearchParams(query), memory, signal }) ??
-    heading("No page", failure);
+  const closed = `This token shows only items, and the orders of the channel ${token?.channel}.`;
+  const contents = module
+    ? module.page({ id, query: new URLSearchParams(query), memory, signal })
+    : heading("No page", isClosed(path) ? closed : failure);
   document.querySelector("#page").replaceChildren(h("div.stack", contents));
 }
 

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 41] = files![
+static FILES: [File; 48] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -81,7 +81,14 @@ static FILES: [File; 41] = files![
     "order-actions.js",
     "new-order.js",
     "sales.js",
+    "sales-report.js",
+    "today.js",
+    "source.js",
     "stock.js",
+    "sheet.js",
+    "sheet-draft.js",
+    "sheet-report.js",
+    "file-choice.js",
     "files.js",
     "import.js",
     "export.js",

@@ -3,7 +3,7 @@
 import { get, hasChannels } from "./api.js";
 import { amount, askAbout, units } from "./dialog.js";
 import { button, checkbox, field, h } from "./dom.js";
-import { money, time, toCents } from "./format.js";
+import { money, time, toCents, withSku } from "./format.js";
 import { describeUnits, timeline } from "./order-timeline.js";
 import { cancellable, isOpen, namesUnitsToShip, returnable, unshipped } from "./order-units.js";
 import { can } from "./token.js";
@@ -117,7 +117,7 @@ const returnForm = (position, hasShipments) => (order, change) => {
   const name = isRepeated || !line.item ? { line: position } : { item: BigInt(line.item) };
   return {
     action: "Return",
-    subject: line.title,
+    subject: withSku(line),
     hint: RECORDED_ONLY,
     obstacle: max <= 0 && "No units are left to return.",
     fields: [
@@ -227,8 +227,12 @@ const cancelForm = (order, change) => ({
   subject: `number ${order.id}`,
   hint: "Its unshipped units return to the stock. This cannot be undone.",
   obstacle: !isCancellable(order) && "The order is shipped or cancelled already.",
-  fields: reasonField(),
-  request: (values) => change("POST", "/cancel", values),
+  fields: [
+    reasonField(),
+    amount("Refund (optional)", "refund", order, { placeholder: "The amount paid for them" }),
+  ],
+  request: ({ reason, refund }) =>
+    change("POST", "/cancel", { reason, refund_cents: toCents(refund, order) }),
   done: ({ id, cancel_refund_cents: cents }) =>
     `Order ${id} is cancelled${cents ? `: refund ${money(cents, order)}` : ""}.`,
 });

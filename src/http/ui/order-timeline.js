@@ -1,13 +1,14 @@
 // The history of an order: its sale, shipments, returns and cancellation.
 
 import { h } from "./dom.js";
-import { money, time } from "./format.js";
+import { money, time, withSku } from "./format.js";
+import { sourceOf } from "./source.js";
 
 /** A text for each line of a shipment, a return or a refund. */
 export const describeUnits = (order, lines = []) =>
   lines.map(({ line, item, quantity }) => {
-    const { title } = order.lines[line] ?? order.lines.find((one) => one.item === item);
-    return `${quantity} × ${title}`;
+    const sold = order.lines[line] ?? order.lines.find((one) => one.item === item);
+    return `${quantity} × ${withSku(sold)}`;
   });
 
 /** The optional `actionOf` returns a button for a shipment. */
@@ -18,18 +19,19 @@ export function timeline(order, actionOf) {
       h("strong", title),
       " ",
       h("span.muted", time(at)),
-      h("p", details.flat().filter(Boolean).join(" · ")),
+      h("p", details.flat(2).filter(Boolean).join(" · ")),
       action,
     );
   const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
   const parcel = (one) => [describeUnits(order, one.lines), one.reference];
+  const shipped = (one) => [parcel(one), sourceOf(one)];
   const { shipments = [], shipments_taken_back: takenBack = [], returns = [] } = order;
   const later = [
     ...takenBack.flatMap((one) => [
-      [one.shipped_at, "Shipped", parcel(one)],
+      [one.shipped_at, "Shipped", shipped(one)],
       [one.taken_back_at, "Shipment taken back", parcel(one)],
     ]),
-    ...shipments.map((one) => [one.shipped_at, "Shipped", parcel(one), actionOf?.(order, one)]),
+    ...shipments.map((one) => [one.shipped_at, "Shipped", shipped(one), actionOf?.(order, one)]),
     ...returns.map((one) => [
       one.returned_at,
       one.cancelled_lines ? "Units cancelled" : one.lines.length ? "Returned" : "Refunded",
@@ -40,12 +42,14 @@ export function timeline(order, actionOf) {
         refund(one.refund_cents),
         one.reference,
         one.reason,
+        sourceOf(one),
       ],
     ]),
   ];
   if (order.cancelled_at) {
     const details = [refund(order.cancel_refund_cents), order.cancel_reason];
-    later.push([order.cancelled_at, "Cancelled", details]);
+    const source = sourceOf({ actor: order.cancel_actor, happened_at: order.cancel_happened_at });
+    later.push([order.cancelled_at, "Cancelled", [details, order.cancel_reference, source]]);
   }
   later.sort(([a], [b]) => Date.parse(a) - Date.parse(b));
   return h(
@@ -53,6 +57,7 @@ export function timeline(order, actionOf) {
     event(order.placed_at, "Placed", [
       order.reservation && `From reservation ${order.reservation}`,
       order.already_sold && "Recorded after the sale",
+      sourceOf(order),
     ]),
     later.map((parts) => event(...parts)),
   );

@@ -66,6 +66,7 @@ function render(order, hasShipments, hasChannels) {
         facts({
           Customer: order.customer,
           Reference: order.reference,
+          Channel: order.channel,
           Label: order.label,
           Discount: unlessZero(order.discount_cents),
           Shipping: unlessZero(order.shipping_cents),

@@ -15,12 +15,13 @@ import {
   table,
   valuesOf,
 } from "./dom.js";
-import { count, money, time } from "./format.js";
+import { count, money, time, withSku } from "./format.js";
 import { listing } from "./listing.js";
 import { shipButton } from "./order-actions.js";
 import { PAGE_ORDERS, orderSearch } from "./order-search.js";
 import { uncancelled } from "./order-units.js";
 import { status } from "./order.js";
+import { sourceFilter, sourceOf, usedColumns } from "./source.js";
 import { can } from "./token.js";
 
 const STATES = {
@@ -52,30 +53,33 @@ function parametersOf({ state, label, from, to }) {
 function contents({ lines }) {
   const [first = lines[0], ...others] = lines.filter(uncancelled);
   return [
-    `${uncancelled(first) || first.quantity} × ${first.title}`,
+    `${uncancelled(first) || first.quantity} × ${withSku(first)}`,
     others.length > 0 && h("span.muted", ` and ${others.length} more`),
   ];
 }
 
+const placed = (order) => [
+  time(order.placed_at),
+  sourceOf(order).map((text) => text && h("p.muted", text)),
+];
+
 const COLUMNS = [
   ["Order", ({ id }) => link(`/orders/${id}`, `Order ${id}`)],
-  ["Placed", (order) => time(order.placed_at)],
+  ["Placed", placed, "wraps"],
   ["Items", contents, "wide"],
   ["Customer", (order) => order.customer],
   ["Reference", (order) => order.reference],
   ["Label", (order) => order.label],
-  ["Status", status],
+  ["Status", status, "wraps"],
   ["Total", (order) => money(order.total_cents, order), "right"],
   ["Actions", (order) => (order.fulfillment === "ready" ? shipButton(order) : null), "actions"],
 ];
-
-/** Without the columns that are empty in all rows. */
-const columnsOf = (rows) => COLUMNS.filter(([, cell]) => rows.some(cell));
 
 export function page(context) {
   const { query } = context;
   const input = (label, name, attributes) =>
     field(label, name, { value: query.get(name), ...attributes });
+  const source = sourceFilter(query);
   const form = filters(
     () => restart(valuesOf(form)),
     input("Find", "q", { type: "search", placeholder: "Part of a name, number, reference, SKU" }),
@@ -83,6 +87,7 @@ export function page(context) {
     input("Label", "label"),
     input("From", "from", { type: "date", max: "9998-12-31" }),
     input("To", "to", { type: "date", max: "9998-12-31" }),
+    source.fields,
   );
   const search = orderSearch(context.signal);
   const results = h("div.card");
@@ -95,12 +100,14 @@ export function page(context) {
 
   const restart = listing(context, PAGE_ORDERS, async (wanted, more, signal) => {
     const values = valuesOf(form);
-    const found = await search(values.q.trim(), parametersOf(values), wanted, signal);
+    const parameters = { ...parametersOf(values), ...source.values() };
+    const found = await search(values.q.trim(), parameters, wanted, signal);
     const { rows, hasMore, isPartial } = found;
+    source.reveal(rows);
     const none = !rows.length && (isPartial ? "No match so far." : await whyEmpty(values, signal));
     patch(
       results,
-      none ? empty(none) : table("Orders", rows, columnsOf(rows)),
+      none ? empty(none) : table("Orders", rows, usedColumns(rows, COLUMNS)),
       isPartial && h("p.note.plain", PARTIAL),
       hasMore && more,
     );

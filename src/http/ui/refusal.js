@@ -5,6 +5,8 @@ import { money } from "./format.js";
 
 /** A sentence of advice that names a field or a route of the API. */
 const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
+/** The second amount of an unclear refund has no unit. */
+const CENTS = /(\d+)(?: cents|(?= if it was))/g;
 const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
 
 /** An input has the name of its field in the API, and that of an amount is without `_cents`. */
@@ -21,13 +23,14 @@ export function reword(problem, form, lines = []) {
     const line = lines.find(({ item }) => String(item.id) === id);
     return line ? `“${line.item.title}”` : text;
   };
-  const plain = (text) => text.replace(/(\d+) cents/g, amount).replace(/\bitem (\d+)/gi, title);
+  const plain = (text) => text.replace(CENTS, amount).replace(/\bitem (\d+)/gi, title);
 
   function describe({ pointer, detail }) {
     const input = inputOf(pointer, form, lines);
     if (!input) return null;
     const name = [labelOf(input), input.form.ariaLabel].filter(Boolean).join("” of “");
-    if (!detail.startsWith("must ")) return `“${name}”: ${plain(detail)}.`;
+    const advice = input.currency && !input.value ? " Enter the amount." : "";
+    if (!detail.startsWith("must ")) return `“${name}”: ${plain(detail)}.${advice}`;
     const rule = input.currency
       ? detail.replace(/(\d+)/g, amount)
       : detail.replace(TOO_LONG, "is too long: it takes $1 letters, or fewer with accents");

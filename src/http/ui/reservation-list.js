@@ -5,6 +5,7 @@ import { empty, field, filters, h, heading, link, patch, select, table, valuesOf
 import { money, time } from "./format.js";
 import { listing } from "./listing.js";
 import { actions, contentsOf, shortage } from "./reservations.js";
+import { sourceColumns, sourceFilter } from "./source.js";
 
 const PAGE_ROWS = 50;
 const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
@@ -12,11 +13,12 @@ const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
 const status = ({ status, order, lines }) =>
   order ? link(`/orders/${order}`, `Order ${order}`) : [status, shortage(lines)];
 
-const columnsOf = (canSellLate) => [
+const columnsOf = (rows, canSellLate) => [
   ["Number", (row) => row.id],
   ["Items", contentsOf, "wide"],
   ["Customer", (row) => row.customer],
   ["Reference", (row) => row.reference],
+  ...sourceColumns(rows),
   ["Expires", (row) => time(row.expires_at)],
   ["Status", status],
   ["Total", (row) => money(row.total_cents, row), "right"],
@@ -31,6 +33,7 @@ function parametersOf({ reference, state }) {
 
 export function page(context) {
   const { query } = context;
+  const source = sourceFilter(query);
   const form = filters(
     () => restart(valuesOf(form)),
     field("Find", "reference", {
@@ -39,15 +42,18 @@ export function page(context) {
       value: query.get("reference"),
     }),
     select("State", "state", STATES, query.get("state")),
+    source.fields,
   );
   const results = h("div.card");
   const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     form.elements.state.disabled = Boolean(form.elements.reference.value.trim());
-    const filter = parametersOf(valuesOf(form));
-    const [{ rows, hasMore }, columns] = await Promise.all([
+    const filter = { ...parametersOf(valuesOf(form)), ...source.values() };
+    const [{ rows, hasMore }, canSellLate] = await Promise.all([
       list("/v1/reservations", "reservations", filter, wanted, signal),
-      hasChannels(signal).then(columnsOf),
+      hasChannels(signal),
     ]);
+    const columns = columnsOf(rows, canSellLate);
+    source.reveal(rows);
     const none = empty("No reservation matches.");
     patch(results, rows.length ? table("Reservations", rows, columns) : none, hasMore && more);
   });

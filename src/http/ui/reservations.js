@@ -3,8 +3,9 @@
 import { hasChannels, list, prepare } from "./api.js";
 import { ask, askAbout, units } from "./dialog.js";
 import { badge, button, card, h, table } from "./dom.js";
-import { money, number, time } from "./format.js";
+import { money, number, time, withSku } from "./format.js";
 import { placed, sale, saleFields } from "./shop.js";
+import { sourceColumns } from "./source.js";
 import { can } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
@@ -16,7 +17,7 @@ export function reserve(item, currency) {
   const { hint, body, explain } = sale(item, currency);
   ask({
     action: "Reserve",
-    subject: item.title,
+    subject: withSku(item),
     hint: [hint, ". The units are held until they are sold or released, or the time is over."],
     fields: [saleFields(), units("Minutes", "minutes", { value: 15, max: 525_600 })],
     request: (values) =>
@@ -34,7 +35,7 @@ export function reserve(item, currency) {
 }
 
 export const contentsOf = ({ lines }) =>
-  lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
+  lines.map((line) => `${line.quantity} × ${withSku(line)}`).join(", ");
 
 /** A mark for the units that these lines have lost. */
 export function shortage(lines) {
@@ -97,6 +98,7 @@ export async function reservationsOf(item, signal) {
       ["Number", (row) => row.id],
       ["Customer", (row) => row.customer],
       ["Reference", (row) => row.reference],
+      ...sourceColumns(rows),
       ["Expires", (row) => time(row.expires_at)],
       ["Units", (row) => [number(quantity(row)), shortage(own(row))], "right"],
       ["Actions", actions, "actions"],

@@ -1,23 +1,60 @@
-// The sales of a month by day, from the journal, and the exports of that month.
+// The sales of a period: its money by day from the journal, what has sold, and its exports.
 
-import { list, url } from "./api.js";
-import { addMonths, datesOf, isMonth, startOf, thisMonth, timeZone } from "./calendar.js";
+import { hasFacts, list, url } from "./api.js";
+import {
+  addDays,
+  isMonth,
+  lengthOf,
+  periodOf,
+  shift,
+  startOf,
+  thisMonth,
+  timeZone,
+} from "./calendar.js";
 import { bars } from "./chart.js";
-import { button, card, empty, field, h, heading, link, patch, stats, table } from "./dom.js";
+import {
+  button,
+  card,
+  empty,
+  field,
+  filters,
+  h,
+  heading,
+  link,
+  patch,
+  stats,
+  table,
+  valuesOf,
+} from "./dom.js";
 import { exporter } from "./export.js";
 import { day, money, number } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
+import { byChannel, byItem } from "./sales-report.js";
+import { sourceFilter } from "./source.js";
 
-/** The store adds up the whole month for each request, so this page does not follow each change. */
-const POLL_MS = 5000;
+/** The store adds up the whole period for each request, so this page does not follow changes. */
+const POLL_MS = 30_000;
+const FIRST_ITEMS = 20;
+/** The chart of a longer period leaves out the days without sales. */
+const CHART_DAYS_MAX = 1000;
+const DATE = { type: "date", min: "1970-01-02", max: "9998-12-31", required: true };
+const EXPORTS = [
+  { what: "sales", by: "item", name: "sales by item" },
+  { what: "sales", by: "channel", name: "sales by channel" },
+  { what: "journal" },
+  { what: "ledger" },
+];
 
-/** The days of one currency. */
-function render(month, days) {
+/** The sums and the days of one currency. */
+function render(period, days) {
   const amount = (cents) => money(cents, days[0]);
   const sum = (name) => days.reduce((sum, row) => sum + BigInt(row[name]), 0n);
   const sales = new Map(days.map((row) => [row.date, Number(row.sales_cents)]));
-  const points = datesOf(month).map((date) => [day(startOf(date)), sales.get(date) ?? 0]);
+  const length = lengthOf(period);
+  const dateAt = (_, place) => addDays(period.from, place);
+  const dates = length > CHART_DAYS_MAX ? [...sales.keys()] : Array.from({ length }, dateAt);
+  const points = dates.map((date) => [day(startOf(date)), sales.get(date) ?? 0]);
   const ordersOf = ({ date }) => link(url("/orders", { from: date, to: date }), day(startOf(date)));
   return [
     stats({
@@ -28,7 +65,7 @@ function render(month, days) {
       "Tax in the total": amount(sum("tax_cents")),
     }),
     card(
-      `Sales by day${days[0].currency ? `, in ${days[0].currency}` : ""}`,
+      `Money by day of booking${days[0].currency ? `, in ${days[0].currency}` : ""}`,
       bars("Sales", points, amount),
       table("Days", days, [
         ["Day", ordersOf, "wide"],
@@ -42,48 +79,68 @@ function render(month, days) {
 }
 
 export function page({ query, signal }) {
-  let month = isMonth(query.get("month")) ? query.get("month") : thisMonth();
-  const period = () => ({
-    from: `${month}-01`,
-    to: `${addMonths(month, 1)}-01`,
-    time_zone: timeZone(),
-  });
+  const month = periodOf(isMonth(query.get("month")) ? query.get("month") : thisMonth());
+  const date = (label, name) =>
+    field(label, name, { ...DATE, value: query.get(name) ?? month[name] });
+  const source = sourceFilter(query);
+  const form = filters(choose, date("From", "from"), date("To", "to"), source.fields);
+  form.classList.add("even");
+  const isValid = () => form.checkValidity() && lengthOf(valuesOf(form)) > 0;
+  function parameters() {
+    const { from, to } = valuesOf(form);
+    return { from, to: addDays(to, 1), time_zone: timeZone(), ...source.values() };
+  }
   const view = h("div.stack");
-  const exports = exporter(() => ["journal", "ledger"].map((what) => ({ what, ...period() })));
-  // A browser without this type of input shows a text field.
-  const chooser = field("Month", "month", {
-    type: "month",
-    value: month,
-    placeholder: thisMonth(),
-    oninput: ({ target }) => choose(target.value),
-  });
+  const exports = exporter(() =>
+    EXPORTS.filter(isValid).map((one) => ({ ...one, ...parameters() })),
+  );
+  let wanted = FIRST_ITEMS;
 
-  function choose(chosen) {
-    if (!isMonth(chosen)) return;
-    month = chosen;
-    setQuery({ month });
+  function choose() {
+    setQuery(valuesOf(form));
     exports.update();
     refresh();
   }
 
-  const step = (text, months) =>
-    button(text, () => choose((chooser.control.value = addMonths(month, months))));
+  const step = (text, direction) =>
+    button(text, () => {
+      const { from, to } = isValid() ? shift(valuesOf(form), direction) : month;
+      [form.elements.from.value, form.elements.to.value] = [from, to];
+      choose();
+    });
+
+  function showMore() {
+    wanted *= 5;
+    refresh();
+  }
 
   const refresh = poll(signal, POLL_MS, async (signal) => {
-    const { rows } = await list("/v1/journal/days", "days", period(), Infinity, signal);
-    const currencies = Map.groupBy(rows, (row) => `${row.currency} ${row.currency_decimals}`);
+    const say = (text) => patch(view, h("div.card", empty(text)));
+    if (!isValid()) return say("Choose the first and the last day of a period.");
+    const hasReport = await hasFacts(signal);
+    const report = (by, count) =>
+      hasReport ? list("/v1/sales", "rows", { ...parameters(), by }, count, signal) : { rows: [] };
+    const [days, channels, items] = await Promise.all([
+      list("/v1/journal/days", "days", parameters(), Infinity, signal),
+      report("channel", Infinity),
+      report("item", wanted),
+    ]);
+    if (!days.rows.length && !items.rows.length) return say("No sales or refunds in this period.");
+    source.reveal(channels.rows);
+    const currencies = Map.groupBy(days.rows, (row) => `${row.currency} ${row.currency_decimals}`);
+    const booked = [...currencies.values()].map((days) => render(valuesOf(form), days));
     patch(
       view,
-      [...currencies.values()].map((days) => render(month, days)),
-      !rows.length && h("div.card", empty("No sales or refunds in this month.")),
+      booked.map(([sums]) => sums),
+      byChannel(channels.rows),
+      byItem(items.rows, items.hasMore && button("Show more", showMore)),
+      booked.map(([, days]) => days),
     );
   });
+  const about = `Sums by day of booking, items and channels by day of sale (${timeZone()}).`;
   return [
-    heading(
-      "Sales",
-      `Sales and refunds by their own dates, in the time zone ${timeZone()}.`,
-      h("div.row.bottom", chooser, step("Earlier", -1), step("Later", 1)),
-    ),
+    heading("Sales", about, step("Earlier", -1), step("Later", 1)),
+    form,
     view,
     exports.element,
   ];

@@ -4,7 +4,8 @@ import { prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { ask, units } from "./dialog.js";
 import { button, field, h, heading, link } from "./dom.js";
-import { money } from "./format.js";
+import { money, withSku } from "./format.js";
+import { today } from "./today.js";
 import { can } from "./token.js";
 
 /** The number of `hue` classes in style.css. */
@@ -46,7 +47,7 @@ export function buy(item, currency) {
   const { hint, body, explain } = sale(item, currency);
   ask({
     action: "Buy",
-    subject: item.title,
+    subject: withSku(item),
     hint,
     fields: saleFields(),
     request: (values) => prepare("POST", "/v1/orders", body(values)),
@@ -57,10 +58,11 @@ export function buy(item, currency) {
 
 function tile(item, currency, topics) {
   const hue = (topics.findIndex(({ topic }) => topic === item.topic) + 1) % HUES;
+  const about = [item.topic, item.sku].filter(Boolean).join(" · ");
   return h(
     `li.tile.hue${hue}`,
     { key: item.id },
-    h("div.cover", h("small", item.topic), h("h2", link(`/items/${item.id}`, item.title))),
+    h("div.cover", h("small", about), h("h2", link(`/items/${item.id}`, item.title))),
     h(
       "div.offer",
       h("div", h("p.price", money(item.price_cents, currency)), availability(item)),
@@ -75,5 +77,9 @@ export function page(context) {
       "ul.tiles",
       items.map((item) => tile(item, currency, topics)),
     );
-  return [heading("Shop", "The catalog, with live prices and stock."), catalog(context, tiles)];
+  return [
+    heading("Shop", "Today’s work, and the catalog with live prices and stock."),
+    today(context.signal),
+    catalog(context, tiles),
+  ];
 }

@@ -1,30 +1,26 @@
 // The stock page: deliveries, counts, write-offs and prices.
 
-import { get, hasShipments, prepare } from "./api.js";
+import { get, hasFacts, hasShipments, prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
-import { amount, ask, askAbout, units } from "./dialog.js";
+import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
-import { count, money, number, signed, time, toCents } from "./format.js";
+import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { createItem } from "./item-actions.js";
 import { can } from "./token.js";
 
-const MOVEMENTS = [
-  { action: "Receive", label: "Received units", sign: 1, reason: "received" },
-  { action: "Write off", label: "Damaged units", sign: -1, reason: "damaged" },
-];
-
-function describeStock({ stock, reserved, committed, backordered }) {
+function describeStock({ stock, reserved, committed = 0, available, backordered }) {
   const parts = [
-    `${number(stock)} in stock`,
-    `${number(reserved)} reserved`,
-    committed && `${number(committed)} sold and not shipped`,
+    `${number(stock)} on hand`,
+    `${number(committed)} committed`,
+    reserved && `${number(reserved)} reserved`,
+    `${number(available)} available`,
     backordered && `customers wait for ${number(backordered)}`,
   ];
   return parts.filter(Boolean).join(", ");
 }
 
 const referenceField = () => field("Reference (optional)", "reference");
-const inStock = ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`;
+const onHand = ({ title, stock }) => `“${title}” has ${count(stock, "unit")} on hand.`;
 
 const MOVEMENTS_SHOWN = 3;
 
@@ -36,40 +32,61 @@ async function lastMovements(item) {
   return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
 }
 
-const move = ({ id }, { action, label, sign, reason }) =>
-  askAbout("item", id, async (item, change) => ({
-    action,
-    subject: item.title,
+/** It sends no version, which each sale would change. The reference prevents a double entry. */
+async function deliveryForm({ id }) {
+  const path = `/v1/items/${id}`;
+  const [item, isUnique] = await Promise.all([get(path), hasFacts()]);
+  const fact = { reason: "received", unique_reference: isUnique || undefined };
+  return {
+    action: "Receive",
+    subject: withSku(item),
     hint: describeStock(item),
     state: await lastMovements(item),
-    fields: [units(label, "delta", { value: null }), referenceField()],
+    fields: [
+      units("Received units", "delta", { value: null }),
+      field("Reference of the delivery note", "reference", { required: true }),
+    ],
     request: ({ delta, reference }) =>
-      change("POST", "/stock", { delta: sign * delta, reason, reference }),
-    explain: ({ code, available }) =>
-      code === "out_of_stock" &&
-      `“${label}” must be at most ${number(available)}. If more are missing, use “Count”.`,
-    done: inStock,
-  }));
+      prepare("POST", `${path}/stock`, { ...fact, delta: +delta, reference: reference.trim() }),
+    explain: ({ code }) =>
+      code === "reference_taken" && "This delivery note is booked already for this item.",
+    done: onHand,
+  };
+}
+
+const writeOffForm = async (item, change) => ({
+  action: "Write off",
+  subject: withSku(item),
+  hint: describeStock(item),
+  state: await lastMovements(item),
+  fields: [units("Damaged units", "delta", { value: null }), referenceField()],
+  request: ({ delta, reference }) =>
+    change("POST", "/stock", { delta: -delta, reason: "damaged", reference }),
+  explain: ({ code, available }) =>
+    code === "out_of_stock" &&
+    `“Damaged units” must be at most ${number(available)}. If more are missing, use “Count”.`,
+  done: onHand,
+});
 
 async function countForm(item, change) {
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   return {
     action: "Count",
-    subject: item.title,
+    subject: withSku(item),
     hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
     advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [counted, referenceField()],
     request: ({ set, reference }) =>
       change("POST", "/stock", { set: Number(set), reason: "count", reference }),
-    done: inStock,
+    done: onHand,
   };
 }
 
 function setPrice(item, currency) {
   ask({
     action: "Set price",
-    subject: item.title,
+    subject: withSku(item),
     hint: `It costs ${money(item.price_cents, currency)} now.`,
     fields: amount("New price", "price", currency, { required: true }),
     request: ({ price }) =>
@@ -82,7 +99,8 @@ export function stockActions(item, currency) {
   if (!can("stock")) return null;
   const about = item.title;
   return [
-    MOVEMENTS.map((movement) => button(movement.action, () => move(item, movement), { about })),
+    button("Receive", () => askAfter(deliveryForm(item)), { about }),
+    button("Write off", () => askAbout("item", item.id, writeOffForm), { about }),
     button("Count", () => askAbout("item", item.id, countForm), { about }),
     button("Set price", () => setPrice(item, currency), { about }),
   ];
@@ -95,6 +113,7 @@ const name = (item) => [
 const state = (item) => [
   availability(item),
   item.backordered && [" ", badge(`${number(item.backordered)} back-ordered`, "warn")],
+  "reorder_point" in item && h("p.muted", `Reorder point ${number(item.reorder_point)}`),
 ];
 
 const render = (items, currency) =>
@@ -103,9 +122,10 @@ const render = (items, currency) =>
     table("Items", items, [
       ["Item", name, "wide"],
       ["Price", (item) => money(item.price_cents, currency), "right"],
-      ["Stock", (item) => number(item.stock), "right"],
+      ["On hand", (item) => number(item.stock), "right"],
+      ["Committed", (item) => number(item.committed ?? 0), "right"],
       ["Reserved", (item) => (item.reserved ? number(item.reserved) : null), "right"],
-      ["Status", state],
+      ["Available", state],
       ["Actions", (item) => h("div.row.end", stockActions(item, currency)), "actions"],
     ]),
   );
@@ -114,7 +134,9 @@ export const page = (context) => [
   heading(
     "Stock",
     "Items, deliveries, counts and prices.",
-    linkButton("/files", "Import and export"),
+    can("stock") && linkButton("/receive", "Receive a delivery"),
+    can("stock") && linkButton("/count", "Count the stock"),
+    can("read") && linkButton("/files", "Import and export"),
     can("stock") && button("New item", createItem, { primary: true }),
   ),
   catalog(context, render),

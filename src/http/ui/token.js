@@ -20,5 +20,9 @@ export function setToken(value) {
   document.dispatchEvent(new Event("token"));
 }
 
+/** Whether the token sees only items, and the reservations and orders of its channel. */
+export const isConfined = () => Boolean(token?.channel_only);
+
 /** Without a token everything is offered: a store that requires one asks for it. */
-export const can = (scope) => token?.scopes.includes(scope) ?? true;
+export const can = (scope) =>
+  isConfined() ? scope === "order" : (token?.scopes.includes(scope) ?? true);

@@ -82,7 +82,7 @@ async function preview(table) {
 export async function previewShowsResultingStock() {
   await preview("SKU,Stock\nTEA-40,40\n");
   await see(page, "[aria-label='First rows'] tbody tr", /TEA-40.*100$/);
-  await see(page, ".note.warn", "choose “For all items”");
+  await see(page, ".note.warn", "use Receive a delivery");
   await page.focus("select[name=Stock]");
   await scan(page, "SKU-1");
   await press(page, "Dismiss");
@@ -106,7 +106,7 @@ export async function importUndoesNoSale() {
   }
   await page.route(isImport, sellFirst, { times: 1 });
   await press(page, "Import 2 rows");
-  await settle(page, "Stock after import", "th");
+  await settle(page, "On hand after import", "th");
   assert.deepEqual([await stock(141), await stock(142)], [95, 40]);
   await see(page, ".note.warn", "not the stock of 1 item");
   await see(page, "[aria-label=Changes] tbody tr:only-child", /TEA-41.*9599$/);

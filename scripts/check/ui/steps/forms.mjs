@@ -73,16 +73,15 @@ export async function stockFormsSendTheirVersion() {
   const path = "/v1/items/131";
   await open(page, "/items/131");
   const delivery = ["POST", "/stock", { delta: 10, reason: "received", reference: "note-9" }];
-  await collide(path, "Receive", { units: "10" }, delivery, /\+10 received.*note-9/);
-  await collide(path, "Write off", { units: "3" }, delivery, "120 in stock");
-  await sendAgain("117 units in stock");
+  await collide(path, "Write off", { units: "3" }, delivery, /110 on hand.*\+10 received.*note-9/);
+  await sendAgain("107 units on hand");
   const { id } = await api("POST", "/v1/reservations", { ...units(1, 131), ttl_seconds: 3600 });
   const held = `/v1/reservations/${id}`;
   await collide(held, "Sell", {}, ["PUT", "/lines", units(2, 131)], "2 × Green tea 31");
   await collide(held, "Release", {}, ["PUT", "/lines", units(3, 131)], "3 × Green tea 31");
   await sendAgain("is released");
   await act(page, "Deactivate", {}, "is not for sale");
-  await collide(path, "Delete", {}, delivery, "127 units in stock");
+  await collide(path, "Delete", {}, delivery, "117 units on hand");
   const forget = async () => (await import("/ui/api.js")).prepare("POST", "/v1/orders/1/cancel");
   await assert.rejects(page.evaluate(forget), /needs the version/);
 }
@@ -128,4 +127,15 @@ export async function refusalsUseLabelsAndCurrency() {
   await fill(page, { Shipping: "5" });
   await press(page, "Place order");
   await settle(page, "The discount on “Green tea 32” is €6.00, of only €5.32.");
+}
+
+export async function unclearRefundIsEntered() {
+  await hideTimeouts(page);
+  const path = await openOrder();
+  await api("POST", `${path}/ship`, units(2));
+  await api("POST", `${path}/refund`, units(1));
+  await act(page, "Cancel order", {}, "Enter the amount");
+  await see(page, "dialog .note", /€10\.60 are due.*€5\.30 if/);
+  await fill(dialog, { Refund: "5.30" });
+  await sendAgain("is cancelled: refund €5.30");
 }

@@ -21,16 +21,16 @@ import {
 
 export async function stockIsManaged() {
   await page.getByRole("link", { name: "Why theory" }).click();
-  await act(page, "Receive", { units: "40", Reference: "delivery-7" }, "140 units in stock");
-  await act(page, "Write off", { units: "5" }, "135 units in stock");
+  await act(page, "Receive", { units: "40", Reference: "delivery-7" }, "140 units on hand");
+  await act(page, "Write off", { units: "5" }, "135 units on hand");
   await act(page, "Set price", { price: "14,9" }, "costs €14.90");
   await stat(page, "Price", "€14.90");
   await act(page, "Reserve", { Quantity: "60" }, "Reservation 1 is held");
   await act(page, "Sell: reservation 1", {}, "Order 3 is placed");
-  await act(page, "Count", { units: "72" }, "72 units in stock");
+  await act(page, "Count", { units: "72" }, "72 units on hand");
   await act(page, "Reserve", { Quantity: "2", Customer: "grace" }, "Reservation 2 is held");
   await stat(page, "Available", 70);
-  await page.getByRole("img", { name: "Stock: between 72 and 140, last 72." }).waitFor();
+  await page.getByRole("img", { name: "committed: between 72 and 140, last 72." }).waitFor();
   await page.getByRole("img", { name: "Price: between €14.90 and €17.25" }).waitFor();
   await audit(page);
   await picture(page, "item");
@@ -76,7 +76,7 @@ export async function backButtonKeepsRowsAndPosition() {
 export async function itemIsCreatedEditedAndDeactivated() {
   await open(phone, "/stock");
   const values = { Title: "Teapot", Topic: "Pots", SKU: "4006381333931", Price: "24,9" };
-  await act(phone, "New item", { ...values, "Units in stock": "12" }, "Teapot is created");
+  await act(phone, "New item", { ...values, "Units on hand": "12" }, "Teapot is created");
   await phone.locator(".notice a").tap();
   await stat(phone, "Price", "€24.90");
   const path = `/v1/items/${phone.url().split("/").at(-1)}`;
@@ -114,16 +114,33 @@ export async function scannerOpensItems() {
 
 export async function countUndoesNoSale() {
   await press(page, "Count");
-  await see(page, "dialog", "100 in stock");
+  await see(page, "dialog", "100 on hand");
   // A code that is scanned by mistake is not sent as the count.
   await scan(page, "96385074");
   await api("POST", "/v1/orders", { lines: [{ sku: "TEA-7", quantity: 5 }] });
   assert.equal(await page.textContent("dialog [role=alert]"), "");
   await fill(page, { "Counted units": "100" });
   await page.keyboard.press("Enter");
-  await settle(page, "It has 95 in stock, 0 reserved. Count it again");
+  await settle(page, "It has 95 on hand, 0 committed, 95 available. Count it again");
   assert.equal((await api("GET", "/v1/items/107")).stock, 95);
   await fill(page, { "Counted units": "94" });
   await page.keyboard.press("Enter");
-  await settle(page, "94 units in stock");
+  await settle(page, "94 units on hand");
+}
+
+export async function reorderPointShowsLowStock() {
+  await open(page, "/items/170");
+  await see(page, "h1", "Green tea 70");
+  for (const [text, stored] of [
+    ["0", 0],
+    ["", undefined],
+    ["100", 100],
+  ]) {
+    await act(page, "Edit", { "Reorder point": text }, "is saved");
+    assert.equal((await api("GET", "/v1/items/170")).reorder_point, stored);
+    await see(page, ".stats", new RegExp(`Available100${text && `Reorder point${text}`}$`));
+  }
+  await open(page, "/");
+  await page.getByRole("link", { name: "To reorder: 1 item" }).click();
+  await see(page, "tbody tr:only-child", /TEA-70.*Reorder point 100/);
 }

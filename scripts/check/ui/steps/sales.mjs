@@ -1,7 +1,19 @@
-// The sales of a month, and its journal.
+// The sales of a period, its journal, and the filters for a channel.
 
 import assert from "node:assert/strict";
-import { api, audit, download, open, phone, press, see, stat, until } from "../browser.mjs";
+import {
+  api,
+  audit,
+  download,
+  fill,
+  open,
+  page,
+  phone,
+  press,
+  see,
+  stat,
+  until,
+} from "../browser.mjs";
 
 export async function salesAreChartedAndExported() {
   const { days } = await api("GET", "/v1/journal/days?time_zone=Asia/Tokyo");
@@ -22,6 +34,30 @@ export async function salesAreChartedAndExported() {
   const rows = ofMonth.reduce((sum, day) => sum + day.sales + day.refunds, 0);
   assert.equal(await exportedRows(), rows);
   await press(phone, "Later");
-  await see(phone, ".empty", "No sales or refunds in this month");
+  await see(phone, ".empty", "No sales or refunds in this period");
   assert.equal(await exportedRows(), 0);
+}
+
+export async function channelIsReportedAndFiltered() {
+  const happened_at = new Date(Date.now() - 3 * 86_400_000).toISOString();
+  const lines = [{ item: 165, quantity: 3 }];
+  await api("POST", "/v1/orders", { lines, channel: "town", already_sold: true, happened_at });
+  const date = happened_at.slice(0, 10);
+  await open(page, `/sales?from=${date}&to=${date}`);
+  await see(page, "[aria-label=Channels] tbody tr:only-child", "town3€16.95");
+  await see(page, "[aria-label=Items] tbody tr:only-child", /TEA-653€16\.95.*97$/);
+  const hasItem = async () => (await download(page, "Export sales by item")).includes("TEA-65");
+  await until("the export", hasItem);
+  await page.getByRole("textbox", { name: "Channel" }).fill("web");
+  await see(page, ".empty", "No sales");
+  for (const [path, title] of [
+    ["/orders", "Orders"],
+    ["/items/165", "Green tea 65"],
+  ]) {
+    await open(page, path);
+    await see(page, "h1", title);
+    await fill(page, { Channel: "town" });
+    await see(page, "tbody tr:only-child", "town");
+  }
+  await see(page, "thead", "ReferenceHappenedChannel");
 }

@@ -74,7 +74,7 @@ export async function scanChangesNoDialog() {
   await hideTimeouts(page);
   await open(page, "/items/122");
   await press(page, "Receive");
-  await see(page, "dialog", "100 in stock");
+  await see(page, "dialog", "100 on hand");
   await scan(page, "96385074");
   await type(page, [..."96385074", "Enter"], [5, 5, 5, 5, 250, 5, 5, 5, 5]);
   assert.equal(await valueOf("Received units"), "");

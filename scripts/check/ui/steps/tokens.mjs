@@ -12,6 +12,10 @@ export async function tokenDecidesTheButtons() {
       return (tokens[scope] = await api("POST", "/v1/tokens", body).catch(() => null));
     });
   }
+  await until("a token", async () => {
+    const body = { name: `till-${Date.now()}`, scopes: [], channel: "pier", channel_only: true };
+    return (tokens.till = await api("POST", "/v1/tokens", body).catch(() => null));
+  });
   const [, node] = (await api("GET", "/v1/cluster")).members;
   const secured = `http://${node.api}`;
   console.log(`@kill ${node.name}`);
@@ -29,6 +33,17 @@ export async function tokenDecidesTheButtons() {
   await signIn("pygmy_wrong");
   await see(page, ".note.bad", "token");
   await audit(page);
+  await signIn(tokens.till.secret);
+  await act(page, "Buy", {}, "is placed");
+  await page.locator(".notice.good a").click();
+  await see(page, ".timeline", `by ${tokens.till.name} · channel pier`);
+  await page.goto(`${secured}/ui/#/orders`);
+  await see(page, "tbody tr:only-child", tokens.till.name);
+  await page.goto(`${secured}/ui/#/`);
+  await see(page, ".stats", "To ship0 orders");
+  await page.goto(`${secured}/ui/#/sales`);
+  await see(page, ".heading", "the orders of the channel pier");
+  await press(page, "Sign out");
   for (const [scope, expected] of [
     ["read", [false, false, false]],
     ["order", [true, false, false]],

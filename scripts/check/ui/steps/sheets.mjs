@@ -1,0 +1,105 @@
+// Deliveries and counts while the shop sells.
+
+import assert from "node:assert/strict";
+import {
+  act,
+  api,
+  audit,
+  drop,
+  fill,
+  hideTimeouts,
+  loseReplies,
+  open,
+  openForm,
+  page,
+  phone,
+  picture,
+  press,
+  scan,
+  see,
+  settle,
+  stat,
+} from "../browser.mjs";
+
+const AT_TILL = { already_sold: true, handed_over: true };
+const sell = (item, quantity, kind) =>
+  api("POST", "/v1/orders", { lines: [{ item, quantity }], ...kind });
+const onHand = async (item) => (await api("GET", `/v1/items/${item}`)).on_hand;
+
+async function preview(window, expected = "This is a preview") {
+  await press(window, /^Preview/);
+  await settle(window, expected);
+}
+
+export async function itemIsReceivedWhileItSells() {
+  await hideTimeouts(page);
+  await open(page, "/items/160");
+  const values = { units: "12", Reference: "note-1" };
+  const dialog = await openForm(page, "Receive");
+  await fill(dialog, values);
+  await sell(160, 1, AT_TILL);
+  const sent = page.waitForRequest("**/stock");
+  await press(dialog, "Receive");
+  assert.equal((await sent).headers()["if-match"], undefined);
+  await settle(page, "111 units on hand");
+  await act(page, "Receive", values, "is booked already");
+  await press(page, "Close");
+}
+
+export async function deliveryFileIsBookedOnce() {
+  const { id } = await sell(161, 102, { already_sold: true });
+  const dropRows = (text) => drop(page, "note.csv", Buffer.from(text));
+  await open(page, "/receive");
+  await fill(page, { "Reference of the delivery": "note-2" });
+  await dropRows("SKU,Quantity\nTEA-61,5\nTEE-62,1\n");
+  await settle(page, '"TEE-62" in row 3');
+  await dropRows("SKU,Ordered,Anna\nTEA-61,9,5\nTEA-61,9,7\n");
+  await settle(page, "Choose the columns above");
+  await page.getByLabel("Anna").selectOption("Units");
+  await settle(page, "This is a preview");
+  await audit(page);
+  await picture(page, "receive");
+  await loseReplies(page, "**/v1/deliveries?*");
+  await press(page, "Book 1 item");
+  await settle(page, "none is booked twice");
+  await page.unrouteAll();
+  await settle(page, "“note-2” is booked");
+  await see(page, ".note", `No longer waiting as a result: Order ${id}`);
+  await fill(page, { Reference: "note-2", "SKU or item": "TEA-61", Units: "12" });
+  await press(page, "Add");
+  await preview(page, "Nothing is left to book");
+  assert.equal(await onHand(161), 112);
+
+  await open(page, "/count");
+  await see(page, "h1", "Count");
+  await dropRows("SKU,Counted\nTEA-66,98\nTEA-67,101\n");
+  await settle(page, "fill in “Counted at”");
+  await sell(166, 1, AT_TILL);
+  await press(page, "Book 2 items");
+  await settle(page, "” is booked");
+  assert.equal(await onHand(166), 97);
+}
+
+export async function scannedCountKeepsSales() {
+  // From the reload on, the phone's clock is wrong. That of Playwright would also stamp the keys.
+  await phone.addInitScript(() => (Date.now = () => new Date().getTime() + 3_600_000));
+  const { id } = await sell(164, 95);
+  await open(phone, "/count");
+  await see(phone, "h1", "Count");
+  await scan(phone, "TEA-63");
+  await phone.getByRole("spinbutton", { name: "TEA-63" }).fill("97");
+  // One item sells after it was counted, and the other one before.
+  for (const item of [163, 164]) await sell(item, 2, AT_TILL);
+  await phone.reload();
+  await see(phone, ".sheet", "TEA-63");
+  for (const code of ["TEA-63", "TEA-64"]) await scan(phone, code);
+  await phone.getByRole("spinbutton", { name: "TEA-64" }).fill("90");
+  await preview(phone);
+  await audit(phone);
+  await press(phone, "Book 2 items");
+  await settle(phone, "” is booked");
+  await stat(phone, "Units missing", 10);
+  await see(phone, ".note", `Waiting for stock as a result: Order ${id}`);
+  assert.deepEqual([await onHand(163), await onHand(164)], [96, 90]);
+  assert.equal(await phone.evaluate(() => localStorage.length), 0);
+}

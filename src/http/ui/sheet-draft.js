@@ -1,0 +1,89 @@
+// The scanned and typed lines of a delivery or a count, which the browser keeps until it is booked.
+
+import { storeTime } from "./api.js";
+import { units } from "./dialog.js";
+import { button, field, h, valuesOf } from "./dom.js";
+import { time } from "./format.js";
+
+export const UNITS = { min: 0, max: 1e9 };
+
+/** Returns the forms `details` and `list`. `onchange` is called after each change of them. */
+export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchange, signal) {
+  const key = `pygmy-draft:${path}`;
+  const form = (selector, ...fields) =>
+    h(selector, { oninput: save, onsubmit: () => false }, fields);
+  const details = form(
+    "form.columns",
+    field(referenceLabel, "reference", { required: true, pattern: ".*\\S.*" }),
+    field(`${timeLabel} (optional)`, "happened_at", {
+      type: "datetime-local",
+      max: "9998-12-31T00:00",
+    }),
+  );
+  const list = form("form.sheet");
+  const rows = () => [...list.children];
+  const inputOf = (row) => row.querySelector("input");
+  const lines = () => rows().map((row) => ({ ...row.line, quantity: inputOf(row).value }));
+
+  function rowOf(line) {
+    const about = [line.sku, isCount && `counted ${time(line.at)}`].filter(Boolean).join(" · ");
+    const label = h("span", line.title, " ", h("span.muted", about));
+    const remove = () => {
+      row.remove();
+      save();
+    };
+    const input = units(label, null, { ...UNITS, value: line.quantity });
+    const row = h("div.packing", input, button("Remove", remove, { about: line.title }));
+    return Object.assign(row, { line });
+  }
+
+  function show({ lines = [], reference, happened_at = "" }) {
+    const proposed = `count-${new Date().toLocaleString("sv").replace(" ", "-")}`;
+    details.elements.reference.value = reference ?? (isCount ? proposed : "");
+    details.elements.happened_at.value = happened_at;
+    list.replaceChildren(...lines.map(rowOf));
+  }
+
+  function load() {
+    try {
+      show(JSON.parse(localStorage.getItem(key)) ?? {});
+    } catch {
+      show({});
+    }
+  }
+
+  function save() {
+    try {
+      if (!list.children.length) localStorage.removeItem(key);
+      else localStorage.setItem(key, JSON.stringify({ ...valuesOf(details), lines: lines() }));
+    } catch {
+      // The browser blocks storage, so the lines last until the page is left.
+    }
+    onchange();
+  }
+
+  /** The item was read just now. Its line keeps the time of the first scan. */
+  function add({ id, title, sku, updated_at }, quantity) {
+    // The store's clock has whole seconds, which could put the scan before the item's last sale.
+    const at = Math.max(storeTime(), Date.parse(updated_at) + 1);
+    const row = rows().find(({ line }) => line.id === id) ?? rowOf({ id, title, sku, at });
+    inputOf(row).value = Number(inputOf(row).value) + quantity;
+    if (row !== list.firstChild) list.prepend(row);
+    save();
+  }
+
+  function clear() {
+    show({});
+    save();
+  }
+
+  // Two tabs would otherwise overwrite each other's scans.
+  function onstorage(event) {
+    if (event.key !== key) return;
+    load();
+    onchange();
+  }
+  addEventListener("storage", onstorage, { signal });
+  load();
+  return { details, list, lines, add, clear };
+}

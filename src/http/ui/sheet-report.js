@@ -1,0 +1,47 @@
+// What a delivery or a count changes: the difference for each item, and the orders that it affects.
+
+import { badge, h, link, stats, table } from "./dom.js";
+import { count, number, signed } from "./format.js";
+import { usedColumns } from "./source.js";
+
+const SHOWN_MAX = 500;
+const SKIPPED = { already_booked: "Booked already", before_count: "Counted again since" };
+
+/** `state` is "waiting" or "ready". An order with several items can be in several reports. */
+function orders(reports, state, tone, text) {
+  const ids = [...new Set(reports.flatMap((one) => one[`${state}_orders`]))];
+  const hasMore = reports.some((one) => one[`${state}_count`] > one[`${state}_orders`].length);
+  const links = ids.map((id, place) => [place > 0 && ", ", link(`/orders/${id}`, `Order ${id}`)]);
+  const more = hasMore && [" and ", link(`/orders?state=${state}`, "more")];
+  return ids.length > 0 && h(`p.note.${tone}`, `${text}: `, links, more);
+}
+
+export function describe(reports, { unitsLabel }) {
+  const lines = reports.flatMap((one) => one.lines);
+  const sum = (part) => lines.reduce((sum, line) => sum + part(0, line.difference), 0);
+  const bySize = (a, b) => Math.abs(b.difference) - Math.abs(a.difference);
+  const shown = lines.toSorted(bySize).slice(0, SHOWN_MAX);
+  const others = lines.length - shown.length;
+  const columns = usedColumns(shown, [
+    ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
+    ["Note", ({ status }) => SKIPPED[status] && badge(SKIPPED[status], "warn")],
+    [unitsLabel, (line) => number(line.quantity), "right"],
+    ["Difference", (line) => h("strong", signed(line.difference)), "right"],
+    ["On hand", (line) => number(line.on_hand), "right"],
+    ["Committed", (line) => number(line.committed), "right"],
+    ["Available", (line) => number(line.available), "right"],
+  ]);
+  return [
+    stats({
+      Items: number(lines.length),
+      "Units added": number(sum(Math.max)),
+      "Units missing": sum(Math.min) < 0 && number(-sum(Math.min)),
+      "Booked already": lines.filter((line) => line.status === "already_booked").length || null,
+    }),
+    orders(reports, "waiting", "warn", "Waiting for stock as a result"),
+    orders(reports, "ready", "good", "No longer waiting as a result"),
+    table("Stock afterwards", shown, columns),
+    others > 0 && h("p.muted", `Not listed: ${count(others, "item")} with no larger difference.`),
+    reports.flatMap((one) => one.notes).map((note) => h("p.muted", note)),
+  ];
+}

@@ -1,0 +1,230 @@
+// The pages that book a delivery or a count, from a file or from lines, after a preview.
+
+import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
+import { units } from "./dialog.js";
+import { button, card, field, h, heading, patch, valuesOf } from "./dom.js";
+import { columnChooser, dropZone } from "./file-choice.js";
+import { count, time } from "./format.js";
+import { poll } from "./live.js";
+import { reword } from "./refusal.js";
+import { takeScans } from "./scanner.js";
+import { findExactly } from "./search.js";
+import { UNITS, createDraft } from "./sheet-draft.js";
+import { describe } from "./sheet-report.js";
+import { can } from "./token.js";
+import { notify } from "./write.js";
+
+const POLL_MS = 60_000;
+const KINDS = {
+  receive: {
+    path: "/v1/deliveries",
+    title: "Receive a delivery",
+    about: "Adds units to the stock, once for each delivery note.",
+    referenceLabel: "Reference of the delivery note",
+    timeLabel: "Arrived at",
+    unitsLabel: "Delivered",
+  },
+  count: {
+    path: "/v1/counts",
+    isCount: true,
+    title: "Count the stock",
+    about: "Sets the units on hand of the items that you count, and keeps later sales.",
+    referenceLabel: "Reference of the count",
+    timeLabel: "Counted at",
+    unitsLabel: "Counted",
+  },
+};
+const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units" };
+
+const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
+
+/** The selects take the place of the store's advice about `map`. */
+const withoutMaps = (text) => text.replace(/If it is (.*?), add map=.*?=\w+['"]?\./g, "Is it $1?");
+
+/** What a count includes depends on the stock policy. */
+function countingRule(page) {
+  const rule = h("span");
+  poll(page, POLL_MS, async (signal) => {
+    const verb = (await hasShipments(signal)) ? "Include" : "Leave out";
+    patch(rule, ` ${verb} sold units that are still on the shelf.`);
+  });
+  return rule;
+}
+
+/** The form for an item that is typed. */
+function entryForm(add, signal) {
+  async function onsubmit(event) {
+    event.preventDefault();
+    const { code, quantity } = valuesOf(form);
+    form.reset();
+    form.elements.code.focus();
+    try {
+      const [item] = await findExactly(code.trim(), signal);
+      if (!item) throw new Error("No item has this SKU or number.");
+      add(item, Number(quantity));
+    } catch ({ message }) {
+      notify("bad", `${quantity} × “${code}” is not added. ${message}`);
+    }
+  }
+  const form = h(
+    "form.filters.bottom",
+    { onsubmit },
+    field("SKU or item number", "code", { required: true, placeholder: "A scan adds one unit" }),
+    units("Units", "quantity", UNITS),
+    h("button", "Add"),
+  );
+  return form;
+}
+
+export function page({ id, signal }) {
+  const kind = KINDS[id];
+  if (!can("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
+  let file, fileTime;
+  /** Counts the changes of the input, so that no preview of an earlier input is offered. */
+  let edits = 0;
+  const draft = createDraft(kind, invalidate, signal);
+  const columns = columnChooser(FIELDS, check);
+  const typed = card("Scan or type", entryForm(add, signal), draft.list);
+  const fileName = h("strong");
+  const dropped = card(
+    "From a file",
+    dropZone("CSV or Excel", choose, signal),
+    fileName,
+    columns.element,
+  );
+  const inputs = h("div.stack", h("div.card", draft.details), h("div.columns", typed, dropped));
+  const status = h("div", { role: "status", tabindex: -1 });
+  const outcome = h("div.stack");
+  const hasInput = () => Boolean(file) || draft.lines().length > 0;
+
+  function show(tone, message, details, [text, action] = []) {
+    const buttons = action && [button("Discard", discard), button(text, action, { primary: true })];
+    patch(status, h(`p.note.${tone}`, message));
+    patch(outcome, details, buttons && h("div.row.end", buttons));
+  }
+
+  function invalidate() {
+    edits++;
+    [typed.hidden, dropped.hidden] = [Boolean(file), !file && hasInput()];
+    fileName.hidden = !file;
+    show("plain", "Nothing is booked yet.", null, hasInput() ? ["Preview", check] : []);
+  }
+
+  function clear() {
+    // A file's booking must not drop the lines that another tab has scanned meanwhile.
+    const keepsLines = file && draft.lines().length > 0;
+    file = null;
+    columns.reset();
+    if (keepsLines) invalidate();
+    else draft.clear();
+  }
+
+  function discard() {
+    if (file || confirm(`Discard ${count(draft.lines().length, "line")}?`)) clear();
+  }
+
+  function add(item, quantity = 1) {
+    if (inputs.inert) throw new Error("A booking is being sent. Add it to the next one.");
+    if (file) throw new Error("Book or discard the file first.");
+    draft.add(item, quantity);
+  }
+
+  function choose(chosen) {
+    if (!chosen || inputs.inert) return;
+    if (dropped.hidden) return notify("bad", "Book or discard the lines before you add a file.");
+    [file, fileTime] = [chosen, null];
+    patch(fileName, file.name);
+    columns.reset();
+    check();
+  }
+
+  /** A request has one time, so lines that were counted at different times need several. */
+  function requests(dry_run) {
+    const values = valuesOf(draft.details);
+    const reference = values.reference.trim() || undefined;
+    const timeOf = (own) => stamp(values.happened_at || (kind.isCount && own));
+    if (file) {
+      const parameters = { dry_run, reference, happened_at: timeOf(fileTime), map: columns.map() };
+      return [prepareFile(kind.path, file, parameters)];
+    }
+    return [...Map.groupBy(draft.lines(), ({ at }) => timeOf(at))].map(([happened_at, own]) => {
+      const lines = own.map(({ id, quantity }) => ({ item: BigInt(id), quantity: +quantity }));
+      return prepare("POST", url(kind.path, { dry_run }), { reference, happened_at, lines });
+    });
+  }
+
+  function offer(reports) {
+    columns.show(reports[0].columns);
+    const due = reports
+      .flatMap((one) => one.lines)
+      .filter((one) => one.status !== "already_booked");
+    const details = describe(reports, kind);
+    if (!due.length) return show("warn", "Nothing is left to book.", details, ["Preview", check]);
+    const warning =
+      file &&
+      kind.isCount &&
+      !valuesOf(draft.details).happened_at &&
+      ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
+        "so that the sales since then are kept.";
+    const start = () => draft.details.reportValidity() && book(requests(false), []);
+    const message = ["This is a preview. Nothing is booked yet.", warning];
+    show(warning ? "warn" : "plain", message, details, [
+      `Book ${count(due.length, "item")}`,
+      start,
+    ]);
+  }
+
+  function refuse(problem, suffix) {
+    const again = ["Check again", check];
+    if (problem.columns?.length) {
+      columns.show(problem.columns);
+      const message = [h("strong", "Choose the columns above. "), withoutMaps(problem.message)];
+      return show("warn", message, null, again);
+    }
+    // The message names only the first rows.
+    const rows = problem.code === "not_found" && problem.errors?.map((one) => h("li", one.detail));
+    const list = rows?.length > 1 && h("ul", rows);
+    show("bad", [reword(problem, draft.details), suffix], list, again);
+  }
+
+  async function check() {
+    invalidate();
+    if (!draft.list.reportValidity()) return;
+    const [own, reports] = [edits, []];
+    if (outcome.contains(document.activeElement)) status.focus();
+    show("plain", "Checking…");
+    try {
+      if (file) fileTime ??= await identify().then(storeTime);
+      for (const send of requests(true)) if (own === edits) reports.push(await send());
+      if (own === edits) offer(reports);
+    } catch (problem) {
+      if (own === edits) refuse(problem);
+    }
+  }
+
+  /** Continues after the requests that have their `reports`. */
+  async function book(sends, reports) {
+    inputs.inert = true;
+    status.focus();
+    show("plain", "Booking…");
+    const [own, { reference }] = [edits, valuesOf(draft.details)];
+    try {
+      while (reports.length < sends.length) reports.push(await sends[reports.length]());
+      // Another tab, or a new visit of this page, may have added lines meanwhile.
+      if (signal.aborted) notify("good", `“${reference}” is booked.`);
+      else if (own === edits) clear();
+      show("good", `“${reference}” is booked.`, describe(reports, kind));
+    } catch (problem) {
+      const advice = " Items may be booked already. With the same reference, none is booked twice.";
+      if (signal.aborted) notify("bad", `“${reference}”: ${problem.message}${advice}`);
+      if (problem.status < 500 && !problem.retryable) refuse(problem, reports.length > 0 && advice);
+      else show("warn", problem.message + advice, null, ["Book again", () => book(sends, reports)]);
+    }
+    inputs.inert = false;
+  }
+
+  takeScans(signal, add);
+  invalidate();
+  const about = [kind.about, kind.isCount && countingRule(signal)];
+  return [heading(kind.title, about), inputs, h("div.card", status, outcome)];
+}

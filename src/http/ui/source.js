@@ -1,0 +1,37 @@
+// Who has written a fact, in which channel, and when it happened: as columns and as filters.
+
+import { field } from "./dom.js";
+import { time } from "./format.js";
+import { isConfined, token } from "./token.js";
+
+/** Without the columns that are empty in all rows. */
+export const usedColumns = (rows, columns) => columns.filter(([, cell]) => rows.some(cell));
+
+export const sourceColumns = (rows) =>
+  usedColumns(rows, [
+    ["Happened", (row) => row.happened_at && time(row.happened_at)],
+    ["Actor", (row) => row.actor],
+    ["Channel", (row) => row.channel],
+  ]);
+
+/** The same as texts, where columns would take too much room. */
+export const sourceOf = ({ actor, channel, happened_at }) => [
+  happened_at && `happened ${time(happened_at)}`,
+  actor && `by ${actor}`,
+  channel && `channel ${channel}`,
+];
+
+/** In a store without tokens, a field is hidden until `reveal` gets a row with a value for it. */
+export function sourceFilter(query) {
+  const fields = [
+    field("Actor", "actor", { value: query.get("actor"), placeholder: "Token name" }),
+    !isConfined() && field("Channel", "channel", { value: query.get("channel") }),
+  ].filter(Boolean);
+  for (const one of fields) one.hidden = !token && !one.control.value;
+  function reveal(rows) {
+    for (const one of fields) one.hidden &&= !rows.some((row) => row[one.control.name]);
+  }
+  const values = () =>
+    Object.fromEntries(fields.map(({ control }) => [control.name, control.value.trim()]));
+  return { fields, reveal, values };
+}
