@@ -27,7 +27,7 @@ use crate::{
     errors::{check_divergence, write_error},
     node_api::{
         Api,
-        clients::{Client, SECRET_NAME, find, valid_token},
+        clients::{ADMITTED, Client, SECRET_NAME, find, valid_token},
     },
 };
 
@@ -94,7 +94,11 @@ pub(super) async fn guard(
             }
             refuse(error, &Request::from_parts(parts, body))
         }
-        _ => handler(Request::from_parts(parts, body)).await,
+        _ => {
+            ADMITTED
+                .scope((Arc::clone(&client), hash), handler(Request::from_parts(parts, body)))
+                .await
+        }
     };
     if let Some(headers) = unchecked
         && api.requires_token()

@@ -5,8 +5,7 @@ import { money } from "./format.js";
 
 /** A sentence of advice that names a field or a route of the API. */
 const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
-/** The second amount of an unclear refund has no unit. */
-const CENTS = /(\d+)(?: cents|(?= if it was))/g;
+const CENTS = /(\d+) cents/g;
 const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
 
 /** An input has the name of its field in the API, and that of an amount is without `_cents`. */

@@ -31,7 +31,16 @@ pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
     token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
 }
 
+tokio::task_local! {
+    /// The client of the request that a handler is answering, so that its secret is hashed once.
+    pub(crate) static ADMITTED: Client;
+}
+
+/// The client with the token of a request, if that is still valid.
 pub(crate) fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
+    if let Ok((client, Some(hash))) = ADMITTED.try_with(Client::clone) {
+        return valid_token(api, &hash).map(|_| (client, Some(hash)));
+    }
     let secret = bearer(headers)?;
     if let Some(proof) = secret.strip_prefix(SECRET_PREFIX) {
         // Not through a facade, which more clients can reach than the members.

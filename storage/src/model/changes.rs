@@ -29,7 +29,8 @@ pub struct Change {
 #[non_exhaustive]
 pub struct ChangeRow {
     pub change: Change,
-    /// Shared by the rows of an entry. It has no time.
+    /// It has no time. A stored row without one has that of the row before, if they share their
+    /// entry and their chunk.
     #[serde(with = "Since::<15>")]
     pub source: Option<Arc<Source>>,
 }
@@ -43,6 +44,17 @@ impl Deref for ChangeRow {
 }
 
 impl ChangeRow {
+    /// Stored rows from the start of an entry or a chunk on, with the sources that they inherit.
+    pub(crate) fn completed<'a>(
+        rows: impl IntoIterator<Item = &'a Self>,
+    ) -> impl Iterator<Item = Self> {
+        let mut last: Option<&Self> = None;
+        rows.into_iter().map(move |row| {
+            let origin = last.filter(|last| last.index == row.index && row.source.is_none());
+            Self { change: row.change, source: last.insert(origin.unwrap_or(row)).source.clone() }
+        })
+    }
+
     /// The hash of the row. A checkout adds nine rows, so those with an event are not encoded.
     pub(crate) fn hash(&self) -> u128 {
         let Some(event) = self.event else { return record_hash(RecordKind::Change, &self.change) };

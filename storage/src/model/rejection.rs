@@ -407,7 +407,7 @@ pub enum Rejection {
     #[doc(hidden)]
     #[error(
         "an earlier refund does not say which unit it was for: {most_cents} cents are due if it \
-         was for a shipped unit, and {least_cents} if it was for a unit that is cancelled now"
+         was for a shipped unit, and {least_cents} cents if it was for a cancelled one"
     )]
     RefundUnclear {
         #[serde(with = "Added::<15>")]

@@ -146,12 +146,12 @@ impl View {
                 let oldest = log.last_index_of(chunk).unwrap_or_else(|| self.index());
                 return Ok(Changes::Gone { oldest });
             };
-            if !packed.rows.iter().all(|change| page.take(change)) {
+            if !ChangeRow::completed(&packed.rows).all(|change| page.take(change)) {
                 return Ok(page.partial());
             }
         }
         let from = log.rows().partition_point(|change| change.index <= after);
-        match log.rows().from(from).all(|change| page.take(change)) {
+        match ChangeRow::completed(log.rows().from(from)).all(|change| page.take(change)) {
             true => {
                 let next_after = self.index().max(after);
                 Ok(Changes::Page(ChangePage { changes: page.changes, next_after }))
@@ -198,10 +198,16 @@ impl View {
                 break;
             }
             let Some(packed) = self.history.change_rows(chunk)? else { return gone(chunk) };
-            let rows = (packed.first..).zip(&packed.rows).filter(|(row, _)| *row >= first);
-            changes.extend(rows.map(|(_, change)| change.clone()).take(count - changes.len()));
+            let rows = (packed.first..)
+                .zip(ChangeRow::completed(&packed.rows))
+                .filter(|(row, _)| *row >= first);
+            changes.extend(rows.map(|(_, change)| change).take(count - changes.len()));
         }
-        changes.extend(log.rows().from(first).take(count - changes.len()).cloned());
+        let start = log.rows().base().max(first - first % CHUNK_ROWS);
+        let rows = ChangeRow::completed(log.rows().from(start))
+            .zip(start..)
+            .skip_while(|(_, row)| *row < first);
+        changes.extend(rows.map(|(change, _)| change).take(count - changes.len()));
         let next_after = changes.get(limit).map_or(self.index().max(after), |next| next.index - 1);
         changes.truncate(limit);
         Ok(Changes::Page(ChangePage { changes, next_after }))
@@ -227,7 +233,7 @@ struct ChangePageBuilder {
 
 impl ChangePageBuilder {
     /// Adds a change; `false` if it belongs to the next page.
-    fn take(&mut self, change: &ChangeRow) -> bool {
+    fn take(&mut self, change: ChangeRow) -> bool {
         if change.index <= self.after {
             return true;
         }
@@ -235,7 +241,7 @@ impl ChangePageBuilder {
         if self.changes.len() >= self.limit && new_index {
             return false;
         }
-        self.changes.push(change.clone());
+        self.changes.push(change);
         true
     }
 

@@ -5,14 +5,20 @@ use std::sync::Arc;
 use super::State;
 use crate::{
     disk::level::FACTS,
-    model::{Author, Command, Item, ItemId, LedgerRow, Order, ReservationId, Source, StockReason},
+    model::{
+        Author, Command, Item, ItemId, LedgerRow, LogIndex, Order, ReservationId, Source,
+        StockReason,
+    },
+    packed::CHUNK_ROWS,
 };
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Current {
     whole: Source,
-    /// The source of the last row in the change history that had one. Most rows share it.
-    of_changes: Option<Arc<Source>>,
+    /// Whether the next row of the change history would inherit it.
+    is_inherited: bool,
+    /// The log index of the last row there that has a source.
+    written_at: Option<LogIndex>,
 }
 
 impl State {
@@ -22,31 +28,35 @@ impl State {
 
     /// Sets the source of the next records, and returns that of the last ones.
     pub(crate) fn set_source(&mut self, source: Source) -> Source {
+        self.source.is_inherited = false;
         std::mem::replace(&mut self.source.whole, source)
     }
 
-    /// The source for a row of the change history. `channel` replaces that of the entry.
+    /// The source for a row of the change history, unless it inherits that of the row before.
+    /// `channel` replaces that of the entry.
+    #[inline]
     pub(super) fn source_of_change(
         &mut self,
         channel: Option<&Option<Arc<str>>>,
     ) -> Option<Arc<Source>> {
-        let Current { whole, of_changes } = &mut self.source;
-        let (actor, channel) = (&whole.actor, channel.unwrap_or(&whole.channel));
-        let has_names = actor.is_some() || channel.is_some();
-        if has_names || whole.happened_ms.is_some() {
-            self.orders.note_source();
-        }
-        if !has_names {
+        let (index, begins_chunk) =
+            (self.applied(), self.changes.next().is_multiple_of(CHUNK_ROWS));
+        let Current { whole, is_inherited, written_at } = &mut self.source;
+        let other = channel.filter(|channel| **channel != whole.channel);
+        if std::mem::replace(is_inherited, other.is_none()) && other.is_none() && !begins_chunk {
             return None;
         }
-        if of_changes.as_ref().is_none_or(|last| (&last.actor, &last.channel) != (actor, channel)) {
-            *of_changes = Some(Arc::new(Source {
-                actor: actor.clone(),
-                channel: channel.clone(),
-                happened_ms: None,
-            }));
+        let (actor, channel) = (whole.actor.clone(), other.unwrap_or(&whole.channel).clone());
+        if actor.is_none()
+            && channel.is_none()
+            && whole.happened_ms.is_none()
+            && *written_at != index
+        {
+            return None;
         }
-        of_changes.clone()
+        *written_at = index;
+        self.orders.note_source();
+        Some(Arc::new(Source { actor, channel, happened_ms: None }))
     }
 
     /// A row of the ledger for the current entry.
@@ -100,7 +110,9 @@ impl State {
         named.map(Arc::from).or_else(|| inherited().or(author.channel.as_ref()).cloned())
     }
 
-    /// Whether an order with the reference of a command is the same sale. Channels number their sales independently. A sale without a channel may have been reported before the shop had channels.
+    /// Whether an order with the reference of a command is the same sale. Channels number their
+    /// sales independently. A sale without a channel may have been reported before the shop had
+    /// channels.
     pub(crate) fn is_same_sale(&self, command: &Command, author: &Author, order: &Order) -> bool {
         let is_credit = command.new_order().is_some_and(|new| new.credit.is_some());
         is_credit == order.credit.is_some()

@@ -9,7 +9,7 @@ use pygmy_storage::{
     persist::store,
 };
 
-use super::{Machine, batch, cancel, order, put, reserve};
+use super::{Machine, at, batch, cancel, order, put, reserve};
 
 /// All changes after an index, read page by page.
 fn follow(m: &Machine, mut after: u64, limit: usize) -> Vec<Change> {
@@ -184,5 +184,41 @@ fn pruned_changes_are_reported_with_oldest_index() {
     drop(m);
     let m = Machine::open(volume).0;
     assert_eq!(follow(&m, gone(&m), 1000).len(), retained);
+    m.assert_consistent();
+}
+
+/// An entry stores its source once in each chunk. An expiry before it has another one.
+#[test]
+fn each_change_has_source_of_its_entry() {
+    let mut m = Machine::latest();
+    m.run(put(1, 100, 5000));
+    let mut hold = at(1000, reserve(&[(1, 1)], 1));
+    hold.author.channel = Some("web".into());
+    let after = m.apply(&hold).index;
+    let mut sales = at(2000, Command::PlaceOrders(super::batch(&[(None, 1, 1); 1500])));
+    sales.author.actor = Some("ada".into());
+    m.apply(&sales);
+    m.run(put(2, 100, 1));
+    for is_packed in [false, true] {
+        if is_packed {
+            m.age_orders();
+        }
+        for (skip, actor, channel) in [
+            (1, None, Some("web")),
+            (700, Some("ada"), None),
+            (1400, Some("ada"), None),
+            (1503, None, None),
+        ] {
+            let view = m.view();
+            for (found, at) in [
+                (view.change_row_slice(after, skip as u64, 1), 0),
+                (view.change_rows(after, 2000), skip),
+            ] {
+                let Changes::Page(page) = found.unwrap() else { panic!("it is retained") };
+                let source = page.changes[at].source.clone().unwrap_or_default();
+                assert_eq!((source.actor.as_deref(), source.channel.as_deref()), (actor, channel));
+            }
+        }
+    }
     m.assert_consistent();
 }
