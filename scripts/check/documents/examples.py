@@ -26,7 +26,7 @@ VOLATILE = {
     "current_version", "ended_at", "expires_at", "from", "hash", "index", "instance", "lag",
     "last_heard_ms", "leader", "millis", "next_after", "next_cursor", "node", "peer", "placed_at",
     "records", "returned_at", "state_hash", "term", "Time", "to", "took_ms", "updated_at",
-    "date", "shipped_at", "taken_back_at", "version", "health", "samples", "secret",
+    "date", "shipped_at", "taken_back_at", "version", "health", "samples", "secret", "happened_at",
 }
 # Endpoints that serve documents themselves.
 WITHOUT_EXAMPLE = {"/openapi.json", "/docs", "/docs/{file}", "/ui/", "/ui/{file}"}
