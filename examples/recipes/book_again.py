@@ -42,7 +42,8 @@ def sell_again(lost: Order) -> Order:
             reference=lost.get("reference") or f"lost:{former}",
             unique_reference=True,
             metadata={**lost.get("metadata", {}), "lost_order": former},
-            **fields(lost, *OF_ORDER),
+            happened_at=lost.get("happened_at") or lost["placed_at"],
+            **fields(lost, "channel", *OF_ORDER),
         )
     except ReferenceTaken as error:
         booked = error.problem["order"]
