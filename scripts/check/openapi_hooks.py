@@ -28,6 +28,8 @@ TIMEOUT_MS_MIN = 10_000
 LOG_LENGTH_MIN = 8
 # The limit of the target and the headers of a request together.
 HEADER_BYTES_MAX = 16 * 1024
+# The routes that take either JSON or a file.
+SHEETS = ("/v1/deliveries", "/v1/counts")
 
 
 @schemathesis.hook
@@ -128,6 +130,11 @@ def filter_case(context, case):
     is_other_type = case.body is None or isinstance(case.body, (list, dict, int, float))
     if case.operation.path == "/v1/import" and is_other_type:
         return False
+    if case.operation.path in SHEETS and not can_book(case.media_type, query):
+        return False
+    # Only a live feed has ids of events.
+    if case.operation.path == "/v1/changes" and "ids" in query:
+        return False
     # During maintenance, all later writes would be refused.
     if case.operation.path == "/v1/cluster/maintenance" and case.body == {"on": True}:
         return False
@@ -182,10 +189,18 @@ def ndjson(context, value):
     return value.encode() if isinstance(value, str) else json.dumps(value).encode()
 
 
+def can_book(media_type, query):
+    """Whether a delivery or a count has no generated file, map or encoding; none is valid."""
+    return media_type != "text/csv" and not query.keys() & {"map", "encoding"}
+
+
 def can_export(query):
     """Whether the parameters of an export fit each other."""
-    # Items have no time.
-    if query.get("what", "items") == "items" and query.keys() & {"from", "to", "time_zone"}:
+    what = query.get("what", "items")
+    # Items have no time and no source.
+    if what == "items" and query.keys() & {"from", "to", "time_zone", "actor", "channel"}:
+        return False
+    if what != "sales" and "by" in query:
         return False
     # Tables for spreadsheets are CSV, and only they have a mark before decimals.
     if query.get("for") == "spreadsheet":
