@@ -25,7 +25,7 @@ IMAGE ?= localhost/pygmy
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
-	vendure-check cost cost-record manual-check deny-check
+	vendure-check cost cost-record manual-check deny-check week-check
 
 help:
 	@echo "Run a cluster:"
@@ -57,6 +57,7 @@ help:
 	@echo "Check with faults:"
 	@echo "make sim [SEEDS=1000]                   simulate clusters with faults, one run for each seed"
 	@echo "make chaos [ARGS='--seconds 60']        kill nodes under load and check the data"
+	@echo "make week-check                         play a shop's week while the leader is killed"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
 	@echo "make fuzz [TARGET=backup] [SECONDS=60]  fuzz the parsers, guided by coverage"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
@@ -194,6 +195,9 @@ guide-check:
 
 manual-check:
 	scripts/check/manual-check.sh $(ARGS)
+
+week-check:
+	scripts/check/week-check.sh
 
 upgrade-check:
 	scripts/check/upgrade-check.sh $(FROM) $(ARGS)
