@@ -107,6 +107,28 @@ async fn up_starts_restored_store() {
     pygmy_ok(&["order", "1", "--url", &url]).await;
 }
 
+#[tokio::test]
+async fn up_starts_restored_store_with_tokens() {
+    let local = Local::new();
+    let path = |name| local.0.directory().join(name).display().to_string();
+    let (node, backup, token) =
+        (format!("http://{}", local.0.member("node1").api), path("store.backup"), path("token"));
+    local.ok(&["up", "--example"], "7 items created");
+    fs::write(
+        &token,
+        pygmy_ok(&["token", "create", "ops", "--scope", "admin", "--url", &node]).await,
+    )
+    .unwrap();
+    for args in [&["cluster", "settings", "--set", "require_token=true"][..], &["backup", &backup]]
+    {
+        pygmy_ok(&[args, &["--url", &node, "--token-file", &token]].concat()).await;
+    }
+    local.ok(&["down", "--delete"], "deleted");
+    local.ok(&["up", "--restore", &backup], "The store is at");
+    local.ok(&["status"], "leader");
+    pygmy_ok(&["buy", "5", "--url", &local.0.facade(""), "--token-file", &token]).await;
+}
+
 #[test]
 fn failed_start_names_its_cause() {
     let local = Local::new();

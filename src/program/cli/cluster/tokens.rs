@@ -75,6 +75,11 @@ fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError>
     }
     // The token file may be the one that this command is writing.
     remote.token = crate::cli::args::TokenSource::default();
+    Ok(remote.client()?.with_token(proof_of_secret(&config)))
+}
+
+/// What a member accepts in place of a token from a client that can read its configuration.
+pub(in crate::cli) fn proof_of_secret(config: &NodeConfig) -> Option<Bearer> {
     let proof = SecretProof::new(&config.cluster.name, config.cluster.secret.expose());
-    Ok(remote.client()?.with_token(Bearer::new(&format!("{SECRET_PREFIX}{}", proof.to_hex()))))
+    Bearer::new(&format!("{SECRET_PREFIX}{}", proof.to_hex()))
 }

@@ -1,6 +1,7 @@
 //! `pygmy up`, `down`, `status`, `kill` and `start`: a cluster in the background of this machine.
 //! The targets of `make` for clusters call these commands.
 
+mod access;
 mod process;
 mod process_table;
 mod profile;
@@ -71,7 +72,8 @@ fn say(line: impl AsRef<str>) {
 }
 
 fn client(process: &Process) -> Result<Client, CommandError> {
-    Ok(Client::with_timeouts(&process.url()?, Timeouts::within(STATUS_TIMEOUT))?)
+    Ok(Client::with_timeouts(&process.url()?, Timeouts::within(STATUS_TIMEOUT))?
+        .with_token(access::token(process)))
 }
 
 pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
@@ -90,11 +92,12 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
         let backup = Restore { file, timeout: Restore::TIMEOUT_S, ..Restore::default() };
         restored = restore::restore_node(local, first, backup).await?;
-        say(&restored.text);
+        say(restored.text.replace("--skip-orders", "`pygmy restore --skip-orders`"));
         restored.note.iter().for_each(|note| print_error(note));
     }
     let url = start_and_wait(local, &processes, false).await?;
-    let (store, program) = (Client::new(&url)?, program());
+    let (store, program) =
+        (Client::new(&url)?.with_token(processes.first().and_then(access::token)), program());
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
         None if args.restore.is_some() => {}
@@ -138,12 +141,18 @@ async fn start_and_wait(
         )));
     }
     processes.iter().filter(|p| !p.is_running()).try_for_each(Process::check_addresses)?;
+    let has_data =
+        processes.iter().any(|p| p.data_dir().is_some_and(|path| p.root.join(path).exists()));
     let mut started = Vec::new();
-    for process in processes {
+    for (at, process) in processes.iter().enumerate() {
         let (name, log) = (&process.name, process.log());
         if let Some(pid) = process.pid() {
             say(format!("{name} is running (pid {pid})"));
             continue;
+        }
+        if process.is_facade() && has_data {
+            access::provide_token(process, &processes[..at], Duration::from_secs(START_TIMEOUT_S))
+                .await?;
         }
         let child = process.start().map_err(|e| cannot("start", &process.directory(), &e))?;
         say(format!("{name} started (pid {}), log in {}", child.id(), log.display()));

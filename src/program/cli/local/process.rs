@@ -19,6 +19,7 @@ use crate::{
 };
 
 pub(super) const FACADE: &str = "facade";
+const TOKEN_VARIABLE: &str = "PYGMY_FACADE_TOKEN_FILE";
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a process may take to end after a signal.
 pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -122,10 +123,16 @@ impl Process {
             fs::rename(self.log(), self.log().with_extension("old"))?;
         }
         let log = File::options().append(true).create(true).open(self.log())?;
+        let token = self
+            .facade_token()
+            .canonicalize()
+            .ok()
+            .filter(|_| self.is_facade() && !self.has_own_token());
         let mut child = Command::new(std::env::current_exe()?)
             .arg(if self.is_facade() { "facade" } else { "serve" })
             .args(self.join_marker().exists().then_some("--join"))
             .args(self.arguments())
+            .envs(token.map(|file| (TOKEN_VARIABLE, file)))
             .current_dir(&self.root)
             // Outside the group of this process, it receives no Ctrl-C of the terminal.
             .process_group(0)
@@ -164,5 +171,18 @@ impl Process {
         let log = String::from_utf8_lossy(&log);
         let skipped = log.lines().count().saturating_sub(LOG_LINES_SHOWN);
         log.lines().skip(skipped).map(|line| format!("    {line}\n")).collect()
+    }
+
+    /// The file of the token that `up` makes for the facade of this cluster.
+    pub(super) fn facade_token(&self) -> PathBuf {
+        self.directory().with_file_name(FACADE).join("token")
+    }
+
+    /// Whether the user has given this facade a token.
+    pub(super) fn has_own_token(&self) -> bool {
+        let is_set = |table: toml::Table| {
+            table.get(FACADE).is_some_and(|keys| keys.get("token_file").is_some())
+        };
+        std::env::var_os(TOKEN_VARIABLE).is_some() || self.settings().is_ok_and(is_set)
     }
 }
