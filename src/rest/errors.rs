@@ -14,7 +14,10 @@ use pygmy_storage::model::{
     Fulfillment, OrderStatus, Outcome, RefusedLine, Rejection, TokenRefusal, WrongState,
 };
 
-use crate::{Node, render::with_write_headers};
+use crate::{
+    Node,
+    render::{time, with_write_headers},
+};
 
 /// Marks the error of a write that has no log entry.
 pub(super) fn not_applied(error: ApiError) -> ApiError {
@@ -166,10 +169,22 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::TooManyOpenOrders { .. } => {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
-        Rejection::ReferenceTaken { .. } => " The sale is booked already.",
+        Rejection::ReferenceTaken { .. } => " It is booked already.",
         Rejection::AlreadyBooked(()) => " Nothing was changed.",
+        Rejection::BookedOtherwise { item, booked, requested, delivered_ms: Some(ms), .. } => {
+            &format!(
+                " Nothing was changed. A further delivery needs another reference. If the first \
+                 number was a mistake, leave this row out, and run: pygmy stock {item} \
+                 --delta={} --reason correction --happened-at {}",
+                requested.saturating_sub(*booked),
+                time(*ms)
+            )
+        }
         Rejection::BookedOtherwise { .. } => {
-            " Nothing was changed. Book the correction with another reference."
+            " Nothing was changed. Give a new or corrected count another reference."
+        }
+        Rejection::WrongState(WrongState::OrderReturned { .. }) => {
+            " If it was a mistake, book a sale of its units for the refunded amount."
         }
         Rejection::Time(_) => " Check the clock and the time zone. Nothing was changed.",
         Rejection::RefundUnclear { .. } => " Give the amount as `refund_cents`.",
@@ -246,6 +261,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             WrongState::TooManyShipments { .. }
             | WrongState::DecimalsInUse { .. }
             | WrongState::NothingToRefund { .. }
+            | WrongState::OrderReturned { .. }
             | WrongState::UnknownShipment { .. },
         )
         | Rejection::TooManyOpenOrders { .. }

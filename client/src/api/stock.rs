@@ -77,7 +77,7 @@ pub struct LedgerRowDetails {
     /// The reference in the request that changed the stock, or that of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// `sold` and `cancelled`: the order.
+    /// The order that has caused it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<u64>,
     /// `sold`: the reservation that was confirmed.

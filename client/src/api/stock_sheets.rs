@@ -101,11 +101,11 @@ pub struct StockReport {
     pub ready_orders: Vec<u64>,
     /// For a file: its columns, and what they were taken for.
     pub columns: Vec<ImportColumn>,
-    /// For a file: how it was read.
+    /// How a file was read, and warnings.
     pub notes: Vec<String>,
 }
 
-/// The result for one item.
+/// The result for one item. A replayed reply has the same `difference`, but the present item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -124,10 +124,10 @@ pub struct StockReportLine {
     pub status: String,
     /// The units that this request has added, or removed if negative.
     pub difference: i64,
-    /// The units on hand afterwards.
+    /// The units on hand now.
     pub on_hand: u64,
-    /// The sold and unshipped units afterwards.
+    /// The sold and unshipped units now.
     pub committed: u64,
-    /// The units that can be sold afterwards.
+    /// The units that can be sold now.
     pub available: u64,
 }

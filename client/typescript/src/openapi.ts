@@ -1433,7 +1433,7 @@ export interface components {
              * @description Rows of the file, without the header line and empty lines.
              */
             rows: number;
-            /** @description The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or `table` for any other. Later versions may add names. */
+            /** @description The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `loyverse`, `wix`, `etsy`, `ebay`, `vendure`, or `table` for any other. Later versions may add names. */
             source?: string | null;
             /**
              * Format: int64
@@ -1531,6 +1531,11 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /**
+             * Format: int64
+             * @description It is to be reordered at this many available units, or fewer.
+             */
+            reorder_point?: number | null;
             /** @description Whether sold units need a shipment. Missing if that follows `track_stock`. */
             requires_shipping?: boolean | null;
             /**
@@ -1730,7 +1735,7 @@ export interface components {
             index: number;
             /**
              * Format: int64
-             * @description `sold` and `cancelled`: the order.
+             * @description The order that has caused it.
              */
             order?: number | null;
             /** @description `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or `deleted`. */
@@ -2015,6 +2020,11 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /**
+             * Format: int64
+             * @description It is to be reordered at this many available units, or fewer.
+             */
+            reorder_point?: number | null;
             /** @description Whether sold units need a shipment. Without it, that follows `track_stock`. */
             requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8. */
@@ -2828,6 +2838,11 @@ export interface components {
              * @description The new price in cents.
              */
             price_cents?: number;
+            /**
+             * Format: int64
+             * @description It is to be reordered at this many available units, or fewer; null removes that.
+             */
+            reorder_point?: number | null;
             /** @description Whether sold units need a shipment; null: as `track_stock`. */
             requires_shipping?: boolean | null;
             /** @description The new SKU; null removes it. At most 200 bytes in UTF-8. */
@@ -2932,6 +2947,11 @@ export interface components {
              * @description Price in cents. Missing if the file has no prices.
              */
             price_cents?: number | null;
+            /**
+             * Format: int64
+             * @description It is to be reordered at this many available units, or fewer.
+             */
+            reorder_point?: number | null;
             /** @description Whether sold units need a shipment. */
             requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit. */
@@ -3093,6 +3113,11 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /**
+             * Format: int64
+             * @description It is to be reordered at this many available units, or fewer. Without it, or with null, an item that is replaced keeps its own.
+             */
+            reorder_point?: number | null;
             /** @description Whether sold units need a shipment. Without it, an item that is replaced keeps its own. */
             requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit, unique among items. Without it, or with null, an item that is replaced keeps its own; `PATCH` removes it. At most 200 bytes in UTF-8. */
@@ -3427,7 +3452,7 @@ export interface components {
             dry_run: boolean;
             /** @description One for each item, by item number. */
             lines: components["schemas"]["StockReportLine"][];
-            /** @description For a file: how it was read. */
+            /** @description How a file was read, and warnings. */
             notes: string[];
             /**
              * Format: int64
@@ -3444,16 +3469,16 @@ export interface components {
             /** @description The first 100 of them. */
             waiting_orders: number[];
         };
-        /** @description The result for one item. */
+        /** @description The result for one item. A replayed reply has the same `difference`, but the present item. */
         StockReportLine: {
             /**
              * Format: int64
-             * @description The units that can be sold afterwards.
+             * @description The units that can be sold now.
              */
             available: number;
             /**
              * Format: int64
-             * @description The sold and unshipped units afterwards.
+             * @description The sold and unshipped units now.
              */
             committed: number;
             /**
@@ -3468,7 +3493,7 @@ export interface components {
             item: number;
             /**
              * Format: int64
-             * @description The units on hand afterwards.
+             * @description The units on hand now.
              */
             on_hand: number;
             /**

@@ -76,13 +76,22 @@ fn change_everything(network: &Network) {
     send(network, "DELETE", "/v1/tokens/shop", &Value::Null);
 }
 
-/// A reply without the marks of a replay, and without the legacy fields that are about the present.
+/// A reply without the marks of a replay, and without the fields that are about the present.
 fn shown(reply: &UpstreamReply) -> (StatusCode, Option<HeaderValue>, Value) {
     let text = String::from_utf8_lossy(reply.buffered().unwrap());
     let text = text.replace(r#""replayed":true"#, r#""replayed":false"#);
     let mut body: Value = serde_json::from_str(&text).unwrap_or_else(|_| text.clone().into());
     if let Some(fields) = body.as_object_mut() {
         fields.retain(|name, _| name != "Stock" && name != "Time");
+        // A key's record cannot keep the 10,000 items of a delivery or a count.
+        let lines = fields.get_mut("lines").and_then(Value::as_array_mut).into_iter().flatten();
+        for line in
+            lines.filter_map(Value::as_object_mut).filter(|line| line.contains_key("difference"))
+        {
+            line.retain(|name, _| {
+                !["title", "on_hand", "committed", "available"].contains(&name.as_str())
+            });
+        }
     }
     (reply.status, reply.headers.get(ETAG).cloned(), body)
 }

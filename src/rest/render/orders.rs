@@ -60,7 +60,8 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     details.label = row.label().map(str::to_owned);
     (details.placed_at, details.imported) = (time(order.date_ms()), order.imported.is_some());
     (details.index, details.version) = (order.index, row.version());
-    (details.reservation, details.already_sold) = (order.reservation, order.is_recorded);
+    (details.reservation, details.already_sold) =
+        (order.reservation, order.is_recorded && order.credit.is_none());
     details.lines = order.lines.iter().map(line).collect();
     details.currency = order.currency.map(|currency| currency.as_str().to_owned());
     details.currency_decimals = currency_decimals(order.currency);

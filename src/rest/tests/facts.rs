@@ -6,7 +6,7 @@ use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use super::shipping::{committing, count, ids, ok, patch, units};
-use crate::fixtures::store::{Store, TestRequest, buy, post, request};
+use crate::fixtures::store::{Store, TestRequest, buy, post, put, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
@@ -122,8 +122,8 @@ async fn sale_before_count_leaves_shelf_alone() {
     assert_eq!(units(&store, 1).await, [7, 0, 0, 7]);
     let ledger = store.get("/v1/items/1/ledger").await.json();
     assert_eq!(
-        table(&ledger["rows"], "delta reason"),
-        ["-2 sold", "2 count", "-3 count", "10 received"]
+        table(&ledger["rows"], "delta reason order"),
+        ["-2 sold 1", "2 count 1", "-3 count null", "10 received null"]
     );
     let row = &store.get("/v1/journal").await.json()["rows"][0];
     assert!(row["happened_at"] == at && row["at"].as_str() > Some(&at), "{row}");
@@ -240,4 +240,30 @@ async fn return_without_order_is_no_new_sale() {
         table(&store.get(&path).await.json()["changes"], "what event"),
         ["changed credited"]
     );
+    store.send(request("POST", "/v1/orders/1/cancel")).await.problem(Code::WrongState, NOT_APPLIED);
+    assert_eq!(store.get("/v1/items/1/ledger").await.json()["rows"][0]["order"], 1);
+}
+
+#[tokio::test]
+async fn edit_with_unchanged_stock_is_no_count() {
+    let store = committing().await;
+    let item = json!({ "title": "New", "topic": "A", "price_cents": 120, "stock": 10 });
+    let import = request("POST", "/v1/import?stock=set").header("content-type", "text/csv");
+    for request in [
+        put("/v1/items/1", &item),
+        import.body("id,price,stock\n1,1.30,10\n"),
+        till(2, &minutes_ago(1)),
+    ] {
+        ok(&store, request).await;
+    }
+    assert_eq!(units(&store, 1).await, [8, 0, 0, 8]);
+}
+
+#[tokio::test]
+async fn receipt_may_have_number_of_web_order() {
+    let store = committing().await;
+    ok(&store, post("/v1/orders", &of(1, json!({ "reference": "1001" })))).await;
+    let mut receipt = of(1, json!({ "reference": "1001", "unique_reference": true }));
+    (receipt["already_sold"], receipt["channel"]) = (json!(true), json!("town"));
+    assert_eq!(ok(&store, post("/v1/orders", &receipt)).await["id"], 2);
 }

@@ -8,7 +8,7 @@ use super::{
     facts::{minutes_ago, table, till},
     shipping::{committing, ok, patch},
 };
-use crate::fixtures::store::{Store, TestRequest, buy, request};
+use crate::fixtures::store::{Store, TestRequest, buy, post, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
@@ -96,4 +96,28 @@ async fn sheet_may_exceed_usual_body_limit() {
         .send(file("/v1/deliveries?reference=b", &text(50_000)))
         .await
         .problem(Code::TooLarge, NOT_APPLIED);
+}
+
+#[tokio::test]
+async fn advice_corrects_mistyped_delivery() {
+    let (store, at) = (shelf().await, minutes_ago(20));
+    let path = format!("/v1/deliveries?reference=a&happened_at={at}");
+    book(&store, &path, "SKU,Quantity\nS1,120\n").await;
+    let refused = store.send(file(&path, "SKU,Quantity\nS1,12\n")).await;
+    assert!(
+        refused.text().contains(&format!("--delta=-108 --reason correction --happened-at {at}"))
+    );
+    let correction = json!({ "delta": -108, "reason": "correction", "happened_at": at });
+    ok(&store, post("/v1/items/1/stock", &correction)).await;
+    let path = format!("/v1/counts?reference=a&happened_at={}", minutes_ago(10));
+    assert_eq!(book(&store, &path, "SKU,Counted\nS1,22\n").await, ["S1 booked 0 22"]);
+}
+
+#[tokio::test]
+async fn count_warns_of_shelf_below_zero() {
+    let store = shelf().await;
+    ok(&store, till(3, &minutes_ago(5))).await;
+    let path = format!("/v1/counts?reference=a&happened_at={}", minutes_ago(10));
+    let report = ok(&store, file(&path, "SKU,Counted\nS1,1\n")).await;
+    assert!(report["notes"].to_string().contains("More units of S1 have left"), "{report}");
 }

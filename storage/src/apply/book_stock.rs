@@ -53,6 +53,7 @@ pub(crate) fn many(
                     sku: item.sku.clone(),
                     booked,
                     requested,
+                    delivered_ms: past.delivered_ms,
                 });
             }
             None => {

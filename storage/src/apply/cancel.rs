@@ -20,6 +20,9 @@ pub(super) fn cancel(
     changing.check_placed()?;
     let Changing { sale, amendment, .. } = &*changing;
     let order = amendment.order;
+    if sale.order.as_ref().is_some_and(|sold| sold.credit.is_some()) {
+        return Err(WrongState::OrderReturned { order }.into());
+    }
     let progress = sale.progress(amendment);
     let lines = || progress.iter().enumerate();
     let keeps_goods = lines().any(|(at, line)| sale.ships(at) && line.shipped > line.returned);
@@ -108,7 +111,7 @@ fn free(
     Changing { state, sale, amendment, .. }: &mut Changing<'_>,
     units: &[(usize, u64)],
 ) -> Result<Restocked, Rejection> {
-    let mut restocked = Restocked::new(amendment.order, sale.sold.index);
+    let mut restocked = Restocked::new(sale.sold.index);
     for &(at, units) in units.iter().filter(|(_, units)| *units > 0) {
         let (mut waiting, mut allocated) = (0, 0);
         if let Some(open) = amendment.open_line(at) {

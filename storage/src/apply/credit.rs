@@ -1,4 +1,5 @@
-//! A return without a receipt. Each refund belongs to an order, so it becomes an order whose lines were free and are all returned, like an imported credit note.
+//! A return without a receipt. Each refund belongs to an order, so it becomes an order whose lines
+//! were free and are all returned, like an imported credit note.
 
 use std::sync::Arc;
 

@@ -31,12 +31,16 @@ pub(super) fn begin(
         }
         (None, _) => state.channel_of(command, author),
     };
+    state.set_current_order(
+        command.order().or_else(|| command.new_order().map(|_| state.next_order_number())),
+    );
     let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
     state.set_source(Source { actor: author.actor.clone(), channel, happened_ms });
     Ok(())
 }
 
-/// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized first, whatever its age.
+/// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized
+/// first, whatever its age.
 pub(super) fn check_time(
     state: &State,
     happened_ms: Option<LogTimeMs>,

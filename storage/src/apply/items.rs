@@ -61,7 +61,9 @@ fn replace(
         None => (StockReason::Received, Event::Created),
     };
     if let Some(stock) = stock {
-        StockMove::count(state, &item, stock, shortage, reason)?.apply(state, &mut item)?;
+        StockMove::count(state, &item, stock, shortage, reason)?
+            .in_edit()
+            .apply(state, &mut item)?;
     }
     // Nothing is refused from here on.
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {

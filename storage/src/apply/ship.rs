@@ -7,13 +7,14 @@ use super::{
     changing::Changing,
     item_change::{update_counts, update_item},
     orders::check_open_orders,
+    stock::StockMove,
     taken_back::Restocked,
 };
 use crate::{
     disk::{Level, level::ONE_QUEUE},
     model::{
         Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, OpenLine, Rejection,
-        SHIPMENTS_MAX, Shipment, WrongState,
+        SHIPMENTS_MAX, Shipment, StockReason, WrongState,
     },
     state::State,
 };
@@ -133,13 +134,16 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         found.zip(sale.order.as_ref()).ok_or(WrongState::UnknownShipment { shipment })?;
     let mut arrived =
         Shipment { lines: Vec::new(), reference: None, index: state.index(), ..found.clone() };
+    // The parcel has never left, so a count since then has seen its units.
+    let shipped_ms = found.source.time(found.at_ms);
+    let is_counted = |item: &Item| Some(shipped_ms) < item.counted_ms;
     found.taken_back = Some((state.index(), state.log_time_ms()));
     if amendment.open.is_empty() {
         check_open_orders(state)?;
     }
     let mut open: BTreeMap<u32, OpenLine> =
         amendment.open.iter().map(|open| (open.line, *open)).collect();
-    let mut restocked = Restocked::new(order.id, order.index);
+    let mut restocked = Restocked::new(order.index);
     for &(position, units) in found.lines.iter().rev() {
         let (sold, progress) = (&order.lines[position as usize], progress[position as usize]);
         let returned = progress.returned.saturating_sub(progress.shipped - units);
@@ -147,9 +151,12 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         let Some(units) = Some(units - returned).filter(|units| *units > 0) else { continue };
         let waiting = match sold.is_untracked {
             true => Some(0),
-            false => restocked
-                .item(state, sold.item, units)?
-                .and_then(|back| unship_units(&mut back.item, units, state.level())),
+            false => restocked.item(state, sold.item, units)?.and_then(|back| {
+                match is_counted(&back.item) {
+                    true => back.item.unship(units),
+                    false => unship_units(&mut back.item, units, state.level()),
+                }
+            }),
         };
         let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;
         let line = open.entry(position).or_insert_with(|| OpenLine::of(position, sold));
@@ -163,8 +170,14 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
 
     // Nothing is refused from here on.
     changing.store();
-    for (item, units) in restocked.into_items() {
-        changing.state.note_shelf(item.id, units.into(), None);
+    for (mut item, units) in restocked.into_items() {
+        changing.state.note_shelf(item.id, units.into(), Some(shipped_ms));
+        if is_counted(&item) {
+            StockMove::by(-units, StockReason::Count)
+                .reported()
+                .move_units(changing.state, &mut item);
+            changing.state.correct_count(&item, -units);
+        }
         update_item(changing.state, item, Event::Unshipped);
     }
     Ok(Event::Unshipped)

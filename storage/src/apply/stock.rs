@@ -53,6 +53,11 @@ impl StockMove {
         Self { reference, ..self }
     }
 
+    /// For an edit of the item, which may carry the stock as it was read.
+    pub(super) fn in_edit(self) -> Self {
+        Self { counted: self.counted.filter(|_| self.delta != 0), ..self }
+    }
+
     /// Makes it a fact, which no lack of units refuses.
     pub(super) fn reported(self) -> Self {
         Self { shortage: Shortage::Owed, is_reported: true, ..self }
@@ -130,8 +135,8 @@ impl StockMove {
             counted,
             ..state.ledger_row(item.id, delta, self.reason)
         };
-        let count_ms =
-            (row.is_count() && state.level() >= FACTS).then(|| row.source.time(row.at_ms));
+        let is_count = counted.is_some() || delta != 0 && row.is_count();
+        let count_ms = (is_count && state.level() >= FACTS).then(|| row.source.time(row.at_ms));
         if delta != 0 || self.is_reported {
             state.catalog.push_ledger(row);
         }
@@ -145,7 +150,7 @@ impl StockMove {
         Ok(())
     }
 
-    fn move_units(&self, state: &mut State, item: &mut Item) {
+    pub(super) fn move_units(&self, state: &mut State, item: &mut Item) {
         let (units, is_count) = (self.delta.unsigned_abs(), self.shortage == Shortage::Owed);
         let reserved = if is_count { item.take_reserved() } else { 0 };
         if self.delta >= 0 {

@@ -1,6 +1,8 @@
-//! Reads the history for a change of stock: whether its reference is booked, and what the shelf held at the time of its count.
+//! Reads the history for a change of stock: whether its reference is booked, and what the shelf
+//! held at the time of its count.
 //!
-//! The proposer reads nearly all of it. `apply` reads the rows that were added since, so no concurrent write refuses the change, and none is missed.
+//! The proposer reads nearly all of it. `apply` reads the rows that were added since, so no
+//! concurrent write refuses the change, and none is missed.
 
 use crate::{
     Result,
@@ -91,6 +93,7 @@ impl<'a> Question<'a> {
         if self.unique.is_some()
             && self.unique == row.reference.as_deref().map(|text| (row.reason, text))
         {
+            past.delivered_ms = (!row.is_count()).then(|| row.source.time(row.at_ms));
             past.booked = Some(match (row.counted, past.booked) {
                 (Some(units), _) => StockChange::Set(units),
                 (None, Some(StockChange::Delta(sum))) => {

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use super::item_change::update_item;
 use crate::{
     disk::level::FACTS,
-    model::{Event, Item, ItemId, LedgerRow, LogIndex, OrderId, Rejection, StockReason},
+    model::{Event, Item, ItemId, LedgerRow, LogIndex, Rejection, StockReason},
     state::State,
 };
 
 /// Changed copies of the items of an order. Nothing is stored before all lines are accepted.
 pub(super) struct Restocked {
-    order: OrderId,
     placed_index: LogIndex,
     /// In the order of the lines.
     items: Vec<TakenBack>,
@@ -43,8 +42,8 @@ impl TakenBack {
 }
 
 impl Restocked {
-    pub(super) fn new(order: OrderId, placed_index: LogIndex) -> Self {
-        Self { order, placed_index, items: Vec::new(), places: BTreeMap::new() }
+    pub(super) fn new(placed_index: LogIndex) -> Self {
+        Self { placed_index, items: Vec::new(), places: BTreeMap::new() }
     }
 
     /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
@@ -73,21 +72,15 @@ impl Restocked {
 
     /// Stores the items and their ledger rows. Units that are not `sellable` are written off.
     pub(super) fn store(self, state: &mut State, reason: StockReason, is_sellable: bool) {
-        let order = Some(self.order);
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
         for TakenBack { item, units, unshipped, is_counted } in self.items {
             let shelf = (state.level() >= FACTS).then_some(units - unshipped);
-            state.catalog.push_ledger(LedgerRow {
-                order,
-                shelf,
-                ..state.ledger_row(item.id, units, reason)
-            });
+            state
+                .catalog
+                .push_ledger(LedgerRow { shelf, ..state.ledger_row(item.id, units, reason) });
             if !is_sellable {
-                state.catalog.push_ledger(LedgerRow {
-                    order,
-                    ..state.ledger_row(item.id, -units, StockReason::Damaged)
-                });
+                state.catalog.push_ledger(state.ledger_row(item.id, -units, StockReason::Damaged));
             } else if is_counted && units > unshipped {
                 state.correct_count(&item, unshipped - units);
             }

@@ -20,14 +20,14 @@ pub use self::{
     claim::{KeyClaim, KeyHash},
     earlier::{AmendOrder, CancelOrder, ReturnUnits},
     items::{
-        AbsentFields, ChangeStock, CreateItem, DeleteItem, ImportStock, ItemFlags, PatchItem,
-        Precondition, PutItem, PutItems, PutItemsRow, StockChange,
+        AbsentFields, CreateItem, DeleteItem, ImportStock, ItemFlags, PatchItem, Precondition,
+        PutItem, PutItems, PutItemsRow,
     },
     outcome::{
         Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     },
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
-    stock::{BookStock, StockBooked, StockFact},
+    stock::{BookStock, ChangeStock, StockBooked, StockChange, StockFact},
     unique::ReferenceSearch,
 };
 pub(crate) use self::{items::*, searched::*, stock::*};

@@ -398,6 +398,8 @@ pub enum Rejection {
         sku: Option<Arc<str>>,
         booked: i64,
         requested: i64,
+        /// The time of the earlier delivery; `None` for a count.
+        delivered_ms: Option<u64>,
     },
     /// The time of a fact cannot be right.
     #[doc(hidden)]
@@ -520,6 +522,14 @@ fn describe_lines(lines: &[RefusedLine]) -> String {
     }
 }
 
+fn describe_span(minutes: u64) -> String {
+    match minutes {
+        ..120 => format!("{minutes} minutes"),
+        120..2880 => format!("{} hours", (minutes + 30) / 60),
+        _ => format!("{} days", minutes / 1440),
+    }
+}
+
 fn describe_item(item: ItemId, sku: Option<&str>) -> String {
     sku.map_or_else(|| format!("item {item}"), str::to_owned)
 }
@@ -637,6 +647,13 @@ pub enum WrongState {
         #[serde(with = "Added::<14>")]
         item: ItemId,
     },
+    /// A return without a receipt has nothing to cancel.
+    #[doc(hidden)]
+    #[error("order {order} is a return without a receipt")]
+    OrderReturned {
+        #[serde(with = "Added::<15>")]
+        order: OrderId,
+    },
 }
 
 /// Why a [`TokenChange`](super::TokenChange) was refused.
@@ -661,10 +678,10 @@ pub const TOKENS_MAX: usize = 1000;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum TimeRefusal {
-    #[error("the time is {minutes} minutes in the future")]
+    #[error("the time is {} in the future", describe_span(*.minutes))]
     Future { minutes: u64 },
     #[error("the time is {days} days ago, and at most {limit} are allowed")]
     Old { days: u64, limit: u64 },
-    #[error("the time is {minutes} minutes before the sale")]
+    #[error("the time is {} before the sale", describe_span(*.minutes))]
     BeforeSale { minutes: u64 },
 }

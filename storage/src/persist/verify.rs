@@ -70,6 +70,8 @@ struct Derived {
     /// The retained changes.
     changes: ReportedChanges,
     counts: CountChecks,
+    /// The returns without a receipt. Their units arrive like a delivery.
+    credits: BTreeSet<OrderId>,
 }
 
 /// Changes by the object that they belong to.

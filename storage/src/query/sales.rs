@@ -1,6 +1,7 @@
 //! What has sold in a period: units and money, by the time at which each fact has happened.
 //!
-//! Nothing is kept for it. It reads the chunks of the period, and those of the orders that were refunded in it.
+//! Nothing is kept for it. It reads the chunks of the period, and those of the orders that were
+//! refunded in it.
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 

@@ -24,7 +24,13 @@ impl View {
         question.count_ms.take_if(|ms| age_days(state, *ms) > COUNT_AGE_DAYS);
         let items = question.items.iter().filter_map(|id| state.item(*id));
         let items = items.map(|item| {
-            (item.id, StockPast { booked: None, shelf: question.count_ms.map(|_| item.shelf()) })
+            (
+                item.id,
+                StockPast {
+                    shelf: question.count_ms.map(|_| item.shelf()),
+                    ..StockPast::default()
+                },
+            )
         });
         let mut search = StockSearch { items: items.collect(), ..StockSearch::default() };
         question.read(state, Some(&self.history), Replay::Backward, &mut search)?;
@@ -35,7 +41,8 @@ impl View {
         Ok(())
     }
 
-    /// Puts the units of the shipments since a time back on the shelves. Most have no row in the ledger, because each checkout would pay for it.
+    /// Puts the units of the shipments since a time back on the shelves. Most have no row in the
+    /// ledger, because each checkout would pay for it.
     fn undo_shipments(&self, count_ms: LogTimeMs, search: &mut StockSearch) -> Result<()> {
         let mut undo = |row: &Arc<Amendment>| -> Result<()> {
             let is_remainder = |one: &Shipment| {
@@ -83,6 +90,7 @@ impl View {
         state.begin_entry(self.index() + 1, now_ms);
         let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
         state.set_source(Source { happened_ms, ..Source::default() });
+        state.set_current_order(None);
         let search = command.stock_fact().and_then(|fact| fact.search.as_deref());
         let booked = book_stock::many(&mut state, request, search);
         Ok(booked.map(|booked| (booked, Self { state, history: Arc::clone(&self.history) })))

@@ -6,7 +6,7 @@ use super::State;
 use crate::{
     disk::level::FACTS,
     model::{
-        Author, Command, Item, ItemId, LedgerRow, LogIndex, Order, ReservationId, Source,
+        Author, Command, Item, ItemId, LedgerRow, LogIndex, Order, OrderId, ReservationId, Source,
         StockReason,
     },
     packed::CHUNK_ROWS,
@@ -15,6 +15,8 @@ use crate::{
 #[derive(Debug, Clone, Default)]
 pub(super) struct Current {
     whole: Source,
+    /// The order that the entry places or changes.
+    order: Option<OrderId>,
     /// Whether the next row of the change history would inherit it.
     is_inherited: bool,
     /// The log index of the last row there that has a source.
@@ -32,6 +34,10 @@ impl State {
         std::mem::replace(&mut self.source.whole, source)
     }
 
+    pub(crate) fn set_current_order(&mut self, order: Option<OrderId>) {
+        self.source.order = order;
+    }
+
     /// The source for a row of the change history, unless it inherits that of the row before.
     /// `channel` replaces that of the entry.
     #[inline]
@@ -41,7 +47,7 @@ impl State {
     ) -> Option<Arc<Source>> {
         let (index, begins_chunk) =
             (self.applied(), self.changes.next().is_multiple_of(CHUNK_ROWS));
-        let Current { whole, is_inherited, written_at } = &mut self.source;
+        let Current { whole, is_inherited, written_at, .. } = &mut self.source;
         let other = channel.filter(|channel| **channel != whole.channel);
         if std::mem::replace(is_inherited, other.is_none()) && other.is_none() && !begins_chunk {
             return None;
@@ -68,7 +74,7 @@ impl State {
             reference: None,
             index: self.index(),
             at_ms: self.log_time_ms(),
-            order: None,
+            order: self.source.order,
             source: self.source().clone(),
             counted: None,
             shelf: None,
@@ -92,7 +98,7 @@ impl State {
         if units != 0 && self.level() >= FACTS {
             let mut row = self.ledger_row(item, 0, StockReason::Correction);
             (row.shelf, row.source.happened_ms) = (i64::try_from(units).ok(), happened_ms);
-            self.catalog.push_ledger(row);
+            self.catalog.push_ledger(LedgerRow { order: None, ..row });
         }
     }
 
@@ -115,10 +121,14 @@ impl State {
     /// channels.
     pub(crate) fn is_same_sale(&self, command: &Command, author: &Author, order: &Order) -> bool {
         let is_credit = command.new_order().is_some_and(|new| new.credit.is_some());
+        let is_reported = command.new_order().is_some_and(|new| new.recorded.is_some());
         is_credit == order.credit.is_some()
             && match (self.channel_of(command, author), &order.source.channel) {
                 (Some(new), Some(old)) => new == *old,
-                _ => !author.is_confined || order.is_recorded || order.imported.is_some(),
+                (Some(_), None) if author.is_confined || is_reported => {
+                    order.is_recorded || order.imported.is_some()
+                }
+                _ => true,
             }
     }
 }

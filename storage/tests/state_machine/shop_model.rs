@@ -292,14 +292,17 @@ impl Run {
     /// Units have been stolen or found. A clerk counts the shelf, or imports a list.
     fn count(&mut self, item: u64) {
         let found = self.random.random_range(0..=self.shop.shelf[&item] + 2);
-        self.shop.shelf.insert(item, found);
-        self.shop.unbooked.remove(&item);
+        let differs = (self.shop.shelf.insert(item, found) != Some(found))
+            | (self.shop.unbooked.remove(&item) > Some(0));
         let mut row = PutItemsRow { id: item, stock: Some(found), ..PutItemsRow::default() };
         (row.absent.title, row.absent.topic, row.absent.price) = (true, true, true);
         let command = match self.random.random_bool(0.5) {
             true => change_stock(item, StockChange::Set(found)),
             false => Command::PutItems(PutItems { rows: vec![row], stock: ImportStock::Set }),
         };
+        if differs || matches!(command, Command::ChangeStock(_)) {
+            self.shop.counted_at.insert(item, self.store.view().index() + 1);
+        }
         self.send("count", command, true);
     }
 

@@ -353,7 +353,7 @@ class LedgerRow(TypedDict):
     index: int
     """Log index of the change."""
     order: NotRequired[int | None]
-    """`sold` and `cancelled`: the order."""
+    """The order that has caused it."""
     reason: str
     """`sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or `deleted`."""
     reference: NotRequired[str | None]
@@ -516,6 +516,8 @@ class NewItem(TypedDict):
     metadata: NotRequired[Metadata | None]
     price_cents: int
     """Price in cents."""
+    reorder_point: NotRequired[int | None]
+    """It is to be reordered at this many available units, or fewer."""
     requires_shipping: NotRequired[bool | None]
     """Whether sold units need a shipment. Without it, that follows `track_stock`."""
     sku: NotRequired[str | None]
@@ -764,6 +766,8 @@ class PatchItem(TypedDict):
     """Another name for `stock`. If an item is sent back with both, the changed one counts."""
     price_cents: NotRequired[int]
     """The new price in cents."""
+    reorder_point: NotRequired[int | None]
+    """It is to be reordered at this many available units, or fewer; null removes that."""
     requires_shipping: NotRequired[bool | None]
     """Whether sold units need a shipment; null: as `track_stock`."""
     sku: NotRequired[str | None]
@@ -829,6 +833,8 @@ class PreviewRow(TypedDict):
     metadata: NotRequired[Metadata | None]
     price_cents: NotRequired[int | None]
     """Price in cents. Missing if the file has no prices."""
+    reorder_point: NotRequired[int | None]
+    """It is to be reordered at this many available units, or fewer."""
     requires_shipping: NotRequired[bool | None]
     """Whether sold units need a shipment."""
     sku: NotRequired[str | None]
@@ -898,6 +904,8 @@ class PutItem(TypedDict):
     """Another name for `stock`. If an item is sent back with both, the changed one counts."""
     price_cents: int
     """Price in cents."""
+    reorder_point: NotRequired[int | None]
+    """It is to be reordered at this many available units, or fewer. Without it, or with null, an item that is replaced keeps its own."""
     requires_shipping: NotRequired[bool | None]
     """Whether sold units need a shipment. Without it, an item that is replaced keeps its own."""
     sku: NotRequired[str | None]
@@ -1079,18 +1087,18 @@ class StockPolicy(TypedDict):
 
 
 class StockReportLine(TypedDict):
-    """The result for one item."""
+    """The result for one item. A replayed reply has the same `difference`, but the present item."""
 
     available: int
-    """The units that can be sold afterwards."""
+    """The units that can be sold now."""
     committed: int
-    """The sold and unshipped units afterwards."""
+    """The sold and unshipped units now."""
     difference: int
     """The units that this request has added, or removed if negative."""
     item: int
     """The item number."""
     on_hand: int
-    """The units on hand afterwards."""
+    """The units on hand now."""
     quantity: int
     """The delivered or counted units."""
     sku: NotRequired[str | None]
@@ -1616,7 +1624,7 @@ class Import(TypedDict):
     rows: int
     """Rows of the file, without the header line and empty lines."""
     source: NotRequired[str | None]
-    """The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or `table` for any other. Later versions may add names."""
+    """The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `loyverse`, `wix`, `etsy`, `ebay`, `vendure`, or `table` for any other. Later versions may add names."""
     stock_kept: NotRequired[int]
     """Rows whose stock differs from that of the item, which was left as it is. `stock=set` takes it from the file."""
     unchanged: int
@@ -1648,6 +1656,8 @@ class Item(TypedDict):
     """The same as `stock`. Like `committed`, missing below feature level 8."""
     price_cents: int
     """Price in cents."""
+    reorder_point: NotRequired[int | None]
+    """It is to be reordered at this many available units, or fewer."""
     requires_shipping: NotRequired[bool | None]
     """Whether sold units need a shipment. Missing if that follows `track_stock`."""
     reserved: int
@@ -1990,7 +2000,7 @@ class StockReport(TypedDict):
     lines: list[StockReportLine]
     """One for each item, by item number."""
     notes: list[str]
-    """For a file: how it was read."""
+    """How a file was read, and warnings."""
     ready_count: int
     """The number of orders that have got their last units."""
     ready_orders: list[int]

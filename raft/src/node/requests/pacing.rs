@@ -117,7 +117,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) fn cost_of(&self, writes: &[Proposed]) -> Cost {
         let is_single = matches!(writes, [one] if !matches!(
             one.command,
-            Command::PlaceOrders(_) | Command::ImportOrders(_) | Command::Erase(_) | Command::BookStock(_)
+            Command::PlaceOrders(_) | Command::ImportOrders(_) | Command::Erase(_)
+                | Command::BookStock(_)
         ));
         let lines = || writes.iter().map(|one| batch_lines(&one.command)).sum::<usize>();
         let lines = if is_single { 0 } else { lines() };

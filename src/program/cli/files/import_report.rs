@@ -1,5 +1,6 @@
 //! Formats the report of an import.
 
+use pygmy_table::STOCK_COMMANDS;
 use serde_json::Value;
 
 use crate::{
@@ -81,6 +82,21 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
         notes.push(format!(
             "The stock of {} items differs from the file and was left as it is.{advice}",
             report.stock_kept
+        ));
+    }
+    let has_prices = report
+        .columns
+        .iter()
+        .any(|column| column.field.as_deref().is_some_and(|field| field.starts_with("price")));
+    if has_prices
+        && report.replaced > 0
+        && !report.dry_run
+        && report.notes.iter().any(|note| note == STOCK_COMMANDS)
+    {
+        notes.push(format!(
+            "{} existing items were changed, and now sell at the prices of this file. If these \
+             are a supplier's, pygmy restore-prices --at TIME brings yours back.",
+            report.replaced
         ));
     }
     if report.repeated > 0 {

@@ -22,7 +22,7 @@ use pygmy_storage::{
 };
 use pygmy_table::stock::Purpose;
 
-use self::read::{Resolved, Sheet};
+use self::read::{NAMED_ROWS_MAX, Resolved, Sheet};
 use crate::{
     blocking::{compute, read_blocking},
     errors::{self, not_applied},
@@ -138,7 +138,7 @@ fn report(
     Resolved { request, happened_ms, mut report }: Resolved,
     booked: &StockBooked,
 ) -> pygmy_storage::Result<Response> {
-    let differences = view.stock_differences(booked)?;
+    let (differences, mut overdrawn) = (view.stock_differences(booked)?, Vec::new());
     for (id, change) in request.lines {
         let (mut line, item) =
             (api::StockReportLine::default(), view.item(id).cloned().unwrap_or_default());
@@ -156,7 +156,19 @@ fn report(
         });
         (line.on_hand, line.committed, line.available) =
             (item.on_hand(), item.committed(), item.available());
+        if line.difference < 0 && item.unbooked > 0 {
+            overdrawn.push(line.sku.clone().unwrap_or_else(|| format!("item {id}")));
+        }
         report.lines.push(line);
+    }
+    if !overdrawn.is_empty() {
+        let more = if overdrawn.len() > NAMED_ROWS_MAX { " and others" } else { "" };
+        overdrawn.truncate(NAMED_ROWS_MAX);
+        report.notes.push(format!(
+            "More units of {}{more} have left since the count than it has found. Enter the \
+             missing delivery, or count again.",
+            overdrawn.join(", ")
+        ));
     }
     (report.waiting_count, report.waiting_orders) = booked.waiting.clone();
     (report.ready_count, report.ready_orders) = booked.ready.clone();

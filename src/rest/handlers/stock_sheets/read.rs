@@ -28,7 +28,7 @@ use crate::{
 };
 
 /// The rows that a message names.
-const NAMED_ROWS_MAX: usize = 10;
+pub(super) const NAMED_ROWS_MAX: usize = 10;
 
 pub(super) struct Sheet {
     purpose: Purpose,

@@ -1,4 +1,4 @@
-//! The commands that create, change and delete items, and those that change their stock.
+//! The commands that create, change and delete items.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Command;
 use crate::{
     disk::{Level, Since, level::DEFAULT_TOPICS},
-    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, StockFact, StockReason},
+    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch},
 };
 
 /// See [`Command::PutItem`].
@@ -225,34 +225,6 @@ pub enum ImportStock {
     OnlyNew,
     /// Every item whose row has a stock.
     Set,
-}
-
-/// See [`Command::ChangeStock`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangeStock {
-    /// The item's number.
-    pub item: ItemId,
-    /// The change.
-    pub change: StockChange,
-    /// The reason, for the ledger.
-    pub reason: StockReason,
-    /// The client's own reference, for the ledger.
-    pub reference: Option<String>,
-    /// The condition for the change.
-    pub precondition: Precondition,
-    /// Its own time, and whether its reference is unique.
-    #[doc(hidden)]
-    #[serde(with = "Since::<15>")]
-    pub fact: StockFact,
-}
-
-/// A change of stock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StockChange {
-    /// Adds units, or removes them if negative.
-    Delta(i64),
-    /// Sets the units on hand.
-    Set(u64),
 }
 
 /// The condition on an item for a write (RFC 9110, section 13).

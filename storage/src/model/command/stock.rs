@@ -1,13 +1,44 @@
-//! Deliveries, write-offs and counts that have their own time, or a unique reference.
+//! The commands for deliveries, write-offs and counts.
 
 use std::{collections::BTreeMap, ops::Range};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Command, ItemId, LogTimeMs, OrderId, StockChange, StockReason};
+use crate::{
+    disk::Since,
+    model::{Command, ItemId, LogTimeMs, OrderId, Precondition, StockReason},
+};
 
 /// The most orders that a [`StockBooked`] lists. Keeps its record small.
 pub(crate) const LISTED_ORDERS_MAX: usize = 100;
+
+/// See [`Command::ChangeStock`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeStock {
+    /// The item's number.
+    pub item: ItemId,
+    /// The change.
+    pub change: StockChange,
+    /// The reason, for the ledger.
+    pub reason: StockReason,
+    /// The client's own reference, for the ledger.
+    pub reference: Option<String>,
+    /// The condition for the change.
+    pub precondition: Precondition,
+    /// Its own time, and whether its reference is unique.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub fact: StockFact,
+}
+
+/// A change of stock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockChange {
+    /// Adds units, or removes them if negative.
+    Delta(i64),
+    /// Sets the units on hand.
+    Set(u64),
+}
 
 /// See [`Command::BookStock`].
 #[doc(hidden)]
@@ -60,6 +91,8 @@ pub(crate) struct StockPast {
     pub(crate) booked: Option<StockChange>,
     /// The shelf at the time of the count, according to the books. `None` after a later count.
     pub(crate) shelf: Option<i128>,
+    /// The time of that change, if it is no count.
+    pub(crate) delivered_ms: Option<LogTimeMs>,
 }
 
 /// The outcome of a [`BookStock`].

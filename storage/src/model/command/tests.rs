@@ -485,7 +485,7 @@ fn skip_of_time_has_golden_bytes() {
         command: Command::SkipTime(7),
         author: Default::default(),
     };
-    assert_eq!(hex(&proposal.encode()), "0f00002507");
+    assert_eq!(hex(&proposal.encode()), "0f00002507000000");
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
 

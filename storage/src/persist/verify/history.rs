@@ -138,6 +138,7 @@ pub(super) fn check_orders(
             findings.expect(id == number, || format!("order {id} is in row {expected}"));
             findings.expect(order.index >= index, || format!("order {id} is out of order"));
             index = order.index;
+            derived.credits.extend(order.credit.as_ref().map(|_| id));
             let total = total_of(&order.lines);
             for line in &order.lines {
                 findings.expect(line.quantity > 0, || format!("order {id} has an empty line"));
@@ -205,11 +206,12 @@ pub(super) fn check_ledger(
     };
     each_row(view.state.catalog.ledger(), read, |row: &Arc<LedgerRow>| {
         rows += 1;
+        let sold_by = row.order.filter(|order| !row.is_count() && !derived.credits.contains(order));
         let tally = derived.tallies.entry(row.item).or_default();
         let delta = i128::from(row.delta);
         tally.left += delta;
         if is_of_current_item(view, row.item, row.index) {
-            match (row.reason, row.order) {
+            match (row.reason, sold_by) {
                 (StockReason::Cancelled, _) | (StockReason::Returned, Some(_)) => {
                     tally.sold -= delta;
                 }
@@ -220,7 +222,7 @@ pub(super) fn check_ledger(
         findings.expect(row.reason != StockReason::Cancelled || row.order.is_some(), || {
             format!("the row {row:?} has no order")
         });
-        if let Some(order) = row.order {
+        if let Some(order) = sold_by {
             let expected = derived.ledger_rows.remove(&(order, row.item, row.index, delta < 0));
             let is_right = expected.is_some_and(|(units, _)| units == delta.abs());
             findings.expect(is_right, || format!("the row {row:?} does not match its order"));

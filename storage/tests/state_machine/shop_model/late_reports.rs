@@ -1,4 +1,5 @@
-//! A shelf whose sales, parcels, returns, deliveries, losses and counts are reported late, in any sequence, and several times. When all reports have arrived, the books agree with the shelf.
+//! A shelf whose sales, parcels, returns, deliveries, losses and counts are reported late, in any
+//! sequence, and several times. When all reports have arrived, the books agree with the shelf.
 
 use pygmy_storage::model::{
     BookStock, ChangeOrder, Command, Credit, LineName, OrderChange, Outcome, PlaceOrder,
@@ -122,6 +123,17 @@ impl Week {
                         _ => OrderChange::Return { lines, restock, refund, reason: None },
                     },
                 );
+            }
+            11 if !self.open.is_empty() => {
+                // A parcel is booked by mistake, and taken back after whatever happens next.
+                let id = self.open.remove(0);
+                let change = |change| Command::ChangeOrder(ChangeOrder::new(id, None, change));
+                self.run(change(OrderChange::RecordShipment { lines, reference: None }));
+                let shipment = self.store.view().index();
+                self.happen();
+                (0..5).for_each(|_| self.report());
+                self.run(change(OrderChange::Unship { shipment }));
+                self.open.push(id);
             }
             10 if units == 1 => {
                 let mut credit = Credit::default();

@@ -142,8 +142,11 @@ impl Run {
                     // Returned units are on the shelf already.
                     let units = units.min(line.kept);
                     (line.due, line.kept) = (line.due + units, line.kept - units);
-                    line.waiting += units;
-                    moved.push((line.item, signed(units)));
+                    // The parcel has never left, so a later count has its units.
+                    if self.shop.counted_at.get(&line.item) < Some(&shipment) {
+                        line.waiting += units;
+                        moved.push((line.item, signed(units)));
+                    }
                 }
                 ("unship", OrderChange::Unship { shipment }, is_valid)
             }

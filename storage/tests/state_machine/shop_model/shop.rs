@@ -199,4 +199,6 @@ pub(super) struct Shop {
     /// The expired reservations, and whether they were sold since.
     pub(super) expired: Vec<(u64, Hold, bool)>,
     pub(super) references: BTreeSet<String>,
+    /// The log index of the last count of each item.
+    pub(super) counted_at: BTreeMap<u64, u64>,
 }

@@ -55,8 +55,10 @@ async fn book(
     }
     let mut whole = send(&client, &parts, purpose, args.dry_run).await?;
     let mut notes = report::file_notes(&file);
+    notes.extend_from_slice(&whole.notes);
     if args.reading.json {
-        (whole.columns, whole.notes) = (file.columns, file.notes);
+        whole.columns = file.columns;
+        whole.notes.extend(file.notes);
         return Ok(CommandOutput::json(&whole, Exit::Ok));
     }
     let text = if report::is_repeated(&whole) {

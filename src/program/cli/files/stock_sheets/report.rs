@@ -23,6 +23,7 @@ pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
         count.saturating_sub(known.len() as u64)
     };
     whole.lines.extend(part.lines);
+    whole.notes.extend(part.notes);
     whole.waiting_count += add(&mut whole.waiting_orders, part.waiting_count, part.waiting_orders);
     whole.ready_count += add(&mut whole.ready_orders, part.ready_count, part.ready_orders);
 }
@@ -30,7 +31,7 @@ pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
 /// How the file was read.
 pub(super) fn file_notes(file: &StockFile) -> Vec<String> {
     let StockFile { sku_column, quantity_column, .. } = file;
-    let mut columns = format!("Read {} rows", file.rows.len());
+    let mut columns = format!("Read {}", number_of(file.rows.len(), "row"));
     if !quantity_column.is_empty() {
         columns += &format!(": sku from {sku_column:?}, quantity from {quantity_column:?}");
     }
@@ -56,17 +57,18 @@ pub(super) fn summary(report: &StockReport, purpose: Purpose, reference: Option<
     let [added, missing] = [1, -1].map(|sign| {
         changed.iter().map(|line| (sign * i128::from(line.difference)).max(0)).sum::<i128>()
     });
-    let (items, is_count) = (with("booked").count(), purpose == Purpose::Count);
+    let (items, is_count) = (number_of(with("booked").count(), "item"), purpose == Purpose::Count);
+    let [missing, received] = [missing, added].map(|units| number_of(units, "unit"));
     let start = match reference.filter(|_| !report.dry_run) {
         Some(reference) => format!("Booked as {reference}"),
         None => "Dry run, nothing was changed".to_owned(),
     };
     let mut texts = vec![match is_count {
         true => format!(
-            "{start}: {items} items counted, {} differ; {missing} units missing, {added} found.",
+            "{start}: {items} counted, {} changed; {missing} missing, {added} found.",
             changed.len()
         ),
-        false => format!("{start}: {added} units of {items} items received."),
+        false => format!("{start}: {received} of {items} received."),
     }];
     if !changed.is_empty() && (is_count || report.dry_run) {
         changed.sort_by_key(|line| Reverse(line.difference.unsigned_abs()));
@@ -79,13 +81,19 @@ pub(super) fn summary(report: &StockReport, purpose: Purpose, reference: Option<
         let skus = with(status).map(|line| show::cell(line.sku.as_ref()));
         texts.extend(list(title, skus, with(status).count() as u64));
     }
+    let order = |id| format!("#{id}");
     let (waiting, ready) = match report.dry_run {
         true => ("Orders that would wait", "Orders that would be ready"),
         false => ("Orders that now wait", "Orders that are now ready"),
     };
-    texts.extend(list(waiting, report.waiting_orders.iter(), report.waiting_count));
-    texts.extend(list(ready, report.ready_orders.iter(), report.ready_count));
+    texts.extend(list(waiting, report.waiting_orders.iter().map(order), report.waiting_count));
+    texts.extend(list(ready, report.ready_orders.iter().map(order), report.ready_count));
     texts.join("\n")
+}
+
+fn number_of(count: impl ToString, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
 }
 
 fn table(lines: &[&StockReportLine], quantity: &str) -> String {
