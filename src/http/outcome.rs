@@ -11,7 +11,7 @@ use axum::{
 };
 use futures_util::FutureExt;
 use http::{
-    HeaderMap, HeaderName, HeaderValue,
+    HeaderMap, HeaderValue,
     header::{CONTENT_LENGTH, CONTENT_TYPE},
     response::Parts,
 };
@@ -101,21 +101,29 @@ pub struct Date {
 impl Date {
     /// The date that a request names.
     pub fn of(headers: &HeaderMap) -> Result<Option<Self>, ApiError> {
-        let index = |name: HeaderName, shown: &str| {
-            let Some(value) = headers.get(name) else { return Ok(None) };
+        // Each write asks four times, and one pass costs less than hashing three names.
+        let (mut first, mut retry, mut key) = (None, None, None);
+        for (name, value) in headers {
+            match name.as_str() {
+                "pygmy-since" => first = first.or(Some(value)),
+                "pygmy-retry-since" => retry = retry.or(Some(value)),
+                "idempotency-key" => key = key.or(Some(value)),
+                _ => {}
+            }
+        }
+        let index = |value: Option<&HeaderValue>, shown: &str| {
+            let Some(value) = value else { return Ok(None) };
             value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
                 let detail = "is not a log index";
                 ApiError::new(Code::Malformed, format!("{shown} {detail}.")).error(shown, detail)
             })
         };
-        let first = index(header::SINCE, "Pygmy-Since")?;
+        let first = index(first, "Pygmy-Since")?;
         // A client has a generated key only from a reply with the outcome `unknown`.
-        let key = headers.get(header::IDEMPOTENCY_KEY);
         let of_key = key.and_then(|key| index_in(str::from_utf8(key.as_bytes()).ok()?));
         let of_key = of_key.filter(|_| !headers.contains_key(header::KEY_MADE));
         // The header may be about later attempts only.
-        let retry =
-            index(header::RETRY_SINCE, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();
+        let retry = index(retry, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();
         Ok(retry.or(first).map(|since| Self { since, is_retry: retry.is_some() }))
     }
 

@@ -21,6 +21,8 @@ pub(super) struct Current {
     is_inherited: bool,
     /// The log index of the last row there that has a source.
     written_at: Option<LogIndex>,
+    /// The source of that row. The next one is mostly the same, and shares its memory.
+    written: Arc<Source>,
 }
 
 impl State {
@@ -47,12 +49,12 @@ impl State {
     ) -> Option<Arc<Source>> {
         let (index, begins_chunk) =
             (self.applied(), self.changes.next().is_multiple_of(CHUNK_ROWS));
-        let Current { whole, is_inherited, written_at, .. } = &mut self.source;
+        let Current { whole, is_inherited, written_at, written, .. } = &mut self.source;
         let other = channel.filter(|channel| **channel != whole.channel);
         if std::mem::replace(is_inherited, other.is_none()) && other.is_none() && !begins_chunk {
             return None;
         }
-        let (actor, channel) = (whole.actor.clone(), other.unwrap_or(&whole.channel).clone());
+        let (actor, channel) = (&whole.actor, other.unwrap_or(&whole.channel));
         if actor.is_none()
             && channel.is_none()
             && whole.happened_ms.is_none()
@@ -62,7 +64,14 @@ impl State {
         }
         *written_at = index;
         self.orders.note_source();
-        Some(Arc::new(Source { actor, channel, happened_ms: None }))
+        if (&written.actor, &written.channel) != (actor, channel) {
+            *written = Arc::new(Source {
+                actor: actor.clone(),
+                channel: channel.clone(),
+                happened_ms: None,
+            });
+        }
+        Some(Arc::clone(written))
     }
 
     /// A row of the ledger for the current entry.
