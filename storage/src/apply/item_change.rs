@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{allocation::serve_waiting, hold_allocation};
 use crate::{
+    disk::level::SPLIT_HASHES,
     model::{ChangeKind, Event, Item, ItemId, Precondition, Rejection},
     state::State,
 };
@@ -48,11 +49,13 @@ pub(super) fn update_counts(
 ) {
     state.push_change(ChangeKind::Item, id, event);
     let (index, now_ms) = (state.index(), state.log_time_ms());
+    let splits_hash = state.level() >= SPLIT_HASHES;
     state.catalog.update_counts(id, |item| {
         change(item);
         debug_assert!(item.is_consistent(), "{item:?}");
         item.version = index;
         item.updated_ms = now_ms;
+        item.has_split_hash = splits_hash;
     });
 }
 

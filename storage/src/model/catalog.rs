@@ -89,6 +89,11 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub reorder_point: Option<u64>,
+    /// Whether the counters of a sale have a hash of their own. Its first sale sets this, so that
+    /// raising the level hashes no item again.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub has_split_hash: bool,
 }
 
 impl Item {

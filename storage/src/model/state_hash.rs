@@ -44,7 +44,9 @@ impl StateHash {
     /// The sum that has the records of a kind.
     pub(crate) fn sum_mut(&mut self, kind: RecordKind) -> &mut u128 {
         match kind {
-            RecordKind::Item | RecordKind::DeletedItem => &mut self.items,
+            RecordKind::Item | RecordKind::ItemCounters | RecordKind::DeletedItem => {
+                &mut self.items
+            }
             RecordKind::Order => &mut self.orders,
             RecordKind::Ledger => &mut self.ledger,
             RecordKind::Key => &mut self.keys,
@@ -94,6 +96,7 @@ pub(crate) enum RecordKind {
     Refund = 12,
     DeletedItem = 13,
     CustomerCount = 14,
+    ItemCounters = 15,
 }
 
 /// The hash of one record.
@@ -125,6 +128,43 @@ impl Hashed for Order {
 
 impl Hashed for Item {
     const KIND: RecordKind = RecordKind::Item;
+
+    fn hash(&self) -> u128 {
+        if !self.has_split_hash {
+            return record_hash(Self::KIND, self);
+        }
+        let mut rest = self.clone();
+        let counters = rest.counter_hash();
+        rest.counters().into_iter().for_each(|counter| *counter = 0);
+        record_hash(Self::KIND, &rest).wrapping_add(counters)
+    }
+}
+
+impl Item {
+    /// The fields that a reservation, a sale or a shipment changes.
+    fn counters(&mut self) -> [&mut u64; 8] {
+        let Self { stock, reserved, sold, owed, allocated, waiting, version, updated_ms, .. } =
+            self;
+        [stock, reserved, sold, owed, allocated, waiting, version, updated_ms]
+    }
+
+    /// It covers the item's number, because the sum would not notice two items that swap counters.
+    fn counter_hash(&mut self) -> u128 {
+        let mut words = [self.id.to_le_bytes(); 9];
+        words[1..].copy_from_slice(&self.counters().map(|counter| counter.to_le_bytes()));
+        codec::hash128(RecordKind::ItemCounters as u8, words.as_flattened())
+    }
+
+    /// Changes only the [counters](Self::counters) of an item with this hash. Returns the new hash.
+    #[inline]
+    pub(crate) fn change_counters(&mut self, hash: u128, change: impl FnOnce(&mut Self)) -> u128 {
+        let rest = self.has_split_hash.then(|| hash.wrapping_sub(self.counter_hash()));
+        change(self);
+        match rest {
+            Some(rest) => rest.wrapping_add(self.counter_hash()),
+            None => self.hash(),
+        }
+    }
 }
 
 impl Hashed for LedgerRow {
@@ -156,5 +196,39 @@ impl Hashed for KeyRecord {
         const ORDER_NUMBERS: u8 = 0;
         let (tag, is_order) = (Self::KIND as u8, matches!(self.outcome, Outcome::Ordered(_)));
         codec::hash_like(tag, if is_order { ORDER_NUMBERS } else { tag }, self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    fn sold(id: u64, stock: u64) -> Item {
+        Item { id, stock, has_split_hash: true, ..Item::default() }
+    }
+
+    #[test]
+    fn split_hash_finds_each_changed_field() {
+        let item = sold(1, 5);
+        let mut hashes = BTreeSet::from([
+            item.hash(),
+            Item { price_cents: 1, ..item.clone() }.hash(),
+            Item { has_split_hash: false, ..item.clone() }.hash(),
+        ]);
+        for place in 0..8 {
+            let mut changed = item.clone();
+            let hash = changed.change_counters(item.hash(), |item| *item.counters()[place] += 1);
+            assert_eq!(hash, changed.hash());
+            hashes.insert(hash);
+        }
+        assert_eq!(hashes.len(), 11);
+    }
+
+    #[test]
+    fn swapped_counters_change_the_sum() {
+        let sum = |first, second| sold(1, first).hash().wrapping_add(sold(2, second).hash());
+        assert_ne!(sum(5, 7), sum(7, 5));
     }
 }

@@ -198,14 +198,15 @@ impl Catalog {
 
     /// Changes only the unit counters, version and times of an existing item.
     pub(crate) fn update_counts(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
-        self.items.update(id, |item| {
+        self.items.update(id, |item, hash| {
             let was_sold_out = item.is_sold_out();
-            change(item);
+            let hash = item.change_counters(hash, change);
             match (was_sold_out, item.is_sold_out()) {
                 (false, true) => self.sold_out.insert(id),
                 (true, false) => self.sold_out.remove(&id),
                 (true, true) | (false, false) => None,
             };
+            hash
         });
     }
 

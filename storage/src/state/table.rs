@@ -71,11 +71,12 @@ impl<T: Hashed + Clone> Table<T> {
         Some(before)
     }
 
-    /// Changes an existing record: in place, unless a reader still holds it.
-    pub(super) fn update(&mut self, id: u64, change: impl FnOnce(&mut T)) {
+    /// Changes an existing record: in place, unless a reader still holds it. `change` gets
+    /// its hash, and returns the new one.
+    pub(super) fn update(&mut self, id: u64, change: impl FnOnce(&mut T, u128) -> u128) {
         let (row, stored) = self.rows.get_mut(&id).expect("the caller has read the record");
-        change(Arc::make_mut(row));
-        let hash = row.hash();
+        let hash = change(Arc::make_mut(row), u128::from_le_bytes(*stored));
+        debug_assert_eq!(hash, row.hash());
         self.dirty.push(id);
         self.sum += hash;
         self.sum -= u128::from_le_bytes(std::mem::replace(stored, hash.to_le_bytes()));
