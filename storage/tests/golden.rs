@@ -111,6 +111,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         is_recorded: false,
         credit: None,
         source: Default::default(),
+        leaves_at_booking: false,
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -166,6 +167,7 @@ fn order_with_amounts_needs_level_4() {
         is_recorded: false,
         credit: None,
         source: Default::default(),
+        leaves_at_booking: false,
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -406,6 +408,7 @@ fn chunk_summaries_have_golden_bytes() {
         is_recorded: false,
         credit: None,
         source: Default::default(),
+        leaves_at_booking: false,
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

@@ -129,6 +129,19 @@ async fn sale_before_count_leaves_shelf_alone() {
     assert!(row["happened_at"] == at && row["at"].as_str() > Some(&at), "{row}");
 }
 
+#[tokio::test]
+async fn count_absorbs_no_sale_of_counted_goods() {
+    for store in [Store::start().await, committing().await] {
+        let at = minutes_ago(60);
+        ok(&store, count(1, 7)).await;
+        ok(&store, post("/v1/orders", &of(2, json!({ "already_sold": true, "happened_at": at }))))
+            .await;
+        assert_eq!(units(&store, 1).await[3], 5);
+        ok(&store, post("/v1/orders/1/cancel", &json!({ "happened_at": at }))).await;
+        assert_eq!(units(&store, 1).await, [7, 0, 0, 7]);
+    }
+}
+
 /// The delivery has served a back-order, whose units have left with no record of their own.
 #[tokio::test]
 async fn late_count_keeps_served_backorder() {

@@ -111,7 +111,7 @@ fn free(
     Changing { state, sale, amendment, .. }: &mut Changing<'_>,
     units: &[(usize, u64)],
 ) -> Result<Restocked, Rejection> {
-    let mut restocked = Restocked::new(sale.sold.index);
+    let mut restocked = Restocked::new(sale);
     for &(at, units) in units.iter().filter(|(_, units)| *units > 0) {
         let (mut waiting, mut allocated) = (0, 0);
         if let Some(open) = amendment.open_line(at) {

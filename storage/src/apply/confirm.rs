@@ -105,6 +105,7 @@ pub(super) fn confirm(
             is_recorded: false,
             source: state.source().clone(),
             credit: None,
+            leaves_at_booking: false,
         },
     );
     finish(state, held, ReservationStatus::Confirmed(order));

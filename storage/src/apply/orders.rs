@@ -76,7 +76,8 @@ impl Shortfall {
     fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
         let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
         let terms = SaleTerms { spares_reserved: false, ..terms };
-        let has_left = how == RecordedSale::HandedOver || !terms.commits;
+        let has_left =
+            how == RecordedSale::HandedOver || state.stock_policy().commits && !terms.commits;
         match how {
             _ if has_left && state.is_before_count(&item) && item.has_room_for(line.quantity) => {
                 item.sell_counted(line.quantity);
@@ -272,6 +273,9 @@ pub(super) fn add_order(
             is_recorded: order.recorded.is_some(),
             source,
             credit: order.credit.clone(),
+            leaves_at_booking: order.recorded == Some(RecordedSale::Promised)
+                && order.happened_ms.is_some()
+                && !state.stock_policy().commits,
         },
     );
     id

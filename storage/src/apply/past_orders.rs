@@ -245,6 +245,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         is_recorded: false,
         source: state.source().clone(),
         credit: None,
+        leaves_at_booking: false,
     };
     check_total(past.expected_total_cents, order.paid_cents())?;
     Ok(order)

@@ -81,7 +81,7 @@ fn move_units(
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
     let (order, progress) = (amendment.order, sale.progress(amendment));
-    let (mut restocked, mut missing) = (Restocked::new(sale.sold.index), Vec::new());
+    let (mut restocked, mut missing) = (Restocked::new(sale), Vec::new());
     for &Returned { place, position, item: id, units } in lines {
         let refuse = |left| Rejection::LineNotReturnable {
             line: place,

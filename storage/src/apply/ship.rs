@@ -143,7 +143,7 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     }
     let mut open: BTreeMap<u32, OpenLine> =
         amendment.open.iter().map(|open| (open.line, *open)).collect();
-    let mut restocked = Restocked::new(order.index);
+    let mut restocked = Restocked::new(sale);
     for &(position, units) in found.lines.iter().rev() {
         let (sold, progress) = (&order.lines[position as usize], progress[position as usize]);
         let returned = progress.returned.saturating_sub(progress.shipped - units);

@@ -74,7 +74,8 @@ impl<'a> Question<'a> {
         })?;
         if let Some(count_ms) = self.count_ms {
             state.walk_orders(history, (search.orders, &has_movements), &mut |order| {
-                let sign = replay.sign(order.source.time(order.placed_ms) >= count_ms);
+                let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
+                let sign = replay.sign(own_ms.unwrap_or(order.placed_ms) >= count_ms);
                 leaving_at_sale(order).for_each(|(item, units)| {
                     search.add(state, (item, order.index), -sign * i128::from(units))
                 });

@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use super::item_change::update_item;
 use crate::{
     disk::level::FACTS,
-    model::{Event, Item, ItemId, LedgerRow, LogIndex, Rejection, StockReason},
+    model::{Event, Item, ItemId, LedgerRow, LogIndex, LogTimeMs, Rejection, Sale, StockReason},
     state::State,
 };
 
 /// Changed copies of the items of an order. Nothing is stored before all lines are accepted.
 pub(super) struct Restocked {
     placed_index: LogIndex,
+    /// No unit comes back before this time, because none has left the shelf before it.
+    earliest_ms: LogTimeMs,
     /// In the order of the lines.
     items: Vec<TakenBack>,
     places: BTreeMap<ItemId, usize>,
@@ -42,8 +44,14 @@ impl TakenBack {
 }
 
 impl Restocked {
-    pub(super) fn new(placed_index: LogIndex) -> Self {
-        Self { placed_index, items: Vec::new(), places: BTreeMap::new() }
+    pub(super) fn new(sale: &Sale) -> Self {
+        let late = sale.order.as_ref().filter(|order| order.leaves_at_booking);
+        Self {
+            placed_index: sale.sold.index,
+            earliest_ms: late.map_or(0, |order| order.placed_ms),
+            items: Vec::new(),
+            places: BTreeMap::new(),
+        }
     }
 
     /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
@@ -61,7 +69,7 @@ impl Restocked {
                 item: Item::clone(sold),
                 units: 0,
                 unshipped: 0,
-                is_counted: state.is_before_count(sold),
+                is_counted: state.is_before_count(sold) && Some(self.earliest_ms) < sold.counted_ms,
             });
             self.items.len() - 1
         });
@@ -75,7 +83,15 @@ impl Restocked {
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
         for TakenBack { item, units, unshipped, is_counted } in self.items {
-            let shelf = (state.level() >= FACTS).then_some(units - unshipped);
+            let mut arrived = units - unshipped;
+            if is_sellable && state.source().happened_ms.is_some_and(|ms| ms < self.earliest_ms) {
+                state.note_shelf(
+                    item.id,
+                    std::mem::take(&mut arrived).into(),
+                    Some(self.earliest_ms),
+                );
+            }
+            let shelf = (state.level() >= FACTS).then_some(arrived);
             state
                 .catalog
                 .push_ledger(LedgerRow { shelf, ..state.ledger_row(item.id, units, reason) });

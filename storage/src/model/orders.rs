@@ -87,6 +87,12 @@ pub struct Order {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub credit: Option<Box<Credit>>,
+    /// Whether its units leave the shelf at its booking, and not at the time of the sale. They
+    /// were not handed over, and no shipment will tell when they leave, so an earlier count may
+    /// have found them.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub leaves_at_booking: bool,
 }
 
 /// A return of goods whose sale is unknown.

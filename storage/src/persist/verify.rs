@@ -356,6 +356,7 @@ mod tests {
             is_recorded: false,
             credit: None,
             source: Default::default(),
+            leaves_at_booking: false,
         });
         state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));

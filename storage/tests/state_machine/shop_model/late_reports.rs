@@ -54,6 +54,39 @@ impl Week {
         }));
     }
 
+    /// Reports a marketplace's sale of some time ago. Its unit is still on the shelf, so the counts
+    /// since then have found it.
+    fn marketplace(&mut self) {
+        let happened_ms = Some(self.now_ms - self.random.random_range(0..200));
+        let sale = PlaceOrder {
+            recorded: Some(RecordedSale::Promised),
+            happened_ms,
+            ..plain_order(&[(1, 1)])
+        };
+        let Outcome::Ordered(id) = self.run(Command::PlaceOrder(sale)) else { panic!("refused") };
+        if self.random.random_bool(0.3) {
+            let mut request = ChangeOrder::new(
+                id,
+                None,
+                OrderChange::Cancel { refund: RefundAmounts::default(), reason: None },
+            );
+            (request.reference, request.is_unique, request.happened_ms) =
+                (self.reference(), true, happened_ms);
+            self.unsent.push(Command::ChangeOrder(request));
+        } else {
+            self.sold(id);
+        }
+    }
+
+    fn sold(&mut self, id: u64) {
+        if self.store.state().stock_policy().commits {
+            self.open.push(id);
+        } else {
+            self.shelf -= 1;
+            self.delivered.push(id);
+        }
+    }
+
     /// Reports a change of an order later, or at once and without a time.
     fn change(&mut self, id: u64, change: OrderChange) {
         let mut request = ChangeOrder::new(id, None, change);
@@ -92,16 +125,14 @@ impl Week {
                 self.shelf -= 1;
                 self.stock(StockChange::Delta(-1), StockReason::Damaged);
             }
-            6 | 7 if has_units => match self.run(order(&[(1, 1)])) {
-                Outcome::Ordered(id) if self.store.state().stock_policy().commits => {
-                    self.open.push(id)
+            6 if has_units && self.store.state().item(1).unwrap().available() > 0 => {
+                self.marketplace()
+            }
+            6 | 7 if has_units => {
+                if let Outcome::Ordered(id) = self.run(order(&[(1, 1)])) {
+                    self.sold(id);
                 }
-                Outcome::Ordered(id) => {
-                    self.shelf -= 1;
-                    self.delivered.push(id);
-                }
-                _ => {}
-            },
+            }
             8 if !self.open.is_empty() => {
                 let id = self.open.remove(0);
                 self.shelf -= u64::from(has_units);
