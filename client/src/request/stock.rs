@@ -32,9 +32,11 @@ requests! {
 
     /// [`ListLedger`] with all fields and filters.
     ListLedgerDetails<'a>(
-        id: u64, query: &'a LedgerQuery, source: &'a SourceFilter
+        id: u64, query: &'a LedgerQuery, source: &'a SourceFilter, with_sales: bool
     ) -> LedgerDetailsPage {
-        Parts::like(ListLedger::new(id, query)).source(source)
+        Parts::like(ListLedger::new(id, query))
+            .source(source)
+            .query("sales", (!with_sales).then_some(false))
     }
 }
 

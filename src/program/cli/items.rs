@@ -232,7 +232,9 @@ pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> 
     let query = LedgerQuery { limit: Some(limit.into()), cursor };
     let client = args.reading.remote.client()?;
     let (number, source) = (named_items::number(&client, &args.item).await?, args.source.into());
-    let page = client.execute(request::ListLedgerDetails::new(number, &query, &source)).await?;
+    let page = client
+        .execute(request::ListLedgerDetails::new(number, &query, &source, !args.no_sales))
+        .await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }

@@ -9,7 +9,7 @@ use pygmy_storage::{
         ChangeStock, Command, Outcome, Precondition, StockChange, StockFact, StockPolicy,
         StockReason,
     },
-    query::View,
+    query::{LedgerCursor, View},
 };
 
 use super::items::{changed_reply, check_sku_in_path, no_such_item};
@@ -189,7 +189,7 @@ fn check_change(
     summary = "Lists the stock movements of an item, newest first; also of a deleted item",
     params(
         ("id" = u64, Path, description = "The item number"),
-        openapi::Source, openapi::Page, openapi::Read,
+        openapi::Ledger, openapi::Source, openapi::Page, openapi::Read,
     ),
     responses(
         (status = 200, description = "A page", body = api::LedgerDetailsPage),
@@ -205,10 +205,14 @@ pub(super) async fn ledger(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.source());
+    let has_sales = params.choice("sales", &["true", "false"]) == "true";
     params.finish()?;
+    // No sale is below row 0 of the orders.
+    let without_sales = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
+    let start = if has_sales { before } else { Some(without_sales) };
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
-    let page = read_blocking(move || view.ledger_rows((id, &source), before, limit)).await?;
+    let page = read_blocking(move || view.ledger_rows((id, &source), start, limit)).await?;
     let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
     if has_no_rows && reply.view.item(id).is_none() {
         return Ok(reply.error(no_such_item(id)));

@@ -7,7 +7,7 @@ mod shapes;
 pub(super) use self::{
     parameters::{
         Changes, DryRun, Export, Groups, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import,
-        Items, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet, Source,
+        Items, Ledger, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet, Source,
         WAIT_MS_MAX, Write,
     },
     problems::{

@@ -46,6 +46,8 @@ parameters! {
     Source:
         query("actor", "Only what the token with this name has written.", text()),
         query("channel", "Only what belongs to this sales channel.", text());
+    /// The rows of an item's ledger.
+    Ledger: query("sales", "`false`: leave out the rows of sales.", flag());
     /// The rows of a report of sales.
     Groups:
         query(

@@ -80,6 +80,21 @@ async fn books_name_actor_and_channel() {
 }
 
 #[tokio::test]
+async fn ledger_can_leave_out_sales() {
+    let store = committing().await;
+    for request in [buy(1, 1), count(1, 7), buy(1, 2)] {
+        ok(&store, request).await;
+    }
+    let path = "/v1/items/1/ledger?sales=false&limit=1";
+    let first = store.get(path).await.json();
+    assert_eq!(table(&first["rows"], "delta reason"), ["-3 count"]);
+    let cursor = first["next_cursor"].as_str().unwrap();
+    let last = store.get(&format!("{path}&cursor={cursor}")).await.json();
+    assert_eq!(table(&last["rows"], "delta reason"), ["10 received"]);
+    assert!(last["next_cursor"].is_null());
+}
+
+#[tokio::test]
 async fn token_writes_below_level_without_actor() {
     let store = Store::start_at(Level::new(14)).await;
     let ada = token(&store, "ada", "order", None).await;

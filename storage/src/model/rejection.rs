@@ -389,7 +389,7 @@ pub enum Rejection {
     /// A delivery or a count was reported before with another number.
     #[doc(hidden)]
     #[error(
-        "this reference has booked {booked} units of {}, not {requested}",
+        "this reference has booked a quantity of {booked} for {}, not {requested}",
         describe_item(*.item, .sku.as_deref())
     )]
     BookedOtherwise {

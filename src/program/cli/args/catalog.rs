@@ -104,6 +104,9 @@ pub(in crate::cli) struct ReadItem {
 pub(in crate::cli) struct Ledger {
     #[arg(help = ITEM_HELP)]
     pub(in crate::cli) item: ItemName,
+    /// Leave out the sales, to find deliveries, counts and losses
+    #[arg(long)]
+    pub(in crate::cli) no_sales: bool,
     #[command(flatten)]
     pub(in crate::cli) source: Source,
     #[command(flatten)]
