@@ -195,8 +195,9 @@ pub(super) fn patch(
 
 /// The row of a log entry.
 pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
-    let ItemValues { id, sku, title, topic, has_default_topic, price_cents, stock, optional } =
-        values;
+    let ItemValues {
+        id, sku, title, topic, has_default_topic, price_cents, stock, optional, ..
+    } = values;
     let absent = AbsentFields {
         title: title.is_none(),
         topic: topic.is_none(),

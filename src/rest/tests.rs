@@ -21,6 +21,7 @@ mod facts;
 mod feeds;
 mod files;
 mod idempotency;
+mod import_existing;
 mod import_preview;
 mod import_shipping;
 mod items;

@@ -22,6 +22,23 @@ pub struct ItemValues {
     pub price_cents: Option<u64>,
     pub stock: Option<u64>,
     pub optional: OptionalFields,
+    pub inferred: Inferred,
+}
+
+/// The values of a row that the reader has chosen, and the client has not asked for. The store may
+/// have the item from another reading of the same file, so they yield to an existing item.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Inferred {
+    /// The number is that of a listing, whose item may have only the SKU in common with it.
+    pub id: bool,
+    /// The SKU is only for an item without one.
+    pub sku: bool,
+    /// The title is only for a new item.
+    pub title: bool,
+    /// The title in the file, if options have joined it.
+    pub written_title: Option<String>,
+    /// The topic in the file, if only a part of it was taken.
+    pub written_topic: Option<String>,
 }
 
 /// The fields that an item need not have. With `None`, an existing item keeps its value.
@@ -257,6 +274,7 @@ impl From<ItemFileRow> for ItemValues {
             title: Some(row.title),
             topic: Some(row.topic),
             has_default_topic: false,
+            inferred: Inferred::default(),
             price_cents: Some(row.price_cents),
             stock: row.stock,
         }

@@ -55,7 +55,8 @@ pub use self::{
     amount::DecimalMark,
     columns::{ColumnMap, STOCK_COMMANDS},
     fields::{
-        HasOptionalFields, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT, parse_switch,
+        HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
+        parse_switch,
     },
     json::locate_error,
     reader::{Reader, Step},
@@ -142,6 +143,7 @@ impl Fault {
 
 /// The content of a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "a box would cost each row an allocation")]
 pub enum Content {
     Item(ItemValues),
     Json(Bytes),

@@ -11,8 +11,7 @@ use crate::{
     header,
     input::Input,
     json::{self, Layout},
-    listed,
-    profiles::{self, Origin},
+    listed, profiles,
     rows::RowReader,
     short,
     source::Source,
@@ -368,7 +367,7 @@ impl Reader {
 
     /// Whether the numbers of the rows are those of another shop.
     pub fn has_foreign_numbers(&self) -> bool {
-        self.rows.as_ref().is_some_and(|rows| rows.columns().profile.origin == Origin::Shop)
+        self.rows.as_ref().is_some_and(|rows| rows.columns().has_foreign_numbers())
     }
 
     /// Where the file comes from, and what its columns feed.

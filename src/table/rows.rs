@@ -3,7 +3,7 @@
 use pygmy_client::api::TOPIC_BYTES_MAX;
 
 use crate::{
-    Fault, ItemValues, Options, Refusal, Row,
+    Fault, Inferred, ItemValues, Options, Refusal, Row,
     adjacent::{Adjacent, Link},
     amount::DecimalMark,
     cells::{Cell, Kind, is_invisible},
@@ -266,6 +266,7 @@ impl RowReader {
     /// The values of a row. `None` if it is no item.
     fn item(&mut self, line: u64, row: &mut SourceRow<'_>) -> Result<Option<ItemValues>, Fault> {
         let profile = self.columns.profile;
+        let mut inferred = self.infer(row);
         // The survey may have evicted the product since.
         (profile.keep)(row, &mut self.products);
         if (profile.complete)(row, &self.products).map_err(Fault::row)? == profiles::Content::NoItem
@@ -286,7 +287,8 @@ impl RowReader {
         currency.map_err(|detail| fault(Field::Price, detail))?;
         counted.map_err(|detail| fault(Field::Stock, detail))?;
         let has_default_topic = self.columns.has_default_topic;
-        let mut values = ItemValues { has_default_topic, ..ItemValues::default() };
+        inferred.written_topic.take_if(|topic| topic == row.text(Field::Topic));
+        let mut values = ItemValues { has_default_topic, inferred, ..ItemValues::default() };
         for (field, cell) in &row.fields {
             self.set(&mut values, *field, cell).map_err(|detail| fault(*field, detail))?;
         }
@@ -298,6 +300,33 @@ impl RowReader {
         let lacks_stock = is_counted && row.field(Field::Stock) == Some("");
         row.remarks.extend(lacks_stock.then_some(WITHOUT_STOCK));
         Ok(Some(values))
+    }
+
+    /// Gives a listing its number, and notes what the profile is about to choose for the row.
+    fn infer(&self, row: &mut SourceRow<'_>) -> Inferred {
+        let Columns { all, profile, keeps_titles, .. } = &self.columns;
+        let mut inferred = Inferred { title: *keeps_titles, ..Inferred::default() };
+        if !profile.inherits {
+            return inferred;
+        }
+        let with = |role| all.iter().filter(move |column| column.role == Some(role));
+        let is_listing = with(Role::Handle).any(|column| column.feeds() == Some(Field::Id))
+            && row.field(Field::Id).is_none()
+            && row.choices().is_empty();
+        let number = row.role(Role::Handle).filter(|text| text.parse::<u64>().is_ok());
+        if let Some(number) = number.filter(|_| is_listing) {
+            row.set(Field::Id, number);
+            inferred.id = true;
+            inferred.sku = !self.columns.is_mapped("/sku") || row.text(Field::Sku).is_empty();
+        }
+        let is_asked_for = with(Role::Choice).any(|it| it.is_mapped && it.feeds().is_some());
+        if !row.choices().is_empty() && !is_asked_for {
+            inferred.written_title = row.field(Field::Title).map(str::to_owned);
+        }
+        if profile.origin == Origin::Shop {
+            inferred.written_topic = row.field(Field::Topic).map(str::to_owned);
+        }
+        inferred
     }
 
     /// Sets the stock of a row that has a column for each location.

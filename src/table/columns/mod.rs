@@ -127,6 +127,8 @@ pub(super) struct Columns {
     pub(super) is_exact: bool,
     /// Whether it has no topics, and creates items nevertheless.
     pub(super) has_default_topic: bool,
+    /// Whether it may be a list of changes, whose titles are only for its reader.
+    pub(super) keeps_titles: bool,
     /// The doubtful names that were taken for a field.
     assumed: Vec<(String, Field)>,
 }
@@ -170,8 +172,14 @@ impl Columns {
         let all = names.iter().enumerate().map(column).collect();
         let is_exact =
             names.iter().all(|name| field(name).is_some_and(|field| field != Field::Price));
-        let mut columns =
-            Self { all, profile, is_exact, has_default_topic: false, assumed: Vec::new() };
+        let mut columns = Self {
+            all,
+            profile,
+            is_exact,
+            has_default_topic: false,
+            keeps_titles: false,
+            assumed: Vec::new(),
+        };
         let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
         let mut questions: Vec<_> = missing.map(Question::not_in_file).collect();
         questions.extend(columns.assign(unknown));
@@ -203,7 +211,7 @@ impl Columns {
     fn assign(&mut self, unknown: &[Field]) -> Vec<Question> {
         let mut questions = Vec::new();
         // The stock is that of all locations, unless the client names its columns.
-        if self.feeding("/stock").any(|column| column.is_mapped) {
+        if self.is_mapped("/stock") {
             let others =
                 self.all.iter_mut().filter(|it| it.role == Some(Role::Count) && !it.is_mapped);
             others.for_each(|column| (column.role, column.derived) = (Some(Role::Unused), None));
@@ -246,6 +254,7 @@ impl Columns {
             self.all.iter_mut().filter(|it| it.is_open() && is_in(CATALOG_TITLES, &it.bare));
         if let (Some(only), None, true) = (named.next(), named.next(), is_catalog) {
             only.field = Some(Field::Title);
+            self.keeps_titles = !self.has("/topic");
         }
     }
 
@@ -353,6 +362,17 @@ impl Columns {
         self.has("/id") || self.has("/sku")
     }
 
+    /// Whether the client has chosen a column for the field at a JSON pointer.
+    pub(super) fn is_mapped(&self, pointer: &str) -> bool {
+        self.feeding(pointer).any(|column| column.is_mapped)
+    }
+
+    /// Whether the numbers of the rows are those of another shop. A shop whose rows follow the
+    /// rules of any table leaves that to the map, as any table does.
+    pub(super) fn has_foreign_numbers(&self) -> bool {
+        self.profile.origin == Origin::Shop && !(self.profile.inherits && self.is_mapped("/id"))
+    }
+
     fn feeding(&self, pointer: &str) -> impl Iterator<Item = &TableColumn> {
         let feeds = move |field: Field| field.column().pointer == pointer;
         self.all.iter().filter(move |column| column.feeds().is_some_and(feeds))
@@ -386,7 +406,12 @@ impl Columns {
                  with the topic {TOPIC_DEFAULT}, add map='{NO_COLUMN}=topic'."
             ),
         });
-        left_out.into_iter().chain(assumed).chain(topic).chain(self.stock_commands()).collect()
+        let titles = self.keeps_titles.then(|| {
+            let name = crate::short(self.name("/title"));
+            format!("Existing items keep their titles. To replace them, add map='{name}=title'.")
+        });
+        let notes = left_out.into_iter().chain(assumed).chain(topic).chain(titles);
+        notes.chain(self.stock_commands()).collect()
     }
 
     /// The columns as a report has them.

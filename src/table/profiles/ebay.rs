@@ -8,7 +8,7 @@ pub(super) const LISTINGS: Profile = Profile {
     origin: Origin::Shop,
     signs: &["itemnumber", "customlabelsku", "availablequantity"],
     roles: &[
-        (Role::Handle, Some(Field::Sku), "itemnumber"),
+        (Role::Handle, Some(Field::Id), "itemnumber"),
         (Role::Choice, Some(Field::Title), "variationdetails"),
         (Role::Kind, None, "format"),
         (Role::Currency, None, "currency"),

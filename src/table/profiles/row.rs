@@ -100,7 +100,7 @@ impl<'a> SourceRow<'a> {
     }
 
     /// The values that distinguish a variation.
-    pub(super) fn choices(&self) -> Vec<&'a str> {
+    pub(crate) fn choices(&self) -> Vec<&'a str> {
         // Shopify writes `Default Title` for a product without options.
         self.all(Role::Choice).filter(|text| !["", "Default Title"].contains(text)).collect()
     }

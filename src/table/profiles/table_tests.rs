@@ -137,5 +137,5 @@ fn ebay_listings_keep_their_skus() {
                 Start price,Current price,Sold quantity,eBay category 1 name\n\
                 1,Vase,,VASE,5,FIXED_PRICE,10.0,10.0,2,Vases\n2,Clock,,,1,AUCTION,1.0,7.0,0,Old\n\
                 3,Cap,Size=S;M,CAP,3,FIXED_PRICE,8.0,8.0,0,Hats\n3,Cap,Size=M,,3,,9.0,,0,\n";
-    assert_eq!(items(file, "").0, ["2 -|Vase|Vases|1000|5|VASE", "5 -|Cap - M|Hats|900|3|3/M"]);
+    assert_eq!(items(file, "").0, ["2 1|Vase|Vases|1000|5|VASE", "5 -|Cap - M|Hats|900|3|3/M"]);
 }

@@ -55,8 +55,8 @@ impl LastProduct {
 #[derive(Debug, Default)]
 pub(crate) struct SharedTitles {
     hasher: RandomState,
-    /// The hashes of each title and of its first options.
-    seen: HashMap<u64, u64>,
+    /// The hashes of each title and of its first options and key.
+    seen: HashMap<u64, [u64; 2]>,
     pub(crate) are_found: bool,
 }
 
@@ -66,8 +66,11 @@ impl SharedTitles {
         if title.is_empty() {
             self.are_found |= !choices.is_empty();
         } else if !self.are_found && self.seen.len() < TITLES_MAX {
-            let own = self.hasher.hash_one(choices);
-            self.are_found = *self.seen.entry(self.hasher.hash_one(title)).or_insert(own) != own;
+            let key = [Field::Id, Field::Sku].map(|field| row.text(field));
+            let own = [self.hasher.hash_one(choices), self.hasher.hash_one(key)];
+            let first = self.seen.entry(self.hasher.hash_one(title)).or_insert(own);
+            // Rows with one key are one item, whatever their options.
+            self.are_found = first[0] != own[0] && (first[1] != own[1] || key == ["", ""]);
         }
     }
 }

@@ -11,6 +11,7 @@
 
 mod changes;
 mod counts;
+mod existing;
 mod late_fields;
 mod parameters;
 mod read;
@@ -38,7 +39,7 @@ use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
     model::{Currency, ImportStock, PutItemsRow},
 };
-use pygmy_table::{HeaderReport, ItemColumns, STOCK_COMMANDS};
+use pygmy_table::{HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS};
 use tokio::sync::mpsc;
 
 pub use self::late_fields::LateFields;
@@ -79,6 +80,11 @@ struct EntryRows {
     bytes: usize,
     /// Whether the numbers of the rows are those of another shop.
     has_foreign_numbers: bool,
+    /// The rows that must be fitted to [`existing`] items, with their places.
+    inferred: Vec<(usize, ItemValues)>,
+    /// The rows before the state had an effect on them. They give the entry its fingerprint,
+    /// because a retry finds another state.
+    in_file: Option<Vec<PutItemsRow>>,
 }
 
 impl EntryRows {
@@ -259,7 +265,10 @@ async fn run(
     }
     report.source = Some(source.to_owned());
     (report.columns, report.fields_without_column) = (columns, fields_without_column);
-    report.preview = file.preview;
+    if let Some(view) = dry_run_view {
+        let mut items = existing::ExistingItems::default();
+        report.preview = file.preview.into_iter().map(|row| items.fit(view, row).into()).collect();
+    }
     if let Some(view) = dry_run_view.filter(|_| stock == ImportStock::OnlyNew) {
         changes::show_kept_stock(view, &mut report.preview);
     }

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
-use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
+use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
     disk::Level,
     model::{ImportStock, Metadata, PutItemsRow},
 };
-use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
+use pygmy_table::{HeaderReport, Inferred, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
@@ -29,7 +29,7 @@ pub(super) struct File {
     pub(super) header: HeaderReport,
     pub(super) notes: Vec<String>,
     /// In a dry run, the first valid rows.
-    pub(super) preview: Vec<PreviewRow>,
+    pub(super) preview: Vec<ItemValues>,
     /// Why the rest of the body was not read.
     pub(super) result: Result<(), ApiError>,
 }
@@ -115,7 +115,7 @@ struct Parser<'a> {
     count: u64,
     problems: Problems,
     header: HeaderReport,
-    preview: Vec<PreviewRow>,
+    preview: Vec<ItemValues>,
     preview_max: usize,
     notes: Vec<String>,
     /// The next group. New rows go into its last entry.
@@ -203,8 +203,9 @@ impl Parser<'_> {
     fn add(&mut self, line: u64, mut values: ItemValues, has_foreign_number: bool) {
         self.late.remove(&mut values.optional);
         if self.preview.len() < self.preview_max {
-            self.preview.push(values.clone().into());
+            self.preview.push(values.clone());
         }
+        let inferred = (values.inferred != Inferred::default()).then(|| values.clone());
         let row = item_fields::entry_row(values);
         let bytes = row.title.len()
             + row.topic.len()
@@ -218,6 +219,7 @@ impl Parser<'_> {
         }
         if let Some(entry) = self.entries.last_mut() {
             entry.bytes += bytes;
+            entry.inferred.extend(inferred.map(|values| (entry.rows.len(), values)));
             entry.rows.push(row);
             entry.lines.push(line);
             entry.has_foreign_numbers = has_foreign_number;

@@ -30,11 +30,13 @@ use super::{
     EntryRows, Problems,
     changes::{Changes, Difference, differences, item_of},
     counts::Count,
+    existing::ExistingItems,
     repeats::{Occurrence, Repeats},
 };
 use crate::{
     authentication::recheck,
     errors::{rejection, unexpected_outcome, write_error},
+    item_fields::entry_row,
     node_api::{Api, KeyTerms},
     pause,
 };
@@ -43,6 +45,9 @@ use crate::{
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The most counts in flight. Each is a log entry, and sales wait behind them.
 const COUNTS_MAX: usize = 100;
+/// From here on, an item does not have the number of another shop's product by chance. The numbers
+/// of a marketplace have twelve digits.
+const DISTINCT_NUMBER_MIN: ItemId = 100_000_000_000;
 
 /// The result of the rows written so far.
 #[derive(Default)]
@@ -54,6 +59,7 @@ pub(super) struct Progress {
     pub(super) stock_kept: u64,
     pub(super) problems: Problems,
     pub(super) repeats: Repeats,
+    existing: ExistingItems,
     /// Only in a dry run.
     pub(super) changes: Changes,
     /// The log index of the last entry; 0 before the first.
@@ -138,8 +144,21 @@ impl Writer<'_> {
             None if self.api.requires_token() => recheck(self.api, &HeaderMap::new())?,
             None => {}
         }
+        let needs_state =
+            |entry: &EntryRows| entry.has_foreign_numbers || !entry.inferred.is_empty();
+        let stored = match self.dry_run_view.is_none() && group.iter().any(needs_state) {
+            true => Some(self.api.read(Freshness::Linearizable).await?.view),
+            false => None,
+        };
+        let view = self.dry_run_view.or(stored.as_deref());
         let mut repeated = HashMap::new();
         for entry in &mut group {
+            if let Some(view) = view.filter(|_| !entry.inferred.is_empty()) {
+                entry.in_file = Some(entry.rows.clone());
+                for (place, values) in entry.inferred.drain(..) {
+                    entry.rows[place] = entry_row(progress.existing.fit(view, values));
+                }
+            }
             entry.retain(&mut progress.problems, |line, row| {
                 // Exports of shops always have the switches. Below their level, all are on anyway.
                 for switch in [&mut row.flags.is_active, &mut row.flags.is_tracked] {
@@ -149,10 +168,14 @@ impl Writer<'_> {
                 repeated.extend((occurrence != Occurrence::First).then_some((line, occurrence)));
                 Ok(())
             });
+            if let Some(view) = view.filter(|_| entry.has_foreign_numbers) {
+                entry.in_file.get_or_insert_with(|| entry.rows.clone());
+                refuse_other_items(view, entry, progress);
+            }
         }
+        drop(stored);
         let Some(view) = self.dry_run_view else { return self.write(group, progress).await };
-        for entry in &mut group {
-            refuse_other_items(view, entry, progress);
+        for entry in &group {
             self.predict(view, entry, &repeated, progress);
         }
         Ok(())
@@ -163,19 +186,10 @@ impl Writer<'_> {
         group: Vec<EntryRows>,
         progress: &mut Progress,
     ) -> Result<(), ApiError> {
-        let stored = match group.iter().any(|entry| entry.has_foreign_numbers) {
-            true => Some(self.api.read(Freshness::Linearizable).await?.view),
-            false => None,
-        };
         let mut entries = Vec::with_capacity(group.len());
-        for mut entry in group {
+        for entry in group {
             let command = |rows| Command::PutItems(PutItems { rows, stock: self.stock });
-            // The fingerprint must not depend on the state, which a retry finds changed.
-            let in_file = stored.as_ref().map(|view| {
-                let in_file = command(entry.rows.clone());
-                refuse_other_items(view, &mut entry, progress);
-                in_file
-            });
+            let in_file = entry.in_file.map(command);
             let command = command(entry.rows);
             // Keys of clients have no spaces, so they cannot collide with this one.
             let key = format!("{} {}", self.key, self.next_entry);
@@ -185,7 +199,6 @@ impl Writer<'_> {
                 entries.push(Entry { claim, command, lines: entry.lines });
             }
         }
-        drop(stored);
         let Some(since) = self.unchanged_since else {
             return self.write_entries(&entries, progress).await;
         };
@@ -378,11 +391,8 @@ impl Writer<'_> {
 /// Refuses rows with the number of another item. The numbers of another shop are not those of this
 /// store, and such a row would replace an item that it does not mean.
 fn refuse_other_items(view: &View, entry: &mut EntryRows, progress: &mut Progress) {
-    if !entry.has_foreign_numbers {
-        return;
-    }
     entry.retain(&mut progress.problems, |line, row| {
-        if !is_other_item(view, row) {
+        if row.id >= DISTINCT_NUMBER_MIN || !is_other_item(view, row) {
             return Ok(());
         }
         let detail = format!(

@@ -1,0 +1,60 @@
+//! Fits the [inferred](pygmy_table::Inferred) values of a row to the item that the store has.
+//!
+//! Another map or an earlier version may have read the same file with other keys and titles. The
+//! import must then neither create those items again nor rename them.
+
+use std::{
+    collections::HashSet,
+    hash::{BuildHasher, RandomState},
+    mem,
+};
+
+use pygmy_storage::query::View;
+use pygmy_table::ItemValues;
+
+/// The most SKUs that are compared. They fill a set of 9 MiB.
+const SKUS_MAX: usize = 900_000;
+
+/// Finds the items for the rows of one file.
+#[derive(Default)]
+pub(super) struct ExistingItems {
+    hasher: RandomState,
+    /// The hashes of the SKUs of the listings so far, because listings can share a SKU.
+    skus: HashSet<u64>,
+}
+
+impl ExistingItems {
+    pub(super) fn fit(&mut self, view: &View, mut row: ItemValues) -> ItemValues {
+        let inferred = mem::take(&mut row.inferred);
+        let with_sku = |sku: &Option<String>| view.item_with_sku(sku.as_deref()?);
+        let (numbered, owner) = (row.id.and_then(|id| view.item(id)), with_sku(&row.sku));
+        if inferred.id {
+            let is_first = self.is_first(row.sku.as_deref());
+            let has_sku = numbered.is_some_and(|item| item.sku.is_some());
+            if let (None, Some(owner), true) = (numbered, owner, is_first) {
+                row.id = Some(owner.id);
+            } else if inferred.sku && (has_sku || owner.is_some() || !is_first) {
+                row.sku = None;
+            }
+        }
+        // In a table without keys, the title is the SKU.
+        let is_by_title = row.id.is_none() && row.sku == row.title;
+        if is_by_title && owner.is_none() && with_sku(&inferred.written_title).is_some() {
+            row.sku.clone_from(&inferred.written_title);
+            row.title.clone_from(&inferred.written_title);
+        }
+        if let Some(item) = row.id.map_or_else(|| with_sku(&row.sku), |id| view.item(id)) {
+            row.title = inferred.written_title.filter(|it| **it == *item.title).or(row.title);
+            row.topic = inferred.written_topic.filter(|it| **it == *item.topic).or(row.topic);
+            if inferred.title {
+                row.title = Some(item.title.to_string());
+            }
+        }
+        row
+    }
+
+    fn is_first(&mut self, sku: Option<&str>) -> bool {
+        let hash = self.hasher.hash_one(sku);
+        if self.skus.len() < SKUS_MAX { self.skus.insert(hash) } else { !self.skus.contains(&hash) }
+    }
+}
