@@ -12,12 +12,18 @@ pub(crate) const ROWS_MAX: usize = 1000;
 #[derive(Debug, Default)]
 pub(crate) struct Examples {
     columns: Vec<Vec<String>>,
+    /// For each column, whether any row has a digit other than 0, also beyond the first rows.
+    is_nonzero: Vec<bool>,
     rows: usize,
 }
 
 impl Examples {
     /// Notes a row. Returns whether further ones are wanted.
     pub(crate) fn note(&mut self, cells: &[Cell<'_>]) -> bool {
+        self.is_nonzero.resize(self.is_nonzero.len().max(cells.len()), false);
+        for (is_nonzero, cell) in self.is_nonzero.iter_mut().zip(cells) {
+            *is_nonzero = *is_nonzero || cell.text.contains(|c| matches!(c, '1'..='9'));
+        }
         if self.rows == ROWS_MAX {
             return false;
         }
@@ -35,6 +41,10 @@ impl Examples {
 
     pub(crate) fn of(&self, place: usize) -> &[String] {
         self.columns.get(place).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn is_nonzero(&self, place: usize) -> bool {
+        self.is_nonzero.get(place) == Some(&true)
     }
 
     /// A column in a message: `"Counted" (11; 0)`.

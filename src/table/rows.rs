@@ -39,6 +39,10 @@ const BACKORDERS: Remark = Remark {
     rows: "Rows that the other shop sells beyond their stock",
     effect: "To do that here, set their backorder_limit.",
 };
+const ODD_REORDER_POINT: Remark = Remark {
+    rows: "Rows whose reorder point is not a whole number",
+    effect: "They were read without it.",
+};
 const CLOSING: Remark =
     Remark { rows: "Closing lines such as totals", effect: "They were left out." };
 const FURTHER_LOCATION: Remark = Remark {
@@ -290,7 +294,13 @@ impl RowReader {
         inferred.written_topic.take_if(|topic| topic == row.text(Field::Topic));
         let mut values = ItemValues { has_default_topic, inferred, ..ItemValues::default() };
         for (field, cell) in &row.fields {
-            self.set(&mut values, *field, cell).map_err(|detail| fault(*field, detail))?;
+            if let Err(detail) = self.set(&mut values, *field, cell) {
+                if !self.columns.all.iter().any(|it| it.field == Some(*field) && it.is_incidental())
+                {
+                    return Err(fault(*field, detail));
+                }
+                row.remarks.push(ODD_REORDER_POINT);
+            }
         }
         self.add_surcharge(row, &mut values).map_err(|detail| fault(Field::Price, detail))?;
         if self.decimal.is_none() && self.decided.is_none() {
@@ -413,10 +423,12 @@ impl RowReader {
                          remove it"
                     )))
                 }
-                Kind::Other(remedy) if column.feeds().is_some() => Some(Fault {
-                    column: column.name.clone(),
-                    detail: format!("is {text}; {remedy}"),
-                }),
+                Kind::Other(remedy) if column.feeds().is_some() && !column.is_incidental() => {
+                    Some(Fault {
+                        column: column.name.clone(),
+                        detail: format!("is {text}; {remedy}"),
+                    })
+                }
                 _ => None,
             }
         })

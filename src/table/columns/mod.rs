@@ -15,7 +15,7 @@ use pygmy_client::api::ImportColumn;
 pub use self::stock_files::STOCK_COMMANDS;
 pub(crate) use self::values::FirstRows;
 use self::{
-    names::{CATALOG_TITLES, NAMES, Names},
+    names::{CATALOG_TITLES, LAST_NAMES, NAMES, Names},
     values::Values,
 };
 use crate::{
@@ -41,12 +41,14 @@ pub struct ColumnMap {
     pairs: Map<Field>,
     /// The fields that the store does not have yet, so that their names mean nothing.
     unknown: Vec<Field>,
+    /// Whether the stock of the file replaces that of existing items.
+    pub sets_stock: bool,
 }
 
 impl ColumnMap {
     /// Parses pairs such as `Artikel=title,Notes=`. A column without a field is left out.
     pub fn parse(text: &str) -> Result<Self, String> {
-        Map::parse(text).map(|pairs| Self { pairs, unknown: Vec::new() })
+        Map::parse(text).map(|pairs| Self { pairs, ..Self::default() })
     }
 
     /// Treats the columns of these fields like unknown ones, for a store without the fields.
@@ -83,6 +85,8 @@ pub(super) struct TableColumn {
     values: Values,
     /// Its name with its first values, for a question.
     shown: String,
+    /// Whether its first values are like `2025-01-31`.
+    has_dates: bool,
 }
 
 impl TableColumn {
@@ -103,12 +107,21 @@ impl TableColumn {
         }
         let (values, shown) = (rows.of_column(at), rows.examples.show(at, name));
         let (name, is_mapped) = (name.to_owned(), mapped.is_some());
-        Self { name, bare, field, role, derived, is_mapped, values, shown }
+        let has_dates =
+            rows.examples.of(at).iter().any(|it| it.matches(['-', '/', '.']).count() > 1);
+        Self { name, bare, field, role, derived, is_mapped, values, shown, has_dates }
     }
 
     /// The field that it feeds in any way.
     pub(super) fn feeds(&self) -> Option<Field> {
         self.field.or(self.derived)
+    }
+
+    /// Whether it is only taken along, so that a cell which does not fit is no fault of the row.
+    pub(super) fn is_incidental(&self) -> bool {
+        self.field == Some(Field::ReorderPoint)
+            && !self.is_mapped
+            && Field::parse(&self.name).is_none()
     }
 
     /// Whether it has a name, and no meaning so far.
@@ -129,6 +142,7 @@ pub(super) struct Columns {
     pub(super) has_default_topic: bool,
     /// Whether it may be a list of changes, whose titles are only for its reader.
     pub(super) keeps_titles: bool,
+    sets_stock: bool,
     /// The doubtful names that were taken for a field.
     assumed: Vec<(String, Field)>,
 }
@@ -145,10 +159,10 @@ impl Columns {
     pub(super) fn read(
         cells: &[Cell<'_>],
         rows: &FirstRows,
-        ColumnMap { pairs: map, unknown }: &ColumnMap,
+        ColumnMap { pairs: map, unknown, sets_stock }: &ColumnMap,
     ) -> Result<Self, Refusal> {
         let names: Vec<&str> = cells.iter().map(|cell| cell.text.trim()).collect();
-        let read = |map: &Map<Field>| Self::with_questions(&names, rows, map, unknown);
+        let read = |map: &Map<Field>| Self::with_questions(&names, rows, map, unknown, *sets_stock);
         let (columns, questions) = read(map);
         if questions.is_empty() {
             return Ok(columns);
@@ -163,6 +177,7 @@ impl Columns {
         rows: &FirstRows,
         map: &Map<Field>,
         unknown: &[Field],
+        sets_stock: bool,
     ) -> (Self, Vec<Question>) {
         let folded: Vec<String> = names.iter().map(|name| folded(name)).collect();
         let field = |name| Field::parse(name).filter(|field| !unknown.contains(field));
@@ -178,6 +193,7 @@ impl Columns {
             is_exact,
             has_default_topic: false,
             keeps_titles: false,
+            sets_stock,
             assumed: Vec::new(),
         };
         let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
@@ -287,9 +303,10 @@ impl Columns {
             let of_profile = own.iter().position(|(_, names)| is_in(names, &column.bare));
             let named = Field::parse(&column.name).or_else(|| names::own_field(&column.bare));
             let certain = named.filter(is_same).or_else(|| listed(|names| names.certain));
+            let usual_rank = own.len() + 1 + usize::from(is_in(LAST_NAMES, &column.bare));
             (of_profile.map(|rank| (rank, own[rank].0)))
                 .or(certain.map(|field| (own.len(), field)))
-                .or(listed(|names| names.usual).map(|field| (own.len() + 1, field)))
+                .or(listed(|names| names.usual).map(|field| (usual_rank, field)))
         };
         // A name without letters is in every empty list.
         let open = || (0..).zip(&self.all).filter(|(_, it)| it.is_open() && !it.bare.is_empty());
@@ -311,7 +328,9 @@ impl Columns {
                 && (field != Field::Price || self.is_catalog());
         }
         if field == Field::Stock {
-            let counted = self.with_units(Units::Counted).map(|(at, _)| (at, field));
+            let may_be_count = self.sets_stock || !self.names_price();
+            let counted =
+                self.with_units(Units::Counted).filter(|_| may_be_count).map(|(at, _)| (at, field));
             let rivals: Vec<_> = counted.filter(|it| !candidates.contains(it)).collect();
             is_clear &= rivals.is_empty();
             candidates.extend(rivals);

@@ -71,6 +71,9 @@ pub(super) const NAMES: [Names; 8] = [
     certain(Field::ReorderPoint, "reorderat reorderlevel lowstock"),
 ];
 
+/// Usual names that yield to the other usual ones.
+pub(super) const LAST_NAMES: &str = "customlabelsku stockonhand";
+
 /// They mean the title in a catalog. A price list or a delivery note has them only for its reader.
 pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname itemtitle";
 

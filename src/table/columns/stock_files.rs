@@ -1,10 +1,10 @@
 //! Recognizes delivery notes and count sheets, for which an import is the wrong command.
 
-use super::{Columns, TableColumn};
+use super::{Columns, TableColumn, names::NAMES};
 use crate::{
     advice::{Question, quoted},
     fields::Field,
-    profiles::Origin,
+    profiles::{Origin, is_in},
     quantities::Units,
 };
 
@@ -24,8 +24,18 @@ impl Columns {
         let open =
             (0..).zip(&self.all).filter(|(_, it)| it.is_open() && it.values.fit(Field::Stock));
         open.filter(move |(_, it)| {
-            self.profile.origin != Origin::Shop && Units::of(&it.name) == Some(units)
+            self.profile.origin != Origin::Shop
+                && !it.has_dates
+                && Units::of(&it.name) == Some(units)
         })
+    }
+
+    /// Whether a column has the price, or will get it.
+    pub(super) fn names_price(&self) -> bool {
+        let names = NAMES.iter().filter(|names| names.field.column().pointer == "/price_cents");
+        let mut lists = names.flat_map(|names| [names.certain, names.usual]);
+        let is_used = |list| self.all.iter().any(|it| !it.bare.is_empty() && is_in(list, &it.bare));
+        self.has("/price_cents") || lists.any(is_used)
     }
 
     /// [`STOCK_COMMANDS`], if the file looks like one of theirs.
@@ -45,7 +55,8 @@ impl Columns {
 
     /// Stops a delivery note, whose names and prices are those of the supplier.
     pub(super) fn ask_about_delivery(&self) -> Option<Question> {
-        let is_stock_list = self.stock_units() == Some(Units::OnHand);
+        let is_stock_list =
+            self.stock_units() == Some(Units::OnHand) || self.has("/stock") && self.has("/topic");
         let (_, column) = self.with_units(Units::Delivered).next().filter(|_| !is_stock_list)?;
         let mut text = format!("{} has delivered units, which an import cannot add.", column.shown);
         if !["/title", "/price_cents", "/stock"].iter().any(|field| self.has(field)) {

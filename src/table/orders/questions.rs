@@ -53,6 +53,8 @@ const EXPLAINED: [(&str, &str); 17] = [
 const AFTER_SALE: &str = "ship deliver due versand liefer";
 /// Parts of names whose numbers are not the price of a line.
 const NO_PRICE: &str = "number nummer record date order tax shipping fee discount";
+/// Parts of names that are asked about only if a row has an amount there.
+const OFTEN_ZERO: &str = "andhandling promotion collected";
 /// The most columns that are offered for a missing field.
 const CHOICES_MAX: usize = 4;
 
@@ -99,7 +101,8 @@ fn ask(columns: &Columns, map: &Map<Use>, examples: &Examples) -> Vec<Question> 
         let (shown, is_open) = (examples.show(place, name), map.get(name).is_none());
         let is_asked = |fields: &&[&str]| fields.first().is_some_and(|first| !has_column(first));
         let unclear = meanings(name).filter(|_| is_open && columns.source == Source::Other);
-        match (meaning, unclear.filter(is_asked)) {
+        let matters = examples.is_nonzero(place) || likeliest(&[name], OFTEN_ZERO).is_none();
+        match (meaning, unclear.filter(|fields| matters && is_asked(fields))) {
             (Some(Use { field, .. }), _) => {
                 questions.extend(ask_if_twice(columns, place, *field, examples));
                 open.extend((is_open && *field == Field::Time).then_some((place, &**name)));

@@ -529,3 +529,11 @@ fn export_with_sources_needs_no_map() {
     let order = orders(&file, "").remove(0);
     assert!(order["placed_at"] == at && order["credit_note"] == true, "{order}");
 }
+
+#[test]
+fn promotion_without_amounts_needs_no_answer() {
+    let file = format!("{HEAD},Promotion discount\n{}", "1,2025-01-31,A,1,3,0.00\n".repeat(1001));
+    assert_eq!(orders(&file, "").len(), 1);
+    let asked = refusal(&format!("{file}2,2025-01-31,A,1,3,0.50\n"), "");
+    assert!(asked.contains("Promotion discount=line_discount"), "{asked}");
+}

@@ -139,3 +139,16 @@ fn ebay_listings_keep_their_skus() {
                 3,Cap,Size=S;M,CAP,3,FIXED_PRICE,8.0,8.0,0,Hats\n3,Cap,Size=M,,3,,9.0,,0,\n";
     assert_eq!(items(file, "").0, ["2 1|Vase|Vases|1000|5|VASE", "5 -|Cap - M|Hats|900|3|3/M"]);
 }
+
+#[test]
+fn further_column_does_not_stop_catalog() {
+    let file = |name, cell| format!("Item code,Name,Category,Price,Qty,{name}\nA,Pen,B,9,4,{cell}");
+    for name in ["Count", "Shipped", "Stock on hand", "Custom label (SKU)"] {
+        assert_eq!(items(&file(name, "12"), "").0, ["2 -|Pen|B|900|4|A"], "{name}");
+    }
+    assert_eq!(items(&file("Reorder level", "2.5"), "").0, ["2 -|Pen|B|900|4|A"]);
+    assert_eq!(items("SKU,Price,Received\nA,4,2025-01-31", "").0, ["2 -|-|-|400|-|A"]);
+    let mut options = options();
+    options.map.sets_stock = true;
+    assert!(read(file("Count", "12").as_bytes(), options).is_err());
+}

@@ -203,6 +203,7 @@ async fn run(
     let has_switches = current.view.state.level() >= STOCK_AND_MONEY;
     options.late.level = Some(current.view.state.level());
     options.table.map.ignore(options.late.names());
+    options.table.map.sets_stock = options.stock == ImportStock::Set;
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
