@@ -53,7 +53,7 @@ use pygmy_client::api::ImportColumn;
 
 pub use self::{
     amount::DecimalMark,
-    columns::{ColumnMap, STOCK_COMMANDS},
+    columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS},
     fields::{
         HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
         parse_switch,
@@ -164,6 +164,8 @@ pub struct HeaderReport {
     pub source: &'static str,
     pub columns: Vec<ImportColumn>,
     pub fields_without_column: Vec<String>,
+    /// Whether its quantities may be delivered ones.
+    pub may_be_delivery: bool,
 }
 
 /// The beginning of a name, for a message.

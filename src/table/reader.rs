@@ -376,6 +376,7 @@ impl Reader {
         HeaderReport {
             source: columns.map_or(&profiles::PYGMY, |columns| columns.profile).name,
             columns: columns.map(Columns::reported).unwrap_or_default(),
+            may_be_delivery: columns.is_some_and(Columns::may_be_delivery),
             fields_without_column: columns.map(Columns::fields_without_column).unwrap_or_default(),
         }
     }

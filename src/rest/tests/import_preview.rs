@@ -85,3 +85,19 @@ async fn condition_without_effect_is_refused() {
         reply.problem(code, Some(WriteOutcome::NotApplied));
     }
 }
+
+#[tokio::test]
+async fn preview_warns_of_supplier_prices() {
+    let store = Store::start().await;
+    store.send(import("", "SKU,Name,Price,Stock\nA,Vase,10,12\n")).await;
+    for (file, expected) in [
+        ("SKU,Name,Price,Qty\nA,Vase,4,12\n", true),
+        ("SKU,Name,Category,Price,Qty\nA,VASE GL,Home,10,3\n", true),
+        ("SKU,Name,Price,Qty\nA,Vase,10,3\nB,Bowl,4,3\n", false),
+        ("SKU,Name,Price,Stock\nA,Vase,11,3\n", false),
+        ("SKU,Price\nA,11\n", false),
+    ] {
+        let notes = store.send(import("dry_run=true", file)).await.json()["notes"].to_string();
+        assert_eq!(notes.contains(pygmy_table::DELIVERY_WARNING), expected, "{file}");
+    }
+}

@@ -12,7 +12,7 @@ mod values;
 
 use pygmy_client::api::ImportColumn;
 
-pub use self::stock_files::STOCK_COMMANDS;
+pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
 pub(crate) use self::values::FirstRows;
 use self::{
     names::{CATALOG_TITLES, LAST_NAMES, NAMES, Names},

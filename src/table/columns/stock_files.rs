@@ -13,7 +13,22 @@ pub const STOCK_COMMANDS: &str = "If this file is a delivery, pygmy receive FILE
                                   adds its units. If it is a count, pygmy count FILE sets them. \
                                   Unlike an import, both leave titles and prices alone.";
 
+/// The warning of a dry run. The command line knows it by its text.
+pub const DELIVERY_WARNING: &str = "This file may be a supplier's delivery. An import replaces \
+                                    your titles or selling prices with those of the file, and \
+                                    adds no units to existing items.";
+
 impl Columns {
+    /// Whether the table has quantities, and no name says that they are the stock.
+    pub(crate) fn may_be_delivery(&self) -> bool {
+        let is_quantity = |it: &TableColumn| {
+            !it.has_dates && matches!(Units::of(&it.name), Some(Units::Plain | Units::Delivered))
+        };
+        self.profile.is_generic()
+            && self.stock_units() != Some(Units::OnHand)
+            && self.all.iter().any(is_quantity)
+    }
+
     /// What the name of the stock's column says.
     pub(super) fn stock_units(&self) -> Option<Units> {
         Units::of(&self.feeding("/stock").next()?.name)

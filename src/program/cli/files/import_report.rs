@@ -1,12 +1,15 @@
 //! Formats the report of an import.
 
-use pygmy_table::STOCK_COMMANDS;
+use pygmy_table::{DELIVERY_WARNING, STOCK_COMMANDS};
 use serde_json::Value;
 
 use crate::{
     api::{ImportChange, ImportReport},
     cli::text::show,
 };
+
+/// The most changes that a question shows.
+const EXAMPLES_MAX: usize = 6;
 
 /// The counts, and in a dry run the first rows as they would be stored and the changes.
 pub(super) fn summary(report: &ImportReport) -> String {
@@ -20,14 +23,32 @@ pub(super) fn summary(report: &ImportReport) -> String {
         text += &format!("\n{}", show::preview(&report.preview, report.currency_decimals));
     }
     if !report.changes.is_empty() {
-        let rows = report.changes.iter().map(|change| change_row(change, report.currency_decimals));
-        let table = show::table(&["#line", "#item", "sku", "title", "field", "old", "new"], rows);
+        let table = changes(report.changes.iter(), report.currency_decimals);
         text += &format!("\nChanges of existing items, the largest of prices first:\n{table}");
     }
     if report.changes_left_out > 0 {
         text += &format!("\nand {} more changes", report.changes_left_out);
     }
     text
+}
+
+/// What a person must answer before the import, if its dry run warns of a delivery.
+pub(super) fn question(preview: &ImportReport) -> Option<String> {
+    preview.notes.iter().find(|note| *note == DELIVERY_WARNING)?;
+    let examples = ["price_cents", "title"].into_iter().flat_map(|field| {
+        preview.changes.iter().filter(move |change| change.field == field).take(EXAMPLES_MAX / 2)
+    });
+    Some(format!(
+        "{DELIVERY_WARNING} For example:\n{}\n{STOCK_COMMANDS}\nImport it, and change {} of your \
+         items? [y/N]",
+        changes(examples, preview.currency_decimals),
+        preview.replaced
+    ))
+}
+
+fn changes<'a>(all: impl Iterator<Item = &'a ImportChange>, decimals: Option<u8>) -> String {
+    let rows = all.map(|change| change_row(change, decimals));
+    show::table(&["#line", "#item", "sku", "title", "field", "old", "new"], rows)
 }
 
 fn change_row(change: &ImportChange, currency_decimals: Option<u8>) -> Vec<String> {

@@ -10,7 +10,7 @@ pub(super) mod stock_sheets;
 
 use std::{
     fs::{self, File},
-    io::{self, Cursor, Read, Write},
+    io::{self, Cursor, IsTerminal, Read, Write},
     path::Path,
     sync::Arc,
 };
@@ -21,13 +21,16 @@ use indicatif::{ProgressBar, ProgressStyle};
 use pygmy_http::serve::Limits;
 use tokio::sync::{Semaphore, mpsc};
 
-use self::import_report::{notes, summary, with_flags};
+use self::import_report::{notes, question, summary, with_flags};
 use super::{
     CommandError, CommandOutput, Exit,
     args::{Export, FileForm, Import, parse_time},
+    no,
     prepare::pending_write::PendingWrite,
+    print_error,
 };
 use crate::{
+    api::ImportReport,
     client::{
         ClientError, ExportFile, Exported, Failure, FileFormat, ImportFile, ImportOptions,
         SourceFilter,
@@ -47,12 +50,40 @@ const INPUT_AHEAD_BYTES: u64 = 8 << 20;
 const OUTPUT_AHEAD_BYTES: u32 = 64 << 20;
 
 pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> {
+    if can_ask(&args)
+        && let Some(question) = question(&send(&args, true).await?)
+    {
+        print_error(&question);
+        let answer = tokio::task::spawn_blocking(|| io::stdin().lines().next()?.ok()).await;
+        let answer = answer.ok().flatten().unwrap_or_default().to_lowercase();
+        if !matches!(answer.trim(), "y" | "yes") {
+            return Err(no("the file was not imported; nothing was changed".to_owned()));
+        }
+    }
+    let result = send(&args, args.dry_run).await?;
+    let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
+    if args.writing.reading.json {
+        return Ok(CommandOutput::json(&result, exit));
+    }
+    Ok(CommandOutput { text: summary(&result), note: notes(&result), exit })
+}
+
+/// Whether a person runs the import, has not decided yet, and has a file that can be read twice.
+fn can_ask(args: &Import) -> bool {
+    let is_decided = args.yes || args.dry_run || args.stock == "set" || args.writing.key.is_some();
+    let is_watched =
+        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
+    // Unit tests share the terminal of their developer.
+    !cfg!(test) && is_watched && !is_decided && !args.writing.reading.json && args.file.is_file()
+}
+
+async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError> {
     let options = ImportOptions {
         format: match &args.format {
             Some(name) => format(name),
             None => format_of(&args.file).unwrap_or_default(),
         },
-        dry_run: args.dry_run,
+        dry_run,
         set_stock: args.stock == "set",
     };
     let write = PendingWrite::new(&args.writing)?;
@@ -64,9 +95,9 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     })?;
     let mut options = ImportFile::from(options);
     options.length = length;
-    let FileForm { map, encoding, decimal } = args.form;
+    let FileForm { map, encoding, decimal } = &args.form;
     options.map = (!map.is_empty()).then(|| map.join(","));
-    (options.encoding, options.decimal) = (encoding, decimal);
+    (options.encoding, options.decimal) = (encoding.clone(), decimal.clone());
     let progress = match length {
         Some(length) => ProgressBar::new(length).with_style(style()),
         None => ProgressBar::new_spinner(),
@@ -77,13 +108,8 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     });
     let result = write.client.import_file(chunks, &options, &write.key).await;
     progress.finish_and_clear();
-    let result = finish(&write, result)
-        .map_err(|error| CommandError { message: with_flags(&error.message), ..error })?;
-    let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
-    if args.writing.reading.json {
-        return Ok(CommandOutput::json(&result, exit));
-    }
-    Ok(CommandOutput { text: summary(&result), note: notes(&result), exit })
+    finish(&write, result)
+        .map_err(|error| CommandError { message: with_flags(&error.message), ..error })
 }
 
 /// The result of an import. If the store gave the reason of an error, the message is that alone.

@@ -39,7 +39,7 @@ use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
     model::{Currency, ImportStock, PutItemsRow},
 };
-use pygmy_table::{HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS};
+use pygmy_table::{DELIVERY_WARNING, HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS};
 use tokio::sync::mpsc;
 
 pub use self::late_fields::LateFields;
@@ -254,13 +254,18 @@ async fn run(
     });
     report.stock_kept = progress.stock_kept;
     (report.repeated, report.repeated_items) = (progress.repeats.count, progress.repeats.first);
+    let needs_warning = file.header.may_be_delivery
+        && progress.changes.has_title_or_price
+        && stock == ImportStock::OnlyNew;
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
-    let HeaderReport { source, columns, fields_without_column } = file.header;
+    let HeaderReport { source, columns, fields_without_column, .. } = file.header;
+    report.notes.extend(needs_warning.then(|| DELIVERY_WARNING.to_owned()));
     if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {
         report.notes.push(WITHOUT_STOCK.to_owned());
     }
-    let may_be_delivery = report.stock_kept > 0 && ["table", "pygmy"].contains(&source);
+    let may_be_delivery =
+        needs_warning || report.stock_kept > 0 && ["table", "pygmy"].contains(&source);
     if may_be_delivery && !report.notes.iter().any(|note| note == STOCK_COMMANDS) {
         report.notes.push(STOCK_COMMANDS.to_owned());
     }
