@@ -18,7 +18,7 @@ pub(in crate::cli) struct Receive {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Count {
     /// Name of the count; each item is booked once for it [default: derived from the rows and from
-    /// --happened-at]
+    /// --happened-at, or else from the time at which the file was saved]
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) reference: Option<String>,
     #[command(flatten)]

@@ -62,9 +62,10 @@ async fn same_count_has_same_reference() {
         assert!(ran.out.starts_with("Nothing was changed") && ran.out.contains("--happened-at"));
         seen[0].body["reference"].clone()
     };
-    let first = reference("count", FILE).await;
-    assert_eq!(first, reference("count", "sku;quantity\nA;3\nB;6").await);
-    assert_ne!(first, reference("count", "sku;quantity\nA;3\nB;7").await);
+    let dated = "count --happened-at 2025-01-24T09:30:00Z";
+    let first = reference(dated, FILE).await;
+    assert_eq!(first, reference(dated, "sku;quantity\nA;3\nB;6").await);
+    assert_ne!(first, reference(dated, "sku;quantity\nA;3\nB;7").await);
     assert_ne!(first, reference("count --happened-at 2025-01-31T09:30:00Z", FILE).await);
 }
 
@@ -100,4 +101,31 @@ async fn unclear_column_stops_before_any_request() {
     let (ran, seen) = run("count", "SKU,Left,Right\nA,1,2\n", Vec::new()).await;
     assert_eq!((ran.exit, seen.len()), (Exit::Usage, 0));
     assert!(ran.error.contains("--map '"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn count_saved_again_is_new() {
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    file.write_all(FILE.as_bytes()).unwrap();
+    let store = Mock::script(vec![report(&[("booked", 1)])]).await;
+    for seconds in [1, 1, 2] {
+        let saved = std::time::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
+        file.as_file().set_modified(saved).unwrap();
+        pygmy(&store.url, &["count", file.path().to_str().unwrap()]).await;
+    }
+    let seen = store.seen();
+    let [first, repeated, next] = [0, 1, 2].map(|at| &seen[at].body["reference"]);
+    assert!(first == repeated && first != next, "{first} {repeated} {next}");
+}
+
+#[tokio::test]
+async fn skipped_unnamed_count_fails_if_stock_differs() {
+    for (command, on_hand, exit) in
+        [("count", 3, Exit::Ok), ("count", 2, Exit::No), ("count --reference N", 2, Exit::Ok)]
+    {
+        let (mut report, mut line) = (StockReport::default(), StockReportLine::default());
+        (line.status, line.quantity, line.on_hand) = ("already_booked".to_owned(), 3, on_hand);
+        report.lines.push(line);
+        assert_eq!(run(command, FILE, vec![MockReply::json(200, report)]).await.0.exit, exit);
+    }
 }

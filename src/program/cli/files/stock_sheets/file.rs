@@ -1,7 +1,8 @@
 //! Turns the file of a delivery or a count into the lines of requests.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
+use jiff::Timestamp;
 use pygmy_table::{
     DecimalMark,
     stock::{self, Purpose, StockColumnMap, StockFile, StockOptions, StockRow},
@@ -50,10 +51,18 @@ pub(super) fn add_up(rows: &[StockRow]) -> Vec<StockSheetLine> {
     lines.into_values().collect()
 }
 
+/// When a file was saved, which tells two counts with equal numbers apart. A pipe is always new.
+pub(super) fn saved_at(path: &Path) -> String {
+    let path = if path == Path::new("-") { Path::new("/dev/stdin") } else { path };
+    let file = path.metadata().ok().filter(|metadata| metadata.is_file());
+    let saved = file.and_then(|file| Timestamp::try_from(file.modified().ok()?).ok());
+    saved.unwrap_or_else(Timestamp::now).to_string()
+}
+
 /// The reference of a count without one. It must stay the same in later versions.
-pub(super) fn derived_reference(lines: &[StockSheetLine], happened_at: Option<&str>) -> String {
+pub(super) fn derived_reference(lines: &[StockSheetLine], time: &str) -> String {
     let units: Vec<_> = lines.iter().map(|line| (&line.sku, line.quantity)).collect();
-    let json = serde_json::to_vec(&(units, happened_at)).expect("texts and numbers are JSON");
+    let json = serde_json::to_vec(&(units, time)).expect("texts and numbers are JSON");
     format!("count-{}", &blake3::hash(&json).to_hex()[..16])
 }
 

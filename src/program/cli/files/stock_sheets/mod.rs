@@ -40,8 +40,9 @@ async fn book(
     let (client, file) = (args.reading.remote.client()?, file::read(&args, purpose)?);
     let mut lines = file::add_up(&file.rows);
     let is_derived = is_count && reference.is_none();
+    let time = given_time.map_or_else(|| file::saved_at(&args.file), str::to_owned);
     let reference =
-        reference.or_else(|| is_derived.then(|| file::derived_reference(&lines, given_time)));
+        reference.or_else(|| is_derived.then(|| file::derived_reference(&lines, &time)));
     lines.sort_by_key(|line| line.row);
     let mut parts = file::split(lines);
     // Otherwise a later part would undo the sales since the first one.
@@ -53,13 +54,25 @@ async fn book(
     if parts.len() > 1 && !args.dry_run {
         send(&client, &parts, purpose, true).await?;
     }
-    let mut whole = send(&client, &parts, purpose, args.dry_run).await?;
+    let of_saved_file = reference.as_deref().filter(|_| is_derived && given_time.is_none());
+    let mut whole = send(&client, &parts, purpose, args.dry_run).await.map_err(|mut error| {
+        if let Some(reference) = of_saved_file.filter(|_| error.exit == Exit::Unknown) {
+            error.message += &format!(". If the file is saved again, add --reference {reference}");
+        }
+        error
+    })?;
+    // An untouched file may stand for a new count, which must not pass for booked.
+    let is_skipped = of_saved_file.is_some()
+        && report::is_repeated(&whole)
+        && whole.lines.iter().any(|line| line.on_hand != line.quantity);
+    let exit = if is_skipped { Exit::No } else { Exit::Ok };
     let mut notes = report::file_notes(&file);
     notes.extend_from_slice(&whole.notes);
+    notes.extend(is_skipped.then(|| "The stock now differs from this file.".to_owned()));
     if args.reading.json {
         whole.columns = file.columns;
         whole.notes.extend(file.notes);
-        return Ok(CommandOutput::json(&whole, Exit::Ok));
+        return Ok(CommandOutput::json(&whole, exit));
     }
     let text = if report::is_repeated(&whole) {
         report::repeated(&reference.unwrap_or_default(), is_derived)
@@ -67,7 +80,7 @@ async fn book(
         notes.extend((is_count && given_time.is_none()).then(|| report::UNDATED.to_owned()));
         report::summary(&whole, purpose, reference.as_deref())
     };
-    Ok(CommandOutput { text, note: Some(notes.join("\n")), exit: Exit::Ok })
+    Ok(CommandOutput { text, note: Some(notes.join("\n")), exit })
 }
 
 async fn send(
