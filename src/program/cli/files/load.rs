@@ -197,8 +197,10 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
              import changes existing items without them"
         )));
     }
-    let mut messages: Vec<String> =
-        problems.iter().map(|(line, what)| format!("{shown}: line {line}: {what}")).collect();
+    let mut messages: Vec<String> = problems
+        .iter()
+        .map(|(line, what)| format!("{shown}: line {line}: {}", with_flags(what)))
+        .collect();
     if has_more_problems {
         messages.push(format!("{shown}: and more; fix these first"));
     }

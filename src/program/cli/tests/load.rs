@@ -58,7 +58,7 @@ async fn invalid_catalog_sends_no_write() {
             ),
             "no item was loaded:\n\
              FILE: line 2: Cost: \"9.999\" can mean 9999 or 9.999, and the other numbers do not \
-             show which; set decimal to point or comma\n\
+             show which; set --decimal to point or comma\n\
              FILE: line 5: item 2 is not unique\n\
              FILE: line 6: Title: must be 1 to 1000 bytes without control characters, but is empty",
         ),

@@ -10,7 +10,7 @@ use crate::{
     api::{
         IMPORT_PROBLEMS_MAX, PastOrder, PastOrderSums, PastOrders, PastOrdersReport, RowProblem,
     },
-    cli::text::show,
+    cli::{files::import_report::with_flags, text::show},
 };
 
 /// The orders that a dry run shows.
@@ -225,7 +225,12 @@ pub(super) fn notes(report: &Report) -> Option<String> {
     }
     if !report.problems.is_empty() {
         let rows = report.problems.iter().map(|Problem { order, place }| {
-            vec![place.line.to_string(), order.clone(), place.pointer.clone(), place.detail.clone()]
+            vec![
+                place.line.to_string(),
+                order.clone(),
+                place.pointer.clone(),
+                with_flags(&place.detail),
+            ]
         });
         notes.push(show::table(&["#line", "order", "field", "problem"], rows));
     }
