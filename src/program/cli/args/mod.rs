@@ -162,10 +162,10 @@ If the command is repeated with the same key, the order is still placed only onc
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
-A CSV file has the columns item or sku, and optionally quantity, customer, reference, channel,
-happened_at, already_sold, handed_over and unique_reference; rows with the same reference are one
-order. Without --atomic, a large file is sent in several requests.
-Exits with 1 if an order was not placed.")]
+A CSV file has the columns item or sku, and optionally quantity, unit_price, customer, reference,
+channel, happened_at, already_sold, handed_over and unique_reference; rows with the same reference
+are one order. Without --atomic, a large file is sent in several requests.
+Exits with 1 if an order was not placed, also if its unique reference was booked before.")]
     OrderBatch(OrderBatch),
     /// List or search items
     #[command(after_help = "Examples:

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, hash_map::Entry};
 
 use pygmy_rest::parse_json_in_file;
-use pygmy_table::{Content, Options, parse_switch};
+use pygmy_table::{Content, Options, amount, parse_switch};
 
 use crate::{
     api::NewBatchOrderBody,
@@ -13,10 +13,11 @@ use crate::{
 /// Maximum size of a file.
 pub(super) const FILE_BYTES_MAX: u64 = 64 << 20;
 
-const COLUMNS: [&str; 10] = [
+const COLUMNS: [&str; 11] = [
     "item",
     "sku",
     "quantity",
+    "unit_price",
     "customer",
     "reference",
     "channel",
@@ -26,10 +27,17 @@ const COLUMNS: [&str; 10] = [
     "unique_reference",
 ];
 
-pub(super) fn parse(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+/// Whether the file is a table with amounts, which need the decimals of the store.
+pub(super) fn has_amounts(file: &[u8]) -> bool {
+    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
+    let header = text.split(|byte| b"\r\n{[".contains(byte)).next().unwrap_or_default();
+    String::from_utf8_lossy(header).to_lowercase().contains("unit_price")
+}
+
+pub(super) fn parse(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
     let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
     let orders = match text.first() {
-        Some(byte) if byte.is_ascii_alphabetic() || *byte == b'"' => parse_table(file)?,
+        Some(byte) if byte.is_ascii_alphabetic() || *byte == b'"' => parse_table(file, decimals)?,
         Some(_) => parse_json(file)?,
         None => Vec::new(),
     };
@@ -61,7 +69,7 @@ fn parse_json(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
 }
 
 /// Parses a table with a row for each line. Rows with the same reference are one order.
-fn parse_table(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+fn parse_table(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
     let separator = file.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
     let mut reader =
         csv::ReaderBuilder::new().delimiter(separator).trim(csv::Trim::All).from_reader(file);
@@ -82,7 +90,7 @@ fn parse_table(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
             row.get(place).filter(|text| !text.is_empty())
         };
         let line = row.position().map_or(0, csv::Position::line);
-        let order = order_of_row(cell).map_err(|what| format!("line {line}: {what}"))?;
+        let order = order_of_row(cell, decimals).map_err(|what| format!("line {line}: {what}"))?;
         let first = order.reference.clone().and_then(|text| match by_reference.entry(text) {
             Entry::Occupied(known) => Some(*known.get()),
             Entry::Vacant(new) => {
@@ -122,7 +130,10 @@ fn differences(
 }
 
 /// An order with one line. `cell` returns the text in a column, unless it is empty.
-fn order_of_row<'a>(cell: impl Fn(&str) -> Option<&'a str>) -> Result<NewBatchOrderBody, String> {
+fn order_of_row<'a>(
+    cell: impl Fn(&str) -> Option<&'a str>,
+    decimals: u8,
+) -> Result<NewBatchOrderBody, String> {
     let item = match (cell("item"), cell("sku")) {
         (Some(item), None) => item.parse()?,
         (None, Some(sku)) => ItemName::Sku(sku.to_owned()),
@@ -132,7 +143,13 @@ fn order_of_row<'a>(cell: impl Fn(&str) -> Option<&'a str>) -> Result<NewBatchOr
     let quantity =
         quantity.parse().map_err(|_| format!("the quantity {quantity:?} is not a whole number"))?;
     let mut order = NewBatchOrderBody::default();
-    order.lines.push(item.into_line(quantity));
+    // With three decimals, `1,250` could have two values.
+    let commas = usize::from(decimals < 3);
+    let price =
+        cell("unit_price").map(|text| amount::parse(&text.replacen(',', ".", commas), decimals));
+    let mut line = item.into_line(quantity);
+    line.unit_price_cents = price.transpose().map_err(|remedy| format!("unit_price: {remedy}"))?;
+    order.lines.push(line);
     order.customer = cell("customer").map(str::to_owned);
     order.reference = cell("reference").map(str::to_owned);
     order.channel = cell("channel").map(str::to_owned);
@@ -156,9 +173,9 @@ mod tests {
     #[test]
     fn orders_are_parsed_from_lines_or_array() {
         let line = r#"{"lines":[{"item":5,"quantity":1}],"idempotency_key":"k"}"#;
-        let lines = parse(format!("{line}\n\n{line}\n").as_bytes()).expect("two lines");
+        let lines = parse(format!("{line}\n\n{line}\n").as_bytes(), 2).expect("two lines");
         for text in [format!(" [{line},\n{line}]"), format!("\u{feff}{line}\r\n{line}")] {
-            assert_eq!(parse(text.as_bytes()).expect("two orders"), lines, "{text}");
+            assert_eq!(parse(text.as_bytes(), 2).expect("two orders"), lines, "{text}");
         }
         assert_eq!((lines.len(), lines[0].idempotency_key.as_deref()), (2, Some("k")));
         for (text, place) in [
@@ -177,8 +194,24 @@ mod tests {
             (" \n".to_owned(), "no orders"),
             ("[]".to_owned(), "no orders"),
         ] {
-            let error = parse(text.as_bytes()).expect_err(&text);
+            let error = parse(text.as_bytes(), 2).expect_err(&text);
             assert!(error.contains(place), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn unit_price_has_decimals_of_store() {
+        for (text, decimals, expected) in [
+            ("9.5", 2, Ok(Some(950))),
+            ("9,50", 2, Ok(Some(950))),
+            ("950", 0, Ok(Some(950))),
+            ("", 2, Ok(None)),
+            ("1,250", 2, Err(())),
+            ("1,250", 3, Err(())),
+        ] {
+            let table = format!("item;Unit_Price\n5;{text}").into_bytes();
+            let price = parse(&table, decimals).map(|orders| orders[0].lines[0].unit_price_cents);
+            assert_eq!((has_amounts(&table), price.map_err(drop)), (true, expected), "{text}");
         }
     }
 
@@ -186,7 +219,7 @@ mod tests {
     fn rows_with_one_reference_are_one_order() {
         let table = "\u{feff}Item;sku;quantity;customer;reference\r\n\
                      5;;2;ada;web-1\r\nsku:RR-1;;;;\r\n;0042;3;;web-1\r\n6;;;;\r\n";
-        let orders = parse(table.as_bytes()).expect("a table");
+        let orders = parse(table.as_bytes(), 2).expect("a table");
         let lines = [json!({"item": 5, "quantity": 2}), json!({"sku": "0042", "quantity": 3})];
         let expected = json!([
             {"lines": lines, "customer": "ada", "reference": "web-1"},

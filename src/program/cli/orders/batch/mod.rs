@@ -29,15 +29,16 @@ const PART_BYTES_MAX: usize = 256 * 1024 - 32;
 pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, CommandError> {
     let shown = args.orders.display().to_string();
     let bytes = files::read(&args.orders, file::FILE_BYTES_MAX, "split it")?;
-    let mut orders =
-        file::parse(&bytes).map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
+    let write = PendingWrite::new(&args.writing)?;
+    let decimals = amounts::decimals_if(file::has_amounts(&bytes), &write.client).await?;
+    let mut orders = file::parse(&bytes, decimals)
+        .map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
     for order in &mut orders {
         order.already_sold |= args.report.already_sold;
         order.handed_over |= args.report.handed_over;
         order.unique_reference |= args.report.unique_reference;
         order.channel = order.channel.take().or_else(|| args.sales.channel.clone());
     }
-    let write = PendingWrite::new(&args.writing)?;
     let parts =
         if args.atomic { vec![NewOrderBatchBody::new(true, orders)] } else { split(orders) };
     let reply = match &parts[..] {
@@ -50,9 +51,14 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
     if args.writing.reading.json {
         return Ok(CommandOutput::json(&reply, exit));
     }
+    let problems = reply.results.iter().filter_map(|one| one.problem.as_ref());
+    let booked = problems.filter(|problem| problem.code == "reference_taken").count();
     let note = (placed < total).then(|| match args.atomic {
         true => {
             "No new order was placed, because an atomic batch places all orders or none.".to_owned()
+        }
+        false if booked > 0 => {
+            format!("{placed} of {total} orders were placed, and {booked} were booked before.")
         }
         false => format!("{placed} of {total} orders were placed."),
     });
