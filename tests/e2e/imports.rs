@@ -201,3 +201,33 @@ async fn wrong_prices_are_restored_while_orders_arrive() {
     assert!((100..150).all(|id| found[&id].0.price_cents == id), "{found:?}");
     assert_eq!(found[&100].0.stock, Some(1_000_000 - sold));
 }
+
+/// `script` gives the command a terminal.
+#[tokio::test]
+async fn delivery_is_imported_only_after_consent() {
+    let cluster = Cluster::start(Spec::three()).await;
+    let (url, file) = (cluster.facade(""), tempfile::NamedTempFile::new().unwrap());
+    let (store, path) = (Client::new(&url).unwrap(), file.path().to_str().unwrap());
+    let write = |price: u64| {
+        std::fs::write(path, format!("ID,Name,Category,Price,Qty\n100,Vase,A,{price},12\n"))
+            .unwrap()
+    };
+    write(10);
+    pygmy_ok(&["import", path, "--url", &url]).await;
+    for (answer, rest, price, expected) in
+        [("", "", 4, 1000), ("y", "", 4, 400), ("", "--yes", 5, 500), ("", "</dev/null", 6, 600)]
+    {
+        write(price);
+        let import = format!("'{}' import {path} --url {url} {rest}", env!("CARGO_BIN_EXE_pygmy"));
+        let line = format!("echo {answer} | script -qec \"{import}\" /dev/null");
+        let output = std::process::Command::new("sh").args(["-c", &line]).output().unwrap();
+        if output.status.code() == Some(127) {
+            return pygmy_harness::skipped::report(
+                "delivery_is_imported_only_after_consent",
+                "script is missing",
+            );
+        }
+        assert_eq!(store.item(100).await.unwrap().price_cents, expected, "{output:?}");
+        assert_eq!(output.status.success(), expected == price * 100, "{output:?}");
+    }
+}
