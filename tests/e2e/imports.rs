@@ -202,7 +202,7 @@ async fn wrong_prices_are_restored_while_orders_arrive() {
     assert_eq!(found[&100].0.stock, Some(1_000_000 - sold));
 }
 
-/// `script` gives the command a terminal.
+/// `script` gives the command a terminal, and `set -m` a job of its own, as a prompt does.
 #[tokio::test]
 async fn delivery_is_imported_only_after_consent() {
     let cluster = Cluster::start(Spec::three()).await;
@@ -214,12 +214,19 @@ async fn delivery_is_imported_only_after_consent() {
     };
     write(10);
     pygmy_ok(&["import", path, "--url", &url]).await;
-    for (answer, rest, price, expected) in
-        [("", "", 4, 1000), ("y", "", 4, 400), ("", "--yes", 5, 500), ("", "</dev/null", 6, 600)]
-    {
+    for (before, answer, rest, price, expected) in [
+        ("set -m;", "", "", 4, 1000),
+        ("set -m;", "y", "", 4, 400),
+        ("set -m;", "", "--yes", 5, 500),
+        ("set -m;", "", "</dev/null", 6, 600),
+        ("", "", "", 7, 700),
+        ("exec", "", "", 8, 800),
+    ] {
         write(price);
         let import = format!("'{}' import {path} --url {url} {rest}", env!("CARGO_BIN_EXE_pygmy"));
-        let line = format!("echo {answer} | script -qec \"{import}\" /dev/null");
+        let line = format!(
+            "echo {answer} | SHELL=/bin/sh script -qec \"{before} {import}; exit\" /dev/null"
+        );
         let output = std::process::Command::new("sh").args(["-c", &line]).output().unwrap();
         if output.status.code() == Some(127) {
             return pygmy_harness::skipped::report(

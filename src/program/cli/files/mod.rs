@@ -19,6 +19,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use indicatif::{ProgressBar, ProgressStyle};
 use pygmy_http::serve::Limits;
+use rustix::process::{getpgrp, getpid, getsid};
 use tokio::sync::{Semaphore, mpsc};
 
 use self::import_report::{notes, question, summary, with_flags};
@@ -68,13 +69,16 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     Ok(CommandOutput { text: summary(&result), note: notes(&result), exit })
 }
 
-/// Whether a person runs the import, has not decided yet, and has a file that can be read twice.
+/// Whether a person has typed the import, has not decided yet, and has a file that can be read
+/// twice.
 fn can_ask(args: &Import) -> bool {
     let is_decided = args.yes || args.dry_run || args.stock == "set" || args.writing.key.is_some();
     let is_watched =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
-    // Unit tests share the terminal of their developer.
-    !cfg!(test) && is_watched && !is_decided && !args.writing.reading.json && args.file.is_file()
+    // Only a command that was typed at a prompt is a job of its own. One in a script belongs to the
+    // script's group, and one under `ssh -t` or `docker run -t` leads its session.
+    let is_typed = getpgrp() == getpid() && getsid(None).is_ok_and(|leader| leader != getpid());
+    is_typed && is_watched && !is_decided && !args.writing.reading.json && args.file.is_file()
 }
 
 async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError> {
