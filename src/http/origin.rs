@@ -132,6 +132,9 @@ impl Origins {
 
     /// The `Origin` of a request, if the configuration allows it.
     pub(crate) fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
+        if self.0.allowed.is_empty() {
+            return None;
+        }
         let origin = headers.get(ORIGIN)?;
         self.allows(origin.to_str().ok()?).then(|| origin.clone())
     }

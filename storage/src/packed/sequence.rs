@@ -135,10 +135,16 @@ impl<T: Clone> Sequence<T> {
 
     /// The rows of a chunk that are in memory.
     pub fn chunk(&self, number: u64) -> Chunk<T> {
+        let Chunk { first, rows } = self.borrowed_chunk(number);
+        Chunk { first, rows: rows.into_iter().cloned().collect() }
+    }
+
+    /// The same without copies, for encoding it.
+    pub(crate) fn borrowed_chunk(&self, number: u64) -> Chunk<&T> {
         let first = (number * CHUNK_ROWS).max(self.base);
         let count = usize::try_from(((number + 1) * CHUNK_ROWS).saturating_sub(first))
             .expect("at most a chunk's rows");
-        Chunk { first, rows: self.from(first).take(count).cloned().collect() }
+        Chunk { first, rows: self.from(first).take(count).collect() }
     }
 
     /// Evicts whole chunks below `packed` from memory, but leaves at least the `keep` newest rows.

@@ -186,7 +186,7 @@ impl BatchWriter<'_> {
             return Ok(());
         }
         for number in sequence.chunks_from(packed) {
-            self.chunk(&sequence.chunk(number), key(number))?;
+            self.chunk(&sequence.borrowed_chunk(number), key(number))?;
         }
         Ok(())
     }
