@@ -59,6 +59,9 @@ pub struct PastOrder {
     /// The shop's own label.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
+    /// Its sales channel; by default that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Metadata::is_empty")]
     // Without limits in the schema, because they refuse the order and not the request.

@@ -231,6 +231,7 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
     if let Some(label) = &given.label {
         validator.check_text(label, 1, LABEL_BYTES_MAX, "/label");
     }
+    validator.check_channel(given.channel.as_deref(), "");
     validator.check_metadata(&given.metadata, "/metadata");
     let count = given.lines.len();
     let limit = format_args!("must have 1 to {LINES_MAX} lines, not {count}");
@@ -259,7 +260,7 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
         given.metadata.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
     (order.number, order.exported_index) = (given.number, given.exported_index);
     (order.customer, order.reference, order.label) = (given.customer, given.reference, given.label);
-    order.is_credit_note = given.credit_note;
+    (order.is_credit_note, order.channel) = (given.credit_note, given.channel);
     order.expected_total_cents = given.credit_note.then_some(0).or(given.expected_total_cents);
     order
 }

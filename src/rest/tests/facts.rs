@@ -95,6 +95,20 @@ async fn ledger_can_leave_out_sales() {
 }
 
 #[tokio::test]
+async fn imported_order_keeps_its_channel() {
+    let store = committing().await;
+    let lines = json!([{ "item": 1, "quantity": 2, "unit_price_cents": 100 }]);
+    let order =
+        json!({ "number": "1", "placed_at": minutes_ago(9), "channel": "ebay", "lines": lines });
+    ok(&store, post("/v1/orders/import", &json!({ "orders": [order] }))).await;
+    ok(&store, post("/v1/orders/1/refund", &json!({ "refund_cents": 5 }))).await;
+    let journal = store.get("/v1/journal?channel=ebay").await.json();
+    assert_eq!(table(&journal["rows"], "amount_cents"), ["200", "-5"]);
+    let feed = store.get("/v1/changes?after=0&channel=ebay").await.json();
+    assert_eq!(table(&feed["changes"], "event"), ["imported", "refunded"]);
+}
+
+#[tokio::test]
 async fn token_writes_below_level_without_actor() {
     let store = Store::start_at(Level::new(14)).await;
     let ada = token(&store, "ada", "order", None).await;

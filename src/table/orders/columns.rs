@@ -21,6 +21,7 @@ pub(super) enum Field {
     Customer,
     Reference,
     Label,
+    Channel,
     Metadata,
     Currency,
     CurrencyDecimals,
@@ -57,7 +58,7 @@ pub(super) enum Field {
 
 /// Each field in the order of [`Field`]: its name, and the folded names with that meaning alone.
 #[rustfmt::skip]
-pub(super) const FIELDS: [(Field, &str, &[&str]); 39] = [
+pub(super) const FIELDS: [(Field, &str, &[&str]); 40] = [
     (Field::Order, "order", &[
         "orderid", "ordernumber", "orderno", "invoice", "invoiceno", "invoicenumber", "invoiceid",
         "bestellnummer", "auftragsnummer", "rechnungsnummer",
@@ -71,6 +72,7 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 39] = [
     (Field::Customer, "customer", &["customerid", "customeremail", "kunde", "kundennummer"]),
     (Field::Reference, "reference", &[]),
     (Field::Label, "label", &[]),
+    (Field::Channel, "channel", &[]),
     (Field::Metadata, "metadata", &[]),
     (Field::Currency, "currency", &["wahrung"]),
     (Field::CurrencyDecimals, "currency_decimals", &[]),
@@ -113,7 +115,7 @@ const UNCLEAR: [(&[&str], &[&str]); 7] = [
     (&["discount", "rabatt"], &["discount_rate", "discount_percent", "line_discount", "discount"]),
     (&["tax", "vat", "mwst"], &["tax", "line_tax"]),
     (&["item", "itemid", "product", "productid", "artikel"], &["sku", "item", "title"]),
-    (&["index"], &[]),
+    (&["index", "channel"], &[]),
 ];
 
 /// Words that make a name that of an amount, which must not be left out unasked.

@@ -27,7 +27,7 @@ pub(super) fn order(shown: OrderDetails) -> PastOrder {
     (order.number, order.exported_index) = (shown.id.to_string(), Some(shown.index));
     (order.placed_at, order.expected_total_cents) = (shown.placed_at, Some(shown.total_cents));
     (order.customer, order.reference) = (shown.customer, shown.reference);
-    (order.label, order.metadata) = (shown.label, shown.metadata);
+    (order.label, order.metadata, order.channel) = (shown.label, shown.metadata, shown.channel);
     (order.currency, order.currency_decimals) = (shown.currency, shown.currency_decimals);
     (order.discount_cents, order.shipping_cents) = (shown.discount_cents, shown.shipping_cents);
     (order.tax_cents, order.tax_included) = (shown.tax_cents, shown.tax_included);

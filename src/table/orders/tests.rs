@@ -528,6 +528,7 @@ fn export_with_sources_needs_no_map() {
     );
     let order = orders(&file, "").remove(0);
     assert!(order["placed_at"] == at && order["credit_note"] == true, "{order}");
+    assert_eq!(order["channel"], "town");
 }
 
 #[test]
@@ -536,4 +537,12 @@ fn promotion_without_amounts_needs_no_answer() {
     assert_eq!(orders(&file, "").len(), 1);
     let asked = refusal(&format!("{file}2,2025-01-31,A,1,3,0.50\n"), "");
     assert!(asked.contains("Promotion discount=line_discount"), "{asked}");
+}
+
+/// Other programs write names such as `Point of Sale` there, which would refuse the order.
+#[test]
+fn foreign_channel_needs_a_map() {
+    let file = "Order,Date,SKU,Qty,Unit price,Channel\n1,2025-01-31,A,1,10,web";
+    assert_eq!(orders(file, "")[0].get("channel"), None);
+    assert_eq!(orders(file, "Channel=channel")[0]["channel"], "web");
 }

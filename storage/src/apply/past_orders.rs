@@ -42,7 +42,7 @@ pub(super) fn import(state: &mut State, orders: &[PastOrder], known: &[Known]) -
     let stamp = Stamp { index: state.index(), at_ms: state.log_time_ms() };
     let (planned, outcome) = plan_import(state, stamp, orders, known);
     for Planned { order, amendment, cancellation } in planned {
-        state.push_change(ChangeKind::Order, order.id, Event::Imported);
+        state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), Event::Imported);
         if amendment != (Amendment { order: order.id, ..Amendment::default() }) {
             state.amend(amendment);
         }
@@ -227,6 +227,8 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         });
         orders::charge(state, &lines, charged.collect(), charge)
     });
+    let mut source = state.source().clone();
+    source.channel = past.channel.as_deref().map(Arc::from).or(source.channel);
     let order = Order {
         id,
         charged: charged.transpose()?,
@@ -243,7 +245,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         backordered: None,
         imported: None,
         is_recorded: false,
-        source: state.source().clone(),
+        source,
         credit: None,
         leaves_at_booking: false,
     };

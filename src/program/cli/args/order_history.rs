@@ -27,6 +27,9 @@ pub(in crate::cli) struct ImportOrders {
     /// counts from 1 each day
     #[arg(long)]
     pub(in crate::cli) numbers_repeat: bool,
+    /// Sales channel of the orders that have none [default: that of the token]
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) channel: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }

@@ -62,6 +62,10 @@ pub struct PastOrder {
     /// Whether it is from a log entry in the [draft] form, whose effect must stay as it was.
     #[serde(skip, default = "draft::is_current::<9>")]
     pub(crate) is_draft: bool,
+    /// Its sales channel; `None` for that of the token.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub channel: Option<String>,
 }
 
 /// Writes the orders of a command in the form in which they were read.

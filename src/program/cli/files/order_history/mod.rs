@@ -49,11 +49,12 @@ pub(in crate::cli) async fn import(args: ImportOrders) -> Result<CommandOutput, 
     };
     let options = options(&args, money, numbers)?;
     let (path, decimals) = (args.file.clone(), options.currency_decimals);
+    let channel = args.channel.clone();
     let read = spawn_blocking(move || {
         let shown = path.display();
         let cannot_read = |error| CommandError::usage(format!("cannot read {shown}: {error}"));
         let (file, length) = files::open(&path).map_err(cannot_read)?;
-        read(file, length, options)
+        read(file, length, options, channel.as_deref())
     });
     let (mut report, mut orders) = read.await.map_err(|error| no(error.to_string()))??;
     report.dry_run = args.dry_run;
@@ -142,6 +143,7 @@ fn read(
     file: impl Read,
     length: Option<u64>,
     options: OrderOptions,
+    channel: Option<&str>,
 ) -> Result<(Report, Sorted), CommandError> {
     let (mut report, mut rows, mut written) = (Report::default(), Sorter::new(), Ok(()));
     let bar = progress(length, "reading", "{bytes}/{total_bytes}");
@@ -158,8 +160,8 @@ fn read(
     })?;
     let rows = written.and_then(|()| rows.finish()).map_err(cannot_sort)?;
     let bar = progress(Some(report.rows), "sorting", "{human_pos}/{human_len} rows");
-    let orders =
-        build_orders(bar.wrap_iter(rows), &mut builder, &mut report).map_err(cannot_sort)?;
+    let orders = build_orders(bar.wrap_iter(rows), &mut builder, channel, &mut report)
+        .map_err(cannot_sort)?;
     bar.finish_and_clear();
     let columns = builder.columns().into_iter();
     report.columns = columns.map(|(name, field)| Column { name, field }).collect();
@@ -176,6 +178,7 @@ fn split_key(key: &[u8]) -> (&[u8], u64) {
 fn build_orders(
     records: impl Iterator<Item = io::Result<Record>>,
     builder: &mut OrderBuilder,
+    channel: Option<&str>,
     report: &mut Report,
 ) -> io::Result<Sorted> {
     let (mut orders, mut records) = (Sorter::new(), records.peekable());
@@ -203,7 +206,8 @@ fn build_orders(
         for (line, built) in built {
             report.orders += 1;
             match built {
-                Ok(order) => {
+                Ok(mut order) => {
+                    order.channel = order.channel.or_else(|| channel.map(str::to_owned));
                     let at_ms = order.placed_at.parse().map_or(0, Timestamp::as_millisecond);
                     let key = [at_ms.to_be_bytes(), line.to_be_bytes()].concat();
                     orders.push((key, serde_json::to_vec(&order)?))?;
