@@ -68,6 +68,7 @@ const STEPS = [
   sheets.itemIsReceivedWhileItSells,
   sheets.deliveryFileIsBookedOnce,
   sheets.scannedCountKeepsSales,
+  sheets.bookingEmptiesDraftOfLeftPage,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -77,6 +77,18 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
     save();
   }
 
+  /** Another tab, or a new visit of this page, may have added or changed lines. These stay. */
+  function removeBooked(booked) {
+    if (signal.aborted) load();
+    const identity = ({ id, at, quantity }) => `${id} ${at} ${quantity}`;
+    const gone = new Set(booked.map(identity));
+    const left = lines().filter((line) => !gone.has(identity(line)));
+    show(left.length ? { ...valuesOf(details), lines: left } : {});
+    save();
+    // The browser tells only the other tabs.
+    if (signal.aborted) dispatchEvent(new StorageEvent("storage", { key }));
+  }
+
   // Two tabs would otherwise overwrite each other's scans.
   function onstorage(event) {
     if (event.key !== key) return;
@@ -85,5 +97,5 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
   }
   addEventListener("storage", onstorage, { signal });
   load();
-  return { details, list, lines, add, clear };
+  return { details, list, lines, add, clear, removeBooked };
 }

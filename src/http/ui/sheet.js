@@ -207,12 +207,12 @@ export function page({ id, signal }) {
     inputs.inert = true;
     status.focus();
     show("plain", "Booking…");
-    const [own, { reference }] = [edits, valuesOf(draft.details)];
+    const [lines, { reference }] = [draft.lines(), valuesOf(draft.details)];
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
-      // Another tab, or a new visit of this page, may have added lines meanwhile.
+      if (!file) draft.removeBooked(lines);
+      else if (!signal.aborted) clear();
       if (signal.aborted) notify("good", `“${reference}” is booked.`);
-      else if (own === edits) clear();
       show("good", `“${reference}” is booked.`, describe(reports, kind));
     } catch (problem) {
       const advice = " Items may be booked already. With the same reference, none is booked twice.";

@@ -19,6 +19,7 @@ import {
   see,
   settle,
   stat,
+  until,
 } from "../browser.mjs";
 
 const AT_TILL = { already_sold: true, handed_over: true };
@@ -29,6 +30,36 @@ const onHand = async (item) => (await api("GET", `/v1/items/${item}`)).on_hand;
 async function preview(window, expected = "This is a preview") {
   await press(window, /^Preview/);
   await settle(window, expected);
+}
+
+/** Opens the page without the notices of earlier steps, and scans each code once. */
+async function begin(path, Reference, ...codes) {
+  await open(page, path);
+  await page.reload();
+  await hideTimeouts(page);
+  await fill(page, { Reference });
+  for (const code of codes) {
+    await scan(page, code);
+    await see(page, ".sheet", code);
+  }
+}
+
+async function book() {
+  await press(page, /^Book/);
+  await settle(page, "” is booked");
+}
+
+/** Delays the requests to this address until the returned function is called. */
+async function hold(address) {
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await page.route(address, async (route) => {
+    await released;
+    let response;
+    await until(address, async () => (response = await route.fetch()).ok());
+    await route.fulfill({ response });
+  });
+  return release;
 }
 
 export async function itemIsReceivedWhileItSells() {
@@ -102,4 +133,24 @@ export async function scannedCountKeepsSales() {
   await see(phone, ".note", `Waiting for stock as a result: Order ${id}`);
   assert.deepEqual([await onHand(163), await onHand(164)], [96, 90]);
   assert.equal(await phone.evaluate(() => localStorage.length), 0);
+}
+
+export async function bookingEmptiesDraftOfLeftPage() {
+  await begin("/receive", "note-3", "TEA-300");
+  await preview(page);
+  const release = await hold("**/v1/deliveries?*");
+  await press(page, /^Book/);
+  await open(page, "/count");
+  await see(page, "h1", "Count");
+  await open(page, "/receive");
+  await see(page, "h1", "Receive");
+  await scan(page, "TEA-301");
+  await see(page, ".sheet", "TEA-301");
+  release();
+  await see(page, ".notice", "“note-3” is booked");
+  await fill(page, { Reference: "note-4" });
+  await preview(page);
+  await press(page, /^Book/);
+  await settle(page, "“note-4” is booked");
+  assert.deepEqual([await onHand(400), await onHand(401)], [101, 101]);
 }
