@@ -69,6 +69,7 @@ const STEPS = [
   sheets.deliveryFileIsBookedOnce,
   sheets.scannedCountKeepsSales,
   sheets.bookingEmptiesDraftOfLeftPage,
+  sheets.unknownBookingSurvivesReload,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -77,6 +77,12 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
     save();
   }
 
+  /** After a lost reply and a reload, only this mark tells that the lines may be booked. */
+  function markSent(reference) {
+    for (const { line } of rows()) line.sentAs ??= reference;
+    save();
+  }
+
   /** Another tab, or a new visit of this page, may have added or changed lines. These stay. */
   function removeBooked(booked) {
     if (signal.aborted) load();
@@ -97,5 +103,5 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
   }
   addEventListener("storage", onstorage, { signal });
   load();
-  return { details, list, lines, add, clear, removeBooked };
+  return { details, list, lines, add, clear, markSent, removeBooked };
 }

@@ -103,11 +103,21 @@ export function page({ id, signal }) {
     patch(outcome, details, buttons && h("div.row.end", buttons));
   }
 
+  /** Says what is booked so far, with those of the `warnings` that apply. */
+  function showDraft(prefix, warnings, details, action) {
+    const sentAs = !file && draft.lines().find((line) => line.sentAs)?.sentAs;
+    const state = sentAs
+      ? `Lines were sent as “${sentAs}”, and may be booked. Another reference books them again.`
+      : "Nothing is booked yet.";
+    const tone = sentAs || warnings.some(Boolean) ? "warn" : "plain";
+    show(tone, [prefix, state, warnings], details, action);
+  }
+
   function invalidate() {
     edits++;
     [typed.hidden, dropped.hidden] = [Boolean(file), !file && hasInput()];
     fileName.hidden = !file;
-    show("plain", "Nothing is booked yet.", null, hasInput() ? ["Preview", check] : []);
+    showDraft("", [], null, hasInput() ? ["Preview", check] : []);
   }
 
   function clear() {
@@ -167,11 +177,8 @@ export function page({ id, signal }) {
       ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
         "so that the sales since then are kept.";
     const start = () => draft.details.reportValidity() && book(requests(false), []);
-    const message = ["This is a preview. Nothing is booked yet.", warning];
-    show(warning ? "warn" : "plain", message, details, [
-      `Book ${count(due.length, "item")}`,
-      start,
-    ]);
+    const action = [`Book ${count(due.length, "item")}`, start];
+    showDraft("This is a preview. ", [warning], details, action);
   }
 
   function refuse(problem, suffix) {
@@ -206,8 +213,9 @@ export function page({ id, signal }) {
   async function book(sends, reports) {
     inputs.inert = true;
     status.focus();
-    show("plain", "Booking…");
     const [lines, { reference }] = [draft.lines(), valuesOf(draft.details)];
+    if (!file) draft.markSent(reference);
+    show("plain", "Booking…");
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
       if (!file) draft.removeBooked(lines);

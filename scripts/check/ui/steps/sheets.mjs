@@ -154,3 +154,18 @@ export async function bookingEmptiesDraftOfLeftPage() {
   await settle(page, "“note-4” is booked");
   assert.deepEqual([await onHand(400), await onHand(401)], [101, 101]);
 }
+
+export async function unknownBookingSurvivesReload() {
+  await begin("/receive", "note-5", "TEA-302");
+  await preview(page);
+  await loseReplies(page, "**/v1/deliveries?*");
+  await press(page, /^Book/);
+  await see(page, ".note", "none is booked twice");
+  await page.unrouteAll();
+  await begin("/receive", "note-6");
+  await see(page, ".note.warn", "sent as “note-5”");
+  await preview(page);
+  await see(page, ".note.warn", "sent as “note-5”");
+  await press(page, "Remove");
+  await see(page, ".note", "Nothing is booked yet");
+}
