@@ -70,6 +70,7 @@ const STEPS = [
   sheets.scannedCountKeepsSales,
   sheets.bookingEmptiesDraftOfLeftPage,
   sheets.unknownBookingSurvivesReload,
+  sheets.countedDeliveryIsNotAddedAgain,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -152,7 +152,9 @@ export function page({ id, signal }) {
   function requests(dry_run) {
     const values = valuesOf(draft.details);
     const reference = values.reference.trim() || undefined;
-    const timeOf = (own) => stamp(values.happened_at || (kind.isCount && own));
+    // A count since the scans has seen the delivery. One time keeps the delivery in one request.
+    const arrivedAt = !file && Math.max(...draft.lines().map(({ at }) => at));
+    const timeOf = (own) => stamp(values.happened_at || (kind.isCount ? own : arrivedAt));
     if (file) {
       const parameters = { dry_run, reference, happened_at: timeOf(fileTime), map: columns.map() };
       return [prepareFile(kind.path, file, parameters)];

@@ -169,3 +169,11 @@ export async function unknownBookingSurvivesReload() {
   await press(page, "Remove");
   await see(page, ".note", "Nothing is booked yet");
 }
+
+export async function countedDeliveryIsNotAddedAgain() {
+  await begin("/receive", "note-7", "TEA-303");
+  await api("POST", "/v1/counts", { reference: "aisle-1", lines: [{ item: 403, quantity: 101 }] });
+  await preview(page);
+  await book();
+  assert.equal(await onHand(403), 101);
+}
