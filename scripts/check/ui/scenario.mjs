@@ -71,6 +71,7 @@ const STEPS = [
   sheets.bookingEmptiesDraftOfLeftPage,
   sheets.unknownBookingSurvivesReload,
   sheets.countedDeliveryIsNotAddedAgain,
+  sheets.bookingWaitsForSlowScan,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -14,6 +14,19 @@ const openDialog = () => document.querySelector("dialog[open]");
 let handle = openItem;
 /** Codes are handled one after the other, because a scanner is faster than the store. */
 let queue = Promise.resolve();
+let queued = 0;
+
+/** Runs `task` after the codes that were entered before it. */
+export function inTurn(task) {
+  queued++;
+  const result = queue.then(task).finally(() => queued--);
+  queue = result.catch(() => {});
+  return result;
+}
+
+addEventListener("beforeunload", (event) => {
+  if (queued) event.preventDefault();
+});
 
 /** Gives scanned items to `handler` until the page is left. It throws the reason to ignore one. */
 export function takeScans(signal, handler) {
@@ -50,5 +63,5 @@ watchKeys((code, typed) => {
     if (handler !== handle || openDialog()) throw new Error("The page has changed meanwhile.");
     handler(item);
   }
-  queue = queue.then(lookUp).catch(({ message }) => ignore(code, typed, message));
+  inTurn(lookUp).catch(({ message }) => ignore(code, typed, message));
 });

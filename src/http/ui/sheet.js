@@ -7,7 +7,7 @@ import { columnChooser, dropZone } from "./file-choice.js";
 import { count, time } from "./format.js";
 import { poll } from "./live.js";
 import { reword } from "./refusal.js";
-import { takeScans } from "./scanner.js";
+import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
 import { describe } from "./sheet-report.js";
@@ -53,18 +53,16 @@ function countingRule(page) {
 
 /** The form for an item that is typed. */
 function entryForm(add, signal) {
-  async function onsubmit(event) {
+  function onsubmit(event) {
     event.preventDefault();
     const { code, quantity } = valuesOf(form);
     form.reset();
     form.elements.code.focus();
-    try {
+    inTurn(async () => {
       const [item] = await findExactly(code.trim(), signal);
       if (!item) throw new Error("No item has this SKU or number.");
       add(item, Number(quantity));
-    } catch ({ message }) {
-      notify("bad", `${quantity} × “${code}” is not added. ${message}`);
-    }
+    }).catch(({ message }) => notify("bad", `${quantity} × “${code}” is not added. ${message}`));
   }
   const form = h(
     "form.filters.bottom",
@@ -178,7 +176,6 @@ export function page({ id, signal }) {
       !valuesOf(draft.details).happened_at &&
       ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
         "so that the sales since then are kept.";
-    const start = () => draft.details.reportValidity() && book(requests(false), []);
     const action = [`Book ${count(due.length, "item")}`, start];
     showDraft("This is a preview. ", [warning], details, action);
   }
@@ -209,6 +206,19 @@ export function page({ id, signal }) {
     } catch (problem) {
       if (own === edits) refuse(problem);
     }
+  }
+
+  /** A scan that is still being looked up is missing from the preview, which is then repeated. */
+  function start() {
+    if (!draft.details.reportValidity()) return;
+    const own = edits;
+    status.focus();
+    show("plain", "Waiting for the last scans…");
+    inTurn(() => {
+      if (signal.aborted) notify("bad", "Nothing was booked, because the page was left.");
+      else if (own === edits) book(requests(false), []);
+      else if (hasInput()) check();
+    });
   }
 
   /** Continues after the requests that have their `reports`. */

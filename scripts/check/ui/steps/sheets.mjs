@@ -177,3 +177,17 @@ export async function countedDeliveryIsNotAddedAgain() {
   await book();
   assert.equal(await onHand(403), 101);
 }
+
+export async function bookingWaitsForSlowScan() {
+  await begin("/count", "aisle-2", "TEA-304");
+  await preview(page);
+  const release = await hold("**/v1/items?*");
+  await scan(page, "TEA-304");
+  const leave = () => dispatchEvent(new Event("beforeunload", { cancelable: true }));
+  const leavesUnasked = await page.evaluate(leave);
+  await press(page, /^Book/);
+  release();
+  await settle(page, "This is a preview");
+  await book();
+  assert.deepEqual([await onHand(404), leavesUnasked], [2, false]);
+}
