@@ -72,6 +72,7 @@ const STEPS = [
   sheets.unknownBookingSurvivesReload,
   sheets.countedDeliveryIsNotAddedAgain,
   sheets.bookingWaitsForSlowScan,
+  sheets.correctedFileKeepsItsTime,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -121,7 +121,7 @@ export function page({ id, signal }) {
   function clear() {
     // A file's booking must not drop the lines that another tab has scanned meanwhile.
     const keepsLines = file && draft.lines().length > 0;
-    file = null;
+    file = fileTime = null;
     columns.reset();
     if (keepsLines) invalidate();
     else draft.clear();
@@ -140,7 +140,8 @@ export function page({ id, signal }) {
   function choose(chosen) {
     if (!chosen || inputs.inert) return;
     if (dropped.hidden) return notify("bad", "Book or discard the lines before you add a file.");
-    [file, fileTime] = [chosen, null];
+    // A corrected file keeps `fileTime`, or it would undo the sales since the first preview.
+    file = chosen;
     patch(fileName, file.name);
     columns.reset();
     check();

@@ -191,3 +191,16 @@ export async function bookingWaitsForSlowScan() {
   await book();
   assert.deepEqual([await onHand(404), leavesUnasked], [2, false]);
 }
+
+export async function correctedFileKeepsItsTime() {
+  await begin("/count", "aisle-3");
+  await drop(page, "count.csv", Buffer.from("SKU,Counted\nTEA-305,99\nTEE-306,100\n"));
+  await settle(page, '"TEE-306" in row 3');
+  await sell(405, 2, AT_TILL);
+  // The time of a file has whole seconds.
+  await page.waitForTimeout(2000);
+  await drop(page, "count.csv", Buffer.from("SKU,Counted\nTEA-305,99\nTEA-306,100\n"));
+  await settle(page, "This is a preview");
+  await book();
+  assert.equal(await onHand(405), 97);
+}
