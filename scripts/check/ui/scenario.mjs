@@ -73,6 +73,7 @@ const STEPS = [
   sheets.countedDeliveryIsNotAddedAgain,
   sheets.bookingWaitsForSlowScan,
   sheets.correctedFileKeepsItsTime,
+  sheets.saleBetweenScansIsNamed,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

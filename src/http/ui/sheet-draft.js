@@ -63,10 +63,11 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
   }
 
   /** The item was read just now. Its line keeps the time of the first scan. */
-  function add({ id, title, sku, updated_at }, quantity) {
+  function add({ id, title, sku, stock, updated_at }, quantity) {
     // The store's clock has whole seconds, which could put the scan before the item's last sale.
     const at = Math.max(storeTime(), Date.parse(updated_at) + 1);
-    const row = rows().find(({ line }) => line.id === id) ?? rowOf({ id, title, sku, at });
+    const row = rows().find(({ line }) => line.id === id) ?? rowOf({ id, title, sku, stock, at });
+    row.line.moved = stock - row.line.stock;
     inputOf(row).value = Number(inputOf(row).value) + quantity;
     if (row !== list.firstChild) list.prepend(row);
     save();

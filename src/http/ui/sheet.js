@@ -4,7 +4,7 @@ import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./
 import { units } from "./dialog.js";
 import { button, card, field, h, heading, patch, valuesOf } from "./dom.js";
 import { columnChooser, dropZone } from "./file-choice.js";
-import { count, time } from "./format.js";
+import { count, signed, time } from "./format.js";
 import { poll } from "./live.js";
 import { reword } from "./refusal.js";
 import { inTurn, takeScans } from "./scanner.js";
@@ -49,6 +49,17 @@ function countingRule(page) {
     patch(rule, ` ${verb} sold units that are still on the shelf.`);
   });
   return rule;
+}
+
+/** Only the clerk can know whether units have left a place before or after it was counted. */
+function movedWarning(lines) {
+  const name = ({ sku, title, moved }) => `${sku ?? title} (${signed(moved)})`;
+  const names = lines.filter((line) => line.moved).map(name);
+  return (
+    names.length > 0 &&
+    ` The stock has changed between the scans of ${names.join(", ")}. If that happened at a ` +
+      "place that you had not counted yet, remove the line and count the item again."
+  );
 }
 
 /** The form for an item that is typed. */
@@ -177,8 +188,9 @@ export function page({ id, signal }) {
       !valuesOf(draft.details).happened_at &&
       ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
         "so that the sales since then are kept.";
+    const moved = kind.isCount && !file && movedWarning(draft.lines());
     const action = [`Book ${count(due.length, "item")}`, start];
-    showDraft("This is a preview. ", [warning], details, action);
+    showDraft("This is a preview. ", [warning, moved], details, action);
   }
 
   function refuse(problem, suffix) {

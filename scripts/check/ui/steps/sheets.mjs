@@ -204,3 +204,13 @@ export async function correctedFileKeepsItsTime() {
   await book();
   assert.equal(await onHand(405), 97);
 }
+
+export async function saleBetweenScansIsNamed() {
+  await begin("/count", "aisle-4", "TEA-307", "TEA-308");
+  for (const item of [407, 408]) await sell(item, 1, AT_TILL);
+  await scan(page, "TEA-307");
+  await see(page, ".sheet > :first-child", "TEA-307");
+  await preview(page);
+  await see(page, ".note.warn", "between the scans of TEA-307 (-1).");
+  await book();
+}
