@@ -74,6 +74,7 @@ const STEPS = [
   sheets.bookingWaitsForSlowScan,
   sheets.correctedFileKeepsItsTime,
   sheets.saleBetweenScansIsNamed,
+  sheets.ignoredScansShareOneNote,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

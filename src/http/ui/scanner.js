@@ -36,7 +36,12 @@ export function takeScans(signal, handler) {
 
 /** The note offers the code to its field: it may be a tracking number, or very fast typing. */
 function ignore(code, typed, reason) {
-  const text = `The scan “${code}” is ignored. ${reason}`;
+  // A note for each unit of a carton would cover the page.
+  const key = `${code} ${reason}`;
+  const earlier = [...document.querySelectorAll(".notice")].find((note) => note.key === key);
+  const times = (earlier?.times ?? 0) + 1;
+  earlier?.remove();
+  const text = `The scan “${code}” is ignored${earlier ? ` ${times} times` : ""}. ${reason}`;
   const accept = () => {
     note.remove();
     typed.field.focus();
@@ -50,6 +55,7 @@ function ignore(code, typed, reason) {
   // A dialog covers the notices.
   const place = openDialog()?.querySelector(".scans");
   const note = place ? h("p.note.warn.row", text, offer) : notify("bad", text, offer);
+  Object.assign(note, { key, times });
   place?.replaceChildren(note);
   note.scrollIntoView({ block: "nearest" });
 }

@@ -214,3 +214,10 @@ export async function saleBetweenScansIsNamed() {
   await see(page, ".note.warn", "between the scans of TEA-307 (-1).");
   await book();
 }
+
+export async function ignoredScansShareOneNote() {
+  await begin("/receive", "note-8");
+  for (let unit = 0; unit < 3; unit++) await scan(page, "TEE-1");
+  await see(page, ".notice:only-child", "“TEE-1” is ignored 3 times");
+  await press(page, "Dismiss");
+}
