@@ -75,6 +75,7 @@ const STEPS = [
   sheets.correctedFileKeepsItsTime,
   sheets.saleBetweenScansIsNamed,
   sheets.ignoredScansShareOneNote,
+  sheets.timeOfCountHasSeconds,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

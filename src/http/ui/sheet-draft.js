@@ -17,6 +17,7 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
     field(referenceLabel, "reference", { required: true, pattern: ".*\\S.*" }),
     field(`${timeLabel} (optional)`, "happened_at", {
       type: "datetime-local",
+      step: 1,
       max: "9998-12-31T00:00",
     }),
   );

@@ -27,6 +27,11 @@ const sell = (item, quantity, kind) =>
   api("POST", "/v1/orders", { lines: [{ item, quantity }], ...kind });
 const onHand = async (item) => (await api("GET", `/v1/items/${item}`)).on_hand;
 
+/** A value for “Counted at” of about an hour ago. */
+const earlier = (seconds = "") =>
+  new Date(Date.now() - 3_600_000).toISOString().slice(0, 16) + seconds;
+const lastRow = async (item) => (await api("GET", `/v1/items/${item}/ledger`)).rows[0];
+
 async function preview(window, expected = "This is a preview") {
   await press(window, /^Preview/);
   await settle(window, expected);
@@ -220,4 +225,13 @@ export async function ignoredScansShareOneNote() {
   for (let unit = 0; unit < 3; unit++) await scan(page, "TEE-1");
   await see(page, ".notice:only-child", "“TEE-1” is ignored 3 times");
   await press(page, "Dismiss");
+}
+
+export async function timeOfCountHasSeconds() {
+  await begin("/count", "aisle-5", "TEA-310");
+  const at = earlier(":37");
+  await fill(page, { "Counted at": at });
+  await preview(page);
+  await book();
+  assert.equal(Date.parse((await lastRow(410)).happened_at), Date.parse(`${at}Z`));
 }
