@@ -76,6 +76,7 @@ const STEPS = [
   sheets.saleBetweenScansIsNamed,
   sheets.ignoredScansShareOneNote,
   sheets.timeOfCountHasSeconds,
+  sheets.secondTabLeavesDetailsOfFile,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

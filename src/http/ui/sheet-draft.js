@@ -10,6 +10,9 @@ export const UNITS = { min: 0, max: 1e9 };
 /** Returns the forms `details` and `list`. `onchange` is called after each change of them. */
 export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchange, signal) {
   const key = `pygmy-draft:${path}`;
+  /** The details that were entered without lines. They return when another tab's lines are gone. */
+  let ownDetails = {};
+  let isDetached = false;
   const form = (selector, ...fields) =>
     h(selector, { oninput: save, onsubmit: () => false }, fields);
   const details = form(
@@ -47,13 +50,15 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
 
   function load() {
     try {
-      show(JSON.parse(localStorage.getItem(key)) ?? {});
+      show(JSON.parse(localStorage.getItem(key)) ?? ownDetails);
     } catch {
       show({});
     }
   }
 
   function save() {
+    if (isDetached) return onchange();
+    ownDetails = list.children.length ? {} : valuesOf(details);
     try {
       if (!list.children.length) localStorage.removeItem(key);
       else localStorage.setItem(key, JSON.stringify({ ...valuesOf(details), lines: lines() }));
@@ -74,8 +79,15 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
     save();
   }
 
+  /** Until `clear`, the details belong to a file, which other tabs do not have. */
+  const detach = () => (isDetached = true);
+
+  /** After a file, the lines that another tab has scanned meanwhile stay. */
   function clear() {
-    show({});
+    ownDetails = {};
+    if (isDetached) load();
+    else show({});
+    isDetached = false;
     save();
   }
 
@@ -99,11 +111,11 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
 
   // Two tabs would otherwise overwrite each other's scans.
   function onstorage(event) {
-    if (event.key !== key) return;
+    if (event.key !== key || isDetached) return;
     load();
     onchange();
   }
   addEventListener("storage", onstorage, { signal });
   load();
-  return { details, list, lines, add, clear, markSent, removeBooked };
+  return { details, list, lines, add, detach, clear, markSent, removeBooked };
 }

@@ -130,12 +130,9 @@ export function page({ id, signal }) {
   }
 
   function clear() {
-    // A file's booking must not drop the lines that another tab has scanned meanwhile.
-    const keepsLines = file && draft.lines().length > 0;
     file = fileTime = null;
     columns.reset();
-    if (keepsLines) invalidate();
-    else draft.clear();
+    draft.clear();
   }
 
   function discard() {
@@ -153,6 +150,7 @@ export function page({ id, signal }) {
     if (dropped.hidden) return notify("bad", "Book or discard the lines before you add a file.");
     // A corrected file keeps `fileTime`, or it would undo the sales since the first preview.
     file = chosen;
+    draft.detach();
     patch(fileName, file.name);
     columns.reset();
     check();

@@ -235,3 +235,37 @@ export async function timeOfCountHasSeconds() {
   await book();
   assert.equal(Date.parse((await lastRow(410)).happened_at), Date.parse(`${at}Z`));
 }
+
+export async function secondTabLeavesDetailsOfFile() {
+  await begin("/count", "aisle-6");
+  const at = earlier();
+  await fill(page, { "Counted at": at });
+  const opened = page.waitForEvent("popup");
+  await page.evaluate(() => void window.open(location.href));
+  const tab = await opened;
+  async function addInTab() {
+    await fill(tab, { Reference: "aisle-7", "SKU or item": "TEA-312" });
+    await press(tab, "Add");
+    await see(tab, ".sheet", "TEA-312");
+  }
+  // The other tab counts before the file is dropped, and again afterwards.
+  await addInTab();
+  await see(page, ".sheet", "TEA-312");
+  await press(tab, "Remove");
+  await page.locator(".drop").waitFor();
+  await drop(page, "count.csv", Buffer.from("SKU,Counted\nTEA-311,90\n"));
+  await settle(page, "This is a preview");
+  await addInTab();
+  assert.equal(await page.getByLabel("Reference").inputValue(), "aisle-6");
+  await fill(page, { Reference: "aisle-6b" });
+  await preview(page);
+  await book();
+  const { reference, happened_at } = await lastRow(411);
+  assert.deepEqual([reference, Date.parse(happened_at)], ["aisle-6b", Date.parse(`${at}Z`)]);
+  for (const one of [page, tab]) {
+    assert.equal(await one.getByLabel("Reference").inputValue(), "aisle-7");
+    assert.equal(await one.getByLabel("Counted at").inputValue(), "");
+  }
+  await tab.close();
+  await press(page, "Remove");
+}
