@@ -77,6 +77,8 @@ const STEPS = [
   sheets.ignoredScansShareOneNote,
   sheets.timeOfCountHasSeconds,
   sheets.secondTabLeavesDetailsOfFile,
+  sheets.skippedPalletIsNamed,
+  sheets.otherQuantityIsExplained,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -7,6 +7,11 @@ import { money } from "./format.js";
 const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
 const CENTS = /(\d+) cents/g;
 const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
+/** The advice for a delivery note that is booked with another quantity. */
+const FOR_COMMAND_LINE = /A further delivery .* pygmy stock .*/;
+
+export const furtherPallet = (reference) =>
+  `A further pallet needs its own reference, such as “${reference.trim()}/2”.`;
 
 /** An input has the name of its field in the API, and that of an amount is without `_cents`. */
 function inputOf(pointer, form, lines) {
@@ -37,5 +42,9 @@ export function reword(problem, form, lines = []) {
   }
 
   const named = (problem.errors ?? []).map(describe).filter(Boolean);
-  return named.join(" ") || plain(problem.message.replace(FOR_PROGRAMS, ""));
+  const forClerk = () =>
+    `${furtherPallet(form.elements.reference.value)} If the first number was a mistake, leave ` +
+    "this item out, and use “Count” on its page.";
+  const message = problem.message.replace(FOR_COMMAND_LINE, forClerk).replace(FOR_PROGRAMS, "");
+  return named.join(" ") || plain(message);
 }

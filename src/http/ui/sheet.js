@@ -6,7 +6,7 @@ import { button, card, field, h, heading, patch, valuesOf } from "./dom.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { poll } from "./live.js";
-import { reword } from "./refusal.js";
+import { furtherPallet, reword } from "./refusal.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
@@ -15,6 +15,7 @@ import { can } from "./token.js";
 import { notify } from "./write.js";
 
 const POLL_MS = 60_000;
+const NAMED_MAX = 5;
 const KINDS = {
   receive: {
     path: "/v1/deliveries",
@@ -60,6 +61,19 @@ function movedWarning(lines) {
     ` The stock has changed between the scans of ${names.join(", ")}. If that happened at a ` +
       "place that you had not counted yet, remove the line and count the item again."
   );
+}
+
+/** The store cannot tell a repeated delivery from a further pallet with the same quantity. */
+function skippedWarning({ isCount }, reports, reference) {
+  const lines = reports.flatMap((one) => one.lines);
+  const skipped = lines.filter((line) => line.status === "already_booked");
+  if (isCount || !skipped.length) return null;
+  const names = skipped.slice(0, NAMED_MAX).map(({ sku, title }) => sku ?? title);
+  const more = skipped.length > NAMED_MAX && ` and ${skipped.length - NAMED_MAX} more`;
+  return [
+    h("strong", " Not added, because booked already: ", names.join(", "), more, ". "),
+    furtherPallet(reference),
+  ];
 }
 
 /** The form for an item that is typed. */
@@ -179,7 +193,10 @@ export function page({ id, signal }) {
       .flatMap((one) => one.lines)
       .filter((one) => one.status !== "already_booked");
     const details = describe(reports, kind);
-    if (!due.length) return show("warn", "Nothing is left to book.", details, ["Preview", check]);
+    const skipped = skippedWarning(kind, reports, valuesOf(draft.details).reference);
+    if (!due.length) {
+      return show("warn", ["Nothing is left to book.", skipped], details, ["Preview", check]);
+    }
     const warning =
       file &&
       kind.isCount &&
@@ -188,7 +205,7 @@ export function page({ id, signal }) {
         "so that the sales since then are kept.";
     const moved = kind.isCount && !file && movedWarning(draft.lines());
     const action = [`Book ${count(due.length, "item")}`, start];
-    showDraft("This is a preview. ", [warning, moved], details, action);
+    showDraft("This is a preview. ", [warning, moved, skipped], details, action);
   }
 
   function refuse(problem, suffix) {
@@ -243,11 +260,14 @@ export function page({ id, signal }) {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
       if (!file) draft.removeBooked(lines);
       else if (!signal.aborted) clear();
-      if (signal.aborted) notify("good", `“${reference}” is booked.`);
-      show("good", `“${reference}” is booked.`, describe(reports, kind));
+      const skipped = skippedWarning(kind, reports, reference);
+      const [tone, message] = [skipped ? "warn" : "good", [`“${reference}” is booked.`, skipped]];
+      if (signal.aborted) notify(tone, message);
+      else show(tone, message, describe(reports, kind));
     } catch (problem) {
       const advice = " Items may be booked already. With the same reference, none is booked twice.";
-      if (signal.aborted) notify("bad", `“${reference}”: ${problem.message}${advice}`);
+      const reason = reword(problem, draft.details);
+      if (signal.aborted) notify("bad", `“${reference}”: ${reason}${advice}`);
       if (problem.status < 500 && !problem.retryable) refuse(problem, reports.length > 0 && advice);
       else show("warn", problem.message + advice, null, ["Book again", () => book(sends, reports)]);
     }

@@ -49,7 +49,9 @@ async function deliveryForm({ id }) {
     request: ({ delta, reference }) =>
       prepare("POST", `${path}/stock`, { ...fact, delta: +delta, reference: reference.trim() }),
     explain: ({ code }) =>
-      code === "reference_taken" && "This delivery note is booked already for this item.",
+      code === "reference_taken" &&
+      "This delivery note is booked already for this item. " +
+        "A further pallet needs its own reference.",
     done: onHand,
   };
 }

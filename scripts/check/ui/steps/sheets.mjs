@@ -25,6 +25,8 @@ import {
 const AT_TILL = { already_sold: true, handed_over: true };
 const sell = (item, quantity, kind) =>
   api("POST", "/v1/orders", { lines: [{ item, quantity }], ...kind });
+const deliver = (reference, item, quantity) =>
+  api("POST", "/v1/deliveries", { reference, lines: [{ item, quantity }] });
 const onHand = async (item) => (await api("GET", `/v1/items/${item}`)).on_hand;
 
 /** A value for “Counted at” of about an hour ago. */
@@ -268,4 +270,24 @@ export async function secondTabLeavesDetailsOfFile() {
   }
   await tab.close();
   await press(page, "Remove");
+}
+
+export async function skippedPalletIsNamed() {
+  await deliver("DN-1", 413, 1);
+  await begin("/receive", "DN-1", "TEA-313", "TEA-314");
+  await preview(page);
+  await see(page, ".note.warn", /preview.*booked already: TEA-313\. .*“DN-1\/2”/);
+  await book();
+  await see(page, ".note.warn", /is booked.*booked already: TEA-313\./);
+}
+
+export async function otherQuantityIsExplained() {
+  await deliver("DN-2", 415, 24);
+  await begin("/receive", "DN-2", "TEA-315");
+  await preview(page, "such as “DN-2/2”");
+  assert.doesNotMatch(await page.textContent(".note.bad"), /pygmy|--/);
+  await fill(page, { Reference: "DN-2/2" });
+  await preview(page);
+  await book();
+  assert.equal(await onHand(415), 125);
 }
