@@ -79,6 +79,7 @@ const STEPS = [
   sheets.secondTabLeavesDetailsOfFile,
   sheets.skippedPalletIsNamed,
   sheets.otherQuantityIsExplained,
+  sheets.refusedLinesAreNotMarkedAsSent,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -91,10 +91,18 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
     save();
   }
 
-  /** After a lost reply and a reload, only this mark tells that the lines may be booked. */
+  /**
+   * After a lost reply and a reload, only this mark tells that the lines may be booked. Returns a
+   * function that removes the new marks.
+   */
   function markSent(reference) {
-    for (const { line } of rows()) line.sentAs ??= reference;
-    save();
+    const unmarked = rows().filter(({ line }) => !line.sentAs);
+    function mark(sentAs) {
+      for (const { line } of unmarked) line.sentAs = sentAs;
+      save();
+    }
+    mark(reference);
+    return () => signal.aborted || mark(undefined);
   }
 
   /** Another tab, or a new visit of this page, may have added or changed lines. These stay. */

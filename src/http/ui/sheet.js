@@ -254,7 +254,7 @@ export function page({ id, signal }) {
     inputs.inert = true;
     status.focus();
     const [lines, { reference }] = [draft.lines(), valuesOf(draft.details)];
-    if (!file) draft.markSent(reference);
+    const unmark = !file && draft.markSent(reference);
     show("plain", "Booking…");
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
@@ -265,6 +265,7 @@ export function page({ id, signal }) {
       if (signal.aborted) notify(tone, message);
       else show(tone, message, describe(reports, kind));
     } catch (problem) {
+      if (unmark && !reports.length && problem.outcome === "not_applied") unmark();
       const advice = " Items may be booked already. With the same reference, none is booked twice.";
       const reason = reword(problem, draft.details);
       if (signal.aborted) notify("bad", `“${reference}”: ${reason}${advice}`);

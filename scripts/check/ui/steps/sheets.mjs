@@ -291,3 +291,14 @@ export async function otherQuantityIsExplained() {
   await book();
   assert.equal(await onHand(415), 125);
 }
+
+export async function refusedLinesAreNotMarkedAsSent() {
+  await begin("/receive", "DN-3", "TEA-316");
+  await preview(page);
+  await deliver("DN-3", 416, 24);
+  await press(page, /^Book/);
+  await settle(page, "Nothing was changed");
+  await fill(page, { Reference: "DN-3/2" });
+  await see(page, ".note", "Nothing is booked yet");
+  await press(page, "Remove");
+}
