@@ -80,6 +80,7 @@ const STEPS = [
   sheets.skippedPalletIsNamed,
   sheets.otherQuantityIsExplained,
   sheets.refusedLinesAreNotMarkedAsSent,
+  sheets.ledgerLeavesOutSales,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

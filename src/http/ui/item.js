@@ -3,7 +3,19 @@
 import { find, get, getMoney, list } from "./api.js";
 import { availability } from "./catalog.js";
 import { chart } from "./chart.js";
-import { button, card, facts, filters, h, heading, link, patch, stats, table } from "./dom.js";
+import {
+  button,
+  card,
+  checkbox,
+  facts,
+  filters,
+  h,
+  heading,
+  link,
+  patch,
+  stats,
+  table,
+} from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
 import { itemActions, newerFields } from "./item-actions.js";
 import { listing } from "./listing.js";
@@ -57,7 +69,9 @@ export function page(context) {
   const path = `/v1/items/${id}`;
   const source = sourceFilter(context.query);
   const movements = h("div.stack");
-  const form = filters(() => restart(source.values()), source.fields);
+  const noSales = checkbox("Without sales", "sales", context.query.get("sales") === "false");
+  const chosen = () => ({ ...source.values(), sales: noSales.control.checked ? "false" : "" });
+  const form = filters(() => restart(chosen()), source.fields, noSales);
   const ledgerCard = h("section.card", { hidden: true }, h("h2", "Ledger"), form, movements);
 
   const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
@@ -65,13 +79,13 @@ export function page(context) {
     ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
     const [ledger, history, currency, reservations, newer] = await Promise.all([
-      can("read") ? list(`${path}/ledger`, "rows", source.values(), wanted, signal) : { rows: [] },
+      can("read") ? list(`${path}/ledger`, "rows", chosen(), wanted, signal) : { rows: [] },
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
       newerFields(signal),
     ]);
-    const isWhole = can("read") && !Object.values(source.values()).some(Boolean);
+    const isWhole = can("read") && !Object.values(chosen()).some(Boolean);
     const rows = isWhole ? withBalance(item, ledger.rows) : ledger.rows;
     const amount = (cents) => money(cents, currency);
     const ifKnown = (cents) => (Number.isInteger(cents) ? amount(cents) : null);

@@ -1,6 +1,6 @@
 // The stock page: deliveries, counts, write-offs and prices.
 
-import { get, hasFacts, hasShipments, prepare } from "./api.js";
+import { get, hasFacts, hasShipments, list, prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
@@ -26,7 +26,8 @@ const MOVEMENTS_SHOWN = 3;
 
 /** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
 async function lastMovements(item) {
-  const { rows } = await get(`/v1/items/${item.id}/ledger`, { limit: MOVEMENTS_SHOWN });
+  const filter = (await hasFacts()) ? { sales: false } : {};
+  const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
   const movement = ({ at, delta, reason, reference }) =>
     h("li", `${signed(delta)} ${reason} `, h("span.muted", time(at)), h("p", reference));
   return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));

@@ -27,6 +27,8 @@ const sell = (item, quantity, kind) =>
   api("POST", "/v1/orders", { lines: [{ item, quantity }], ...kind });
 const deliver = (reference, item, quantity) =>
   api("POST", "/v1/deliveries", { reference, lines: [{ item, quantity }] });
+const writeOff = (item, units, reference) =>
+  api("POST", `/v1/items/${item}/stock`, { delta: -units, reason: "damaged", reference });
 const onHand = async (item) => (await api("GET", `/v1/items/${item}`)).on_hand;
 
 /** A value for “Counted at” of about an hour ago. */
@@ -49,6 +51,12 @@ async function begin(path, Reference, ...codes) {
     await scan(page, code);
     await see(page, ".sheet", code);
   }
+}
+
+async function openItem(id) {
+  await open(page, `/items/${id}`);
+  await page.reload();
+  await see(page, "h2", "Ledger");
 }
 
 async function book() {
@@ -301,4 +309,19 @@ export async function refusedLinesAreNotMarkedAsSent() {
   await fill(page, { Reference: "DN-3/2" });
   await see(page, ".note", "Nothing is booked yet");
   await press(page, "Remove");
+}
+
+export async function ledgerLeavesOutSales() {
+  await writeOff(417, 3, "dropped");
+  for (let sale = 0; sale < 3; sale++) await sell(417, 1, AT_TILL);
+  await openItem(417);
+  for (const name of ["Receive", "Write off"]) {
+    await see(await openForm(page, name), ".timeline", "-3 damaged");
+    await press(page, "Close");
+  }
+  await page.getByLabel("Without sales").check();
+  await see(page, "tbody tr:first-child", "dropped");
+  await page.reload();
+  await see(page, "tbody tr:first-child", "dropped");
+  assert.equal(await page.locator("th", { hasText: "committed" }).count(), 0);
 }
