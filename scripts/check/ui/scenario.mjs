@@ -81,6 +81,8 @@ const STEPS = [
   sheets.otherQuantityIsExplained,
   sheets.refusedLinesAreNotMarkedAsSent,
   sheets.ledgerLeavesOutSales,
+  sheets.itemIsWrittenOffOnceWhileItSells,
+  sheets.stockFormsSendVersionWithoutFacts,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -49,6 +49,8 @@ let cluster = null;
 let repliedAt;
 /** The server's time of its last reply, in whole seconds. The browser's clock may be wrong. */
 export const storeTime = () => repliedAt;
+/** The time of an item that was read just now. Whole seconds could be before its last sale. */
+export const readAt = (item) => Math.max(repliedAt, Date.parse(item.updated_at) + 1);
 
 const indexOf = (response) => Number(response.headers.get("Pygmy-Index"));
 const readJson = async (response) => parse(await response.text());
@@ -171,10 +173,11 @@ function attempts(send) {
   return () => attempt(true);
 }
 
-/** Deliveries and fields of the catalog need no version, because each sale makes a new one. */
+/** Each sale makes a new version, so movements, dated counts and catalog fields need none. */
 function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
-  if (kind === "items" && body?.reason === "received") return false;
+  const isMovement = ["received", "damaged"].includes(body?.reason);
+  if (kind === "items" && (isMovement || body?.happened_at)) return false;
   const isPatch = kind === "items" && method === "PATCH";
   return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
 }

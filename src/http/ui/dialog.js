@@ -75,7 +75,8 @@ export function ask(form) {
     // A further Enter must not confirm what the clerk has not read.
     result.tabIndex = -1;
     result.focus();
-    return `${conflict} ${form.advice ?? "Check above whether this is still needed."}`;
+    const advice = problem.advice ?? form.advice ?? "Check above whether this is still needed.";
+    return `${conflict} ${advice}`;
   }
 
   async function onsubmit(event) {

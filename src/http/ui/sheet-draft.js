@@ -1,6 +1,6 @@
 // The scanned and typed lines of a delivery or a count, which the browser keeps until it is booked.
 
-import { storeTime } from "./api.js";
+import { readAt } from "./api.js";
 import { units } from "./dialog.js";
 import { button, field, h, valuesOf } from "./dom.js";
 import { time } from "./format.js";
@@ -70,8 +70,7 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
 
   /** The item was read just now. Its line keeps the time of the first scan. */
   function add({ id, title, sku, stock, updated_at }, quantity) {
-    // The store's clock has whole seconds, which could put the scan before the item's last sale.
-    const at = Math.max(storeTime(), Date.parse(updated_at) + 1);
+    const at = readAt({ updated_at });
     const row = rows().find(({ line }) => line.id === id) ?? rowOf({ id, title, sku, stock, at });
     row.line.moved = stock - row.line.stock;
     inputOf(row).value = Number(inputOf(row).value) + quantity;

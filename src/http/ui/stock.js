@@ -1,6 +1,6 @@
 // The stock page: deliveries, counts, write-offs and prices.
 
-import { get, hasFacts, hasShipments, list, prepare } from "./api.js";
+import { Problem, get, hasFacts, hasShipments, list, prepare, readAt } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
@@ -20,7 +20,14 @@ function describeStock({ stock, reserved, committed = 0, available, backordered 
 }
 
 const referenceField = () => field("Reference (optional)", "reference");
-const onHand = ({ title, stock }) => `“${title}” has ${count(stock, "unit")} on hand.`;
+const onHand = ({ title, stock, backordered }) =>
+  `“${title}” has ${count(stock, "unit")} on hand.` +
+  (backordered ? ` Customers wait for ${number(backordered)}.` : "");
+/** The moment at which a form has read its item, or false if the store takes no times. */
+async function openedAt(item) {
+  const at = new Date(readAt(item)).toISOString();
+  return (await hasFacts()) && at;
+}
 
 const MOVEMENTS_SHOWN = 3;
 
@@ -57,32 +64,76 @@ async function deliveryForm({ id }) {
   };
 }
 
-const writeOffForm = async (item, change) => ({
-  action: "Write off",
-  subject: withSku(item),
-  hint: describeStock(item),
-  state: await lastMovements(item),
-  fields: [units("Damaged units", "delta", { value: null }), referenceField()],
-  request: ({ delta, reference }) =>
-    change("POST", "/stock", { delta: -delta, reason: "damaged", reference }),
-  explain: ({ code, available }) =>
-    code === "out_of_stock" &&
-    `“Damaged units” must be at most ${number(available)}. If more are missing, use “Count”.`,
-  done: onHand,
-});
+/** A write-off that was booked after this version of the item, if there is one. */
+async function writeOffSince({ id, version }, cursor) {
+  const page = await get(`/v1/items/${id}/ledger`, { sales: false, cursor });
+  const newer = page.rows.filter(({ index }) => index > version);
+  const hasMore = newer.length === page.rows.length && page.next_cursor;
+  const found = newer.find(({ reason }) => reason === "damaged");
+  return found ?? (hasMore && writeOffSince({ id, version }, page.next_cursor));
+}
+
+/** Takes the place of the version. A retry does not look again, or it would find its own row. */
+function unlessWrittenOff(item, send) {
+  const refuse = (fields) => Promise.reject(new Problem({ ...fields, outcome: "not_applied" }));
+  async function check() {
+    const row = await writeOffSince(item).catch(({ detail }) => refuse({ detail }));
+    if (!row) return;
+    const who = row.actor ?? "Someone";
+    const advice = `${who} has written off ${count(-row.delta, "unit")}. Is yours a further loss?`;
+    return refuse({ code: "version_mismatch", advice });
+  }
+  let checked;
+  return () => (checked ??= check()).then(send);
+}
+
+async function writeOffForm(item, change) {
+  const at = await openedAt(item);
+  function request({ delta, reference }) {
+    const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
+    if (!at) return change("POST", "/stock", body);
+    body.unique_reference = Boolean(body.reference);
+    // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
+    if (+delta <= item.stock) body.happened_at = at;
+    return unlessWrittenOff(item, prepare("POST", `/v1/items/${item.id}/stock`, body));
+  }
+  function explain({ code, available }) {
+    if (code === "reference_taken") return "This reference is written off already for this item.";
+    if (code !== "out_of_stock") return null;
+    const most = number(at ? item.stock : available);
+    return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;
+  }
+  return {
+    action: "Write off",
+    subject: withSku(item),
+    hint: describeStock(item),
+    state: await lastMovements(item),
+    fields: [units("Damaged units", "delta", { value: null }), referenceField()],
+    request,
+    explain,
+    done: onHand,
+  };
+}
 
 async function countForm(item, change) {
+  const at = await openedAt(item);
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
+  const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
+  function request({ set, reference }) {
+    const body = { set: Number(set), reason: "count", reference };
+    if (!at) return change("POST", "/stock", body);
+    return prepare("POST", `/v1/items/${item.id}/stock`, { ...body, happened_at: at });
+  }
   return {
     action: "Count",
     subject: withSku(item),
     hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
+    state: asOf && h("p.note.plain", asOf, " Later sales are subtracted from your number."),
     advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [counted, referenceField()],
-    request: ({ set, reference }) =>
-      change("POST", "/stock", { set: Number(set), reason: "count", reference }),
-    done: onHand,
+    request,
+    done: (stored) => [onHand(stored), asOf && ` ${asOf}`],
   };
 }
 

@@ -73,7 +73,9 @@ export async function stockFormsSendTheirVersion() {
   const path = "/v1/items/131";
   await open(page, "/items/131");
   const delivery = ["POST", "/stock", { delta: 10, reason: "received", reference: "note-9" }];
-  await collide(path, "Write off", { units: "3" }, delivery, /110 on hand.*\+10 received.*note-9/);
+  await api("POST", `${path}/stock`, delivery[2]);
+  const loss = ["POST", "/stock", { delta: -1, reason: "damaged" }];
+  await collide(path, "Write off", { units: "2" }, loss, /109 on hand.*note-9.*written off 1 unit/);
   await sendAgain("107 units on hand");
   const { id } = await api("POST", "/v1/reservations", { ...units(1, 131), ttl_seconds: 3600 });
   const held = `/v1/reservations/${id}`;

@@ -119,11 +119,8 @@ export async function countUndoesNoSale() {
   await scan(page, "96385074");
   await api("POST", "/v1/orders", { lines: [{ sku: "TEA-7", quantity: 5 }] });
   assert.equal(await page.textContent("dialog [role=alert]"), "");
-  await fill(page, { "Counted units": "100" });
-  await page.keyboard.press("Enter");
-  await settle(page, "It has 95 on hand, 0 committed, 95 available. Count it again");
-  assert.equal((await api("GET", "/v1/items/107")).stock, 95);
-  await fill(page, { "Counted units": "94" });
+  await see(page, "dialog", "The count is as of");
+  await fill(page, { "Counted units": "99" });
   await page.keyboard.press("Enter");
   await settle(page, "94 units on hand");
 }

@@ -325,3 +325,38 @@ export async function ledgerLeavesOutSales() {
   await see(page, "tbody tr:first-child", "dropped");
   assert.equal(await page.locator("th", { hasText: "committed" }).count(), 0);
 }
+
+export async function itemIsWrittenOffOnceWhileItSells() {
+  await openItem(418);
+  const dialog = await openForm(page, "Write off");
+  await fill(dialog, { units: "3" });
+  // No unit is left available.
+  await sell(418, 100);
+  await loseReplies(page, "**/stock");
+  await dialog.locator(".primary").dblclick();
+  await settle(page, "The outcome is unknown");
+  await page.unrouteAll();
+  await settle(page, "97 units on hand. Customers wait for 3.");
+  await hideTimeouts(page);
+  const values = { units: "1", Reference: "leak" };
+  await act(page, "Write off", values, "96 units on hand");
+  await act(page, "Write off", values, "is written off already");
+  await press(page, "Close");
+  assert.equal(await onHand(418), 96);
+}
+
+export async function stockFormsSendVersionWithoutFacts() {
+  await page.route("**/v1/cluster", (route) => route.fulfill({ json: { level: 14 } }));
+  await openItem(419);
+  await hideTimeouts(page);
+  for (const name of ["Write off", "Count"]) {
+    const dialog = await openForm(page, name);
+    await fill(dialog, { units: "3", Reference: "old" });
+    await sell(419, 1, AT_TILL);
+    const sent = page.waitForRequest("**/stock");
+    await press(dialog, name);
+    assert.doesNotMatch((await sent).postData(), /happened_at|unique_reference/);
+    await settle(page, "has changed since this form was opened");
+    await press(page, "Close");
+  }
+}
