@@ -83,6 +83,7 @@ const STEPS = [
   sheets.ledgerLeavesOutSales,
   sheets.itemIsWrittenOffOnceWhileItSells,
   sheets.stockFormsSendVersionWithoutFacts,
+  sheets.writeOffBeforeRetryIsNamed,
   forms.unclearRefundIsEntered,
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,

@@ -7,6 +7,7 @@ import { badge, button, field, h, heading, link, linkButton, table } from "./dom
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { createItem } from "./item-actions.js";
 import { can } from "./token.js";
+import { notify } from "./write.js";
 
 function describeStock({ stock, reserved, committed = 0, available, backordered }) {
   const parts = [
@@ -64,27 +65,36 @@ async function deliveryForm({ id }) {
   };
 }
 
-/** A write-off that was booked after this version of the item, if there is one. */
-async function writeOffSince({ id, version }, cursor) {
+/** The write-offs that were booked after this version of the item. */
+async function writeOffsSince({ id, version }, cursor) {
   const page = await get(`/v1/items/${id}/ledger`, { sales: false, cursor });
   const newer = page.rows.filter(({ index }) => index > version);
   const hasMore = newer.length === page.rows.length && page.next_cursor;
-  const found = newer.find(({ reason }) => reason === "damaged");
-  return found ?? (hasMore && writeOffSince({ id, version }, page.next_cursor));
+  const others = hasMore ? await writeOffsSince({ id, version }, page.next_cursor) : [];
+  return [...newer.filter(({ reason }) => reason === "damaged"), ...others];
 }
 
 /** Takes the place of the version. A retry does not look again, or it would find its own row. */
 function unlessWrittenOff(item, send) {
   const refuse = (fields) => Promise.reject(new Problem({ ...fields, outcome: "not_applied" }));
   async function check() {
-    const row = await writeOffSince(item).catch(({ detail }) => refuse({ detail }));
+    const [row] = await writeOffsSince(item).catch(({ detail }) => refuse({ detail }));
     if (!row) return;
     const who = row.actor ?? "Someone";
     const advice = `${who} has written off ${count(-row.delta, "unit")}. Is yours a further loss?`;
     return refuse({ code: "version_mismatch", advice });
   }
+  // A colleague can still come between the check and the write, above all before a retry.
+  function warn(rows) {
+    const text = `“${item.title}” has another new write-off. If it is the same loss, use “Count”.`;
+    if (rows.length > 1) notify("warn", text);
+  }
   let checked;
-  return () => (checked ??= check()).then(send);
+  return async () => {
+    const stored = await (checked ??= check()).then(send);
+    await writeOffsSince(item).then(warn, () => {});
+    return stored;
+  };
 }
 
 async function writeOffForm(item, change) {

@@ -360,3 +360,14 @@ export async function stockFormsSendVersionWithoutFacts() {
     await press(page, "Close");
   }
 }
+
+export async function writeOffBeforeRetryIsNamed() {
+  await openItem(422);
+  await page.route("**/stock", (route) => route.abort());
+  await act(page, "Write off", { units: "3" }, "The outcome is unknown");
+  await page.unrouteAll();
+  await writeOff(422, 3);
+  await hideTimeouts(page);
+  await settle(page, "94 units on hand");
+  await press(page.locator(".notice", { hasText: "another new write-off" }), "Dismiss");
+}
