@@ -2587,6 +2587,8 @@ export interface components {
         };
         /** @description An order from the time before the store. Its values have the limits and rules of a new order. */
         PastOrder: {
+            /** @description Its sales channel; by default that of the token. */
+            channel?: string | null;
             /** @description `true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds may have any amount. */
             credit_note?: boolean;
             /** @description An ISO 4217 code; by default the currency of the store, with its decimals. */
@@ -4514,6 +4516,8 @@ export interface operations {
     get_item_ledger: {
         parameters: {
             query?: {
+                /** @description `false`: leave out the rows of sales. */
+                sales?: boolean;
                 /** @description Only what the token with this name has written. */
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */

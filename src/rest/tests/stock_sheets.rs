@@ -47,7 +47,7 @@ async fn doubtful_file_changes_nothing() {
     let before = store.contents().await;
     for (path, text, code, why) in [
         (path, "SKU,Quantity\nS1,1\nS9,1\n", Code::NotFound, "\"S9\" in row 3"),
-        (path, "SKU,Quantity\nS1,1\nS2,4\n", Code::WrongState, "3 units of S2, not 4"),
+        (path, "SKU,Quantity\nS1,1\nS2,4\n", Code::WrongState, "a quantity of 3 for S2, not 4"),
         (path, "SKU,Left,Right\nS1,1,2\n", Code::Malformed, "map"),
         ("/v1/counts", "SKU,Counted\nS1,1\n", Code::Invalid, "reference"),
     ] {

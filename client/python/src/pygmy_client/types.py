@@ -1319,6 +1319,7 @@ class GetItemParametersQuery(TypedDict):
 
 
 class GetItemLedgerParametersQuery(TypedDict):
+    sales: NotRequired[bool]
     actor: NotRequired[str]
     channel: NotRequired[str]
     limit: NotRequired[int]
@@ -2117,6 +2118,8 @@ class OrderPage(TypedDict):
 class PastOrder(TypedDict):
     """An order from the time before the store. Its values have the limits and rules of a new order."""
 
+    channel: NotRequired[str | None]
+    """Its sales channel; by default that of the token."""
     credit_note: NotRequired[bool]
     """`true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds may have any amount."""
     currency: NotRequired[str | None]
