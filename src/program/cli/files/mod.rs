@@ -18,8 +18,8 @@ use std::{
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use indicatif::{ProgressBar, ProgressStyle};
+use nix::unistd::{getpgrp, getpid, getsid};
 use pygmy_http::serve::Limits;
-use rustix::process::{getpgrp, getpid, getsid};
 use tokio::sync::{Semaphore, mpsc};
 
 use self::import_report::{notes, question, summary, with_flags};
