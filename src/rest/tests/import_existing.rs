@@ -53,6 +53,24 @@ async fn listing_finds_item_by_number_then_sku() {
 }
 
 #[tokio::test]
+async fn shared_label_takes_no_other_listing() {
+    let rows = ["100000000006,Clock,BOX,9,99\n", "100000000003,Vase,BOX,2,5\n"];
+    for [first, second] in [rows, [rows[1], rows[0]]] {
+        let store = store_with("100000000003,BOX,Vase,A,500\n").await;
+        let file = format!("{EBAY}{first}{second}");
+        assert_eq!(counts(&store, "", &file).await, json!([1, 0, 0]));
+        assert!(store.send(import("", &file)).await.text().contains("SKU of another item: 1."));
+    }
+}
+
+#[tokio::test]
+async fn further_listing_of_item_adds_no_stock() {
+    let store = store_with("7,LAMP,Lamp,A,900\n100000000003,VASE,Vase,A,500\n").await;
+    let rows = "100000000001,Lamp,LAMP,4,9\n100000000002,Lamp,LAMP,4,9\n100000000009,Vase,VASE,2,5";
+    assert_eq!(counts(&store, "", &format!("{EBAY}{rows}")).await, json!([0, 0, 0]));
+}
+
+#[tokio::test]
 async fn listing_number_can_be_the_sku() {
     let store = store_with("7,100000000001,Vase,A,1000\n").await;
     let file = format!("{EBAY}100000000001,Vase,VASE,5,10\n");

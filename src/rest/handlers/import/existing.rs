@@ -9,9 +9,12 @@ use std::{
     mem,
 };
 
-use pygmy_storage::query::View;
+use pygmy_storage::{model::ItemId, query::View};
 use pygmy_table::ItemValues;
 
+/// From here on, an item does not have the number of another shop's product by chance. The numbers
+/// of a marketplace have twelve digits.
+pub(super) const DISTINCT_NUMBER_MIN: ItemId = 100_000_000_000;
 /// The most SKUs that are compared. They fill a set of 9 MiB.
 const SKUS_MAX: usize = 900_000;
 
@@ -21,6 +24,8 @@ pub(super) struct ExistingItems {
     hasher: RandomState,
     /// The hashes of the SKUs of the listings so far, because listings can share a SKU.
     skus: HashSet<u64>,
+    /// The listings that stay without a SKU, because another item has their label.
+    without_sku: u64,
 }
 
 impl ExistingItems {
@@ -31,10 +36,16 @@ impl ExistingItems {
         if inferred.id {
             let is_first = self.is_first(row.sku.as_deref());
             let has_sku = numbered.is_some_and(|item| item.sku.is_some());
-            if let (None, Some(owner), true) = (numbered, owner, is_first) {
+            // Listings can share a label, so the item of another one is meant only by a relisting.
+            let same = owner.filter(|item| {
+                item.id < DISTINCT_NUMBER_MIN
+                    || is_first && row.title.as_deref() == Some(&item.title)
+            });
+            if let (None, Some(owner)) = (numbered, same) {
                 row.id = Some(owner.id);
             } else if inferred.sku && (has_sku || owner.is_some() || !is_first) {
                 row.sku = None;
+                self.without_sku += u64::from(!has_sku);
             }
         }
         // In a table without keys, the title is the SKU.
@@ -51,6 +62,16 @@ impl ExistingItems {
             }
         }
         row
+    }
+
+    pub(super) fn note(&self) -> Option<String> {
+        (self.without_sku > 0).then(|| {
+            format!(
+                "Listings whose label is the SKU of another item: {}. Each is an item without a \
+                 SKU, and has a stock of its own.",
+                self.without_sku
+            )
+        })
     }
 
     fn is_first(&mut self, sku: Option<&str>) -> bool {

@@ -259,6 +259,7 @@ async fn run(
         && stock == ImportStock::OnlyNew;
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
+    report.notes.extend(progress.existing.note());
     let HeaderReport { source, columns, fields_without_column, .. } = file.header;
     report.notes.extend(needs_warning.then(|| DELIVERY_WARNING.to_owned()));
     if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {

@@ -30,7 +30,7 @@ use super::{
     EntryRows, Problems,
     changes::{Changes, Difference, differences, item_of},
     counts::Count,
-    existing::ExistingItems,
+    existing::{DISTINCT_NUMBER_MIN, ExistingItems},
     repeats::{Occurrence, Repeats},
 };
 use crate::{
@@ -45,9 +45,6 @@ use crate::{
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The most counts in flight. Each is a log entry, and sales wait behind them.
 const COUNTS_MAX: usize = 100;
-/// From here on, an item does not have the number of another shop's product by chance. The numbers
-/// of a marketplace have twelve digits.
-const DISTINCT_NUMBER_MIN: ItemId = 100_000_000_000;
 
 /// The result of the rows written so far.
 #[derive(Default)]
@@ -59,7 +56,7 @@ pub(super) struct Progress {
     pub(super) stock_kept: u64,
     pub(super) problems: Problems,
     pub(super) repeats: Repeats,
-    existing: ExistingItems,
+    pub(super) existing: ExistingItems,
     /// Only in a dry run.
     pub(super) changes: Changes,
     /// The log index of the last entry; 0 before the first.
