@@ -97,7 +97,9 @@ async fn preview_warns_of_supplier_prices() {
         ("SKU,Name,Price,Stock\nA,Vase,11,3\n", false),
         ("SKU,Price\nA,11\n", false),
     ] {
-        let notes = store.send(import("dry_run=true", file)).await.json()["notes"].to_string();
-        assert_eq!(notes.contains(pygmy_table::DELIVERY_WARNING), expected, "{file}");
+        for query in ["dry_run=true", "dry_run=true&stock=set"] {
+            let notes = store.send(import(query, file)).await.json()["notes"].to_string();
+            assert_eq!(notes.contains(pygmy_table::DELIVERY_WARNING), expected, "{query} {file}");
+        }
     }
 }

@@ -72,7 +72,7 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
 /// Whether a person has typed the import, has not decided yet, and has a file that can be read
 /// twice.
 fn can_ask(args: &Import) -> bool {
-    let is_decided = args.yes || args.dry_run || args.stock == "set" || args.writing.key.is_some();
+    let is_decided = args.yes || args.dry_run || args.writing.key.is_some();
     let is_watched =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
     // Only a command that was typed at a prompt is a job of its own. One in a script belongs to the
