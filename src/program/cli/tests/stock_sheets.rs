@@ -117,15 +117,3 @@ async fn count_saved_again_is_new() {
     let [first, repeated, next] = [0, 1, 2].map(|at| &seen[at].body["reference"]);
     assert!(first == repeated && first != next, "{first} {repeated} {next}");
 }
-
-#[tokio::test]
-async fn skipped_unnamed_count_fails_if_stock_differs() {
-    for (command, on_hand, exit) in
-        [("count", 3, Exit::Ok), ("count", 2, Exit::No), ("count --reference N", 2, Exit::Ok)]
-    {
-        let (mut report, mut line) = (StockReport::default(), StockReportLine::default());
-        (line.status, line.quantity, line.on_hand) = ("already_booked".to_owned(), 3, on_hand);
-        report.lines.push(line);
-        assert_eq!(run(command, FILE, vec![MockReply::json(200, report)]).await.0.exit, exit);
-    }
-}

@@ -61,18 +61,12 @@ async fn book(
         }
         error
     })?;
-    // An untouched file may stand for a new count, which must not pass for booked.
-    let is_skipped = of_saved_file.is_some()
-        && report::is_repeated(&whole)
-        && whole.lines.iter().any(|line| line.on_hand != line.quantity);
-    let exit = if is_skipped { Exit::No } else { Exit::Ok };
     let mut notes = report::file_notes(&file);
     notes.extend_from_slice(&whole.notes);
-    notes.extend(is_skipped.then(|| "The stock now differs from this file.".to_owned()));
     if args.reading.json {
         whole.columns = file.columns;
         whole.notes.extend(file.notes);
-        return Ok(CommandOutput::json(&whole, exit));
+        return Ok(CommandOutput::json(&whole, Exit::Ok));
     }
     let text = if report::is_repeated(&whole) {
         report::repeated(&reference.unwrap_or_default(), is_derived)
@@ -80,7 +74,7 @@ async fn book(
         notes.extend((is_count && given_time.is_none()).then(|| report::UNDATED.to_owned()));
         report::summary(&whole, purpose, reference.as_deref())
     };
-    Ok(CommandOutput { text, note: Some(notes.join("\n")), exit })
+    Ok(CommandOutput { text, note: Some(notes.join("\n")), exit: Exit::Ok })
 }
 
 async fn send(
