@@ -109,6 +109,28 @@ async fn imported_order_keeps_its_channel() {
 }
 
 #[tokio::test]
+async fn imports_of_two_channels_can_share_numbers() {
+    let store = committing().await;
+    let lines = json!([{ "item": 1, "quantity": 2, "unit_price_cents": 100 }]);
+    let refund = json!([{ "at": "2025-02-09T10:00:00Z", "refund_cents": 5 }]);
+    for (channel, numbers_repeat, refunds) in [
+        (Some("north"), false, json!([])),
+        (Some("typo"), false, json!([])),
+        (None, false, refund),
+        (Some("south"), true, json!([])),
+        (Some("south"), true, json!([])),
+    ] {
+        let mut order = json!({ "number": "1", "placed_at": "2025-02-02T10:00:00Z" });
+        (order["channel"], order["lines"], order["refunds"]) =
+            (json!(channel), lines.clone(), refunds);
+        let body = json!({ "orders": [order], "numbers_repeat": numbers_repeat });
+        ok(&store, post("/v1/orders/import", &body)).await;
+    }
+    let rows = table(&store.get("/v1/journal").await.json()["rows"], "amount_cents channel");
+    assert_eq!(rows, ["200 north", "200 south", "-5 north"]);
+}
+
+#[tokio::test]
 async fn token_writes_below_level_without_actor() {
     let store = Store::start_at(Level::new(14)).await;
     let ada = token(&store, "ada", "order", None).await;

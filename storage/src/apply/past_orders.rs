@@ -77,7 +77,8 @@ pub(crate) fn plan_import(
                 Missing::Nothing => Ok(None),
                 Missing::All => check_namesake(&whole.order, known).map(|()| Some(whole)),
                 Missing::Sale(sale) => plan_order(state, stamp, id, &sale).map(Some),
-                Missing::Refunds(note) => {
+                Missing::Refunds(mut note) => {
+                    note.channel.clone_from(&known.channel);
                     let note = plan_order(state, stamp, id, &note)?;
                     outcome.completed += 1;
                     Ok(Some(note))

@@ -298,7 +298,6 @@ fn credit_note(mut past: PastOrder, sale: Option<&BookedRow>) -> PastOrder {
         exported_index: past.exported_index,
         placed_ms: past.placed_ms,
         currency: past.currency,
-        channel: past.channel,
         refunds: past.refunds,
         is_credit_note: true,
         lines,

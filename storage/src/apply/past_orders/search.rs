@@ -56,6 +56,7 @@ pub(crate) fn find(
         None => Known {
             order: None,
             namesake: None,
+            channel: None,
             rows: (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new),
         },
     });
@@ -170,11 +171,22 @@ impl<'a> Matches<'a> {
         let key = (imported.key, imported.is_draft());
         for &position in self.positions.get(&key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
+            let channel = order.source.channel.as_deref();
+            // Channels keep orders apart only on request, because an import may be repeated with a
+            // corrected channel.
+            if wanted.numbers_repeat
+                && wanted.channel.as_deref().zip(channel).is_some_and(|(own, other)| own != other)
+            {
+                continue;
+            }
             if let Some(rows) = &mut found.rows {
                 // Orders come by ascending number, and a continued search offers some again.
                 if rows.last().is_none_or(|last| last.order < order.id) {
                     booked::add(rows, wanted, (order, imported), self.sees_customers);
                     offered.push(position);
+                    if rows.last().is_some_and(|last| last.order == order.id) {
+                        found.channel = channel.map(str::to_owned);
+                    }
                 }
                 continue;
             }

@@ -36,6 +36,9 @@ pub(crate) struct Known {
     /// An order that this store has booked itself, and that has its reference.
     #[serde(with = "Since::<15>")]
     pub(crate) namesake: Option<StoredOrder>,
+    /// The channel of the orders with these rows, which their further refunds get.
+    #[serde(with = "Since::<15>")]
+    pub(crate) channel: Option<String>,
 }
 
 /// The result of a search in the first rows of the orders. It holds in every later state.

@@ -78,6 +78,9 @@ pub(in crate::cli) async fn import(args: ImportOrders) -> Result<CommandOutput, 
         progress.inc(lines.len() as u64);
     }
     progress.finish_and_clear();
+    if args.channel.is_some() && report.existing > 0 {
+        report.notes.push("Orders that were imported before keep their channel.".to_owned());
+    }
     report.problems.sort_by_key(|problem| problem.place.line);
     let exit = if report.refused == 0 { Exit::Ok } else { Exit::No };
     if args.reading.json {

@@ -23,7 +23,7 @@ pub(super) struct Report {
     pub(super) rows: u64,
     pub(super) orders: u64,
     pub(super) created: u64,
-    existing: u64,
+    pub(super) existing: u64,
     pub(super) refused: u64,
     /// The dates of the first and the last order that was read.
     first_placed_at: Option<String>,
