@@ -31,7 +31,11 @@ const COLUMNS: [&str; 11] = [
 pub(super) fn has_amounts(file: &[u8]) -> bool {
     let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
     let header = text.split(|byte| b"\r\n{[".contains(byte)).next().unwrap_or_default();
-    String::from_utf8_lossy(header).to_lowercase().contains("unit_price")
+    column_name(&String::from_utf8_lossy(header)).contains("unit_price")
+}
+
+fn column_name(text: &str) -> String {
+    text.to_lowercase().replace(' ', "_")
 }
 
 pub(super) fn parse(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
@@ -74,8 +78,8 @@ fn parse_table(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, Stri
     let mut reader =
         csv::ReaderBuilder::new().delimiter(separator).trim(csv::Trim::All).from_reader(file);
     let header = reader.headers().map_err(|error| error.to_string())?;
-    let header: Vec<_> = header.iter().map(str::to_lowercase).collect();
-    for (place, name) in header.iter().enumerate() {
+    let header: Vec<_> = header.iter().map(column_name).collect();
+    for (place, name) in header.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
         if !COLUMNS.contains(&name.as_str()) || header[..place].contains(name) {
             let known = COLUMNS.join(", ");
             return Err(format!("the column {name:?} is unknown or repeated; use {known}"));
@@ -90,6 +94,13 @@ fn parse_table(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, Stri
             row.get(place).filter(|text| !text.is_empty())
         };
         let line = row.position().map_or(0, csv::Position::line);
+        // Spreadsheets save the rows and columns that were once in use.
+        if row.iter().all(str::is_empty) {
+            continue;
+        }
+        if header.iter().zip(&row).any(|(name, text)| name.is_empty() && !text.is_empty()) {
+            return Err(format!("line {line}: a value is in a column without a name"));
+        }
         let order = order_of_row(cell, decimals).map_err(|what| format!("line {line}: {what}"))?;
         let first = order.reference.clone().and_then(|text| match by_reference.entry(text) {
             Entry::Occupied(known) => Some(*known.get()),
@@ -213,6 +224,13 @@ mod tests {
             let price = parse(&table, decimals).map(|orders| orders[0].lines[0].unit_price_cents);
             assert_eq!((has_amounts(&table), price.map_err(drop)), (true, expected), "{text}");
         }
+    }
+
+    #[test]
+    fn empty_rows_and_columns_are_skipped() {
+        let plain = parse(b"item,unit_price\n5,2", 2).expect("a table");
+        assert_eq!(parse(b"Item,Unit Price,,\n5,2,,\n,,,\n", 2), Ok(plain));
+        assert!(parse(b"item,unit_price,\n5,2,50", 2).is_err());
     }
 
     #[test]
