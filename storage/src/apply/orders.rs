@@ -203,7 +203,9 @@ pub(super) fn plan(
     let counts = counts.check(state, buyer, refused)?;
     let is_in_stock = !merged.iter().any(|merged| merged.may_wait);
     let charged = charges.map(|_| merged.iter().map(|merged| merged.charged).collect());
-    let lines: Vec<OrderLine> = merged.into_iter().map(|merged| merged.sum).collect();
+    // `collect` would shrink the larger allocation, which costs more than a new one.
+    let mut lines = Vec::with_capacity(merged.len());
+    lines.extend(merged.into_iter().map(|merged| merged.sum));
     let charged = match (charges, charged) {
         (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges.order)?),
         _ => None,

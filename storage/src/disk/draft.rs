@@ -35,11 +35,10 @@ pub(crate) fn is_current<const LEVEL: u8>() -> bool {
 
 /// Decodes a record in the form of its level, or else in the draft of that form.
 pub(crate) fn read<T>(level: Level, decode: impl Fn() -> Result<T>) -> Result<T> {
-    let decoded = decode();
-    if decoded.is_err() && LEVELS.contains(&level.number()) {
-        return with(level.number(), decode).or(decoded);
+    if !LEVELS.contains(&level.number()) {
+        return decode();
     }
-    decoded
+    decode().or_else(|error| with(level.number(), decode).or(Err(error)))
 }
 
 /// Like [`Since`], for a field that the draft of its level lacks.

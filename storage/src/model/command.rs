@@ -107,9 +107,11 @@ impl Proposal {
             return Err(crate::Error::corrupt(what, "it is empty"));
         };
         let level = Level::LATEST.allow(version, what)?;
+        if version != 9 {
+            return codec::decode_form(level, body, what);
+        }
         let decoded: Result<Self> = codec::decode_form(level, body, what);
-        if version == 9
-            && let Ok(Self { command: Command::ImportOrders(orders), .. }) = &decoded
+        if let Ok(Self { command: Command::ImportOrders(orders), .. }) = &decoded
             && orders.first().is_some_and(PastOrder::may_be_draft)
         {
             return draft::with(9, || codec::decode_form(level, body, what)).or(decoded);
