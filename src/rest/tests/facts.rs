@@ -108,26 +108,55 @@ async fn imported_order_keeps_its_channel() {
     assert_eq!(table(&feed["changes"], "event"), ["imported", "refunded"]);
 }
 
+/// Imports the receipt 1 of a day, and returns the created and the refused orders.
+async fn import_receipt(
+    store: &Store,
+    (channel, time, is_refunded): (Option<&str>, &str, bool),
+    numbers_repeat: bool,
+) -> Value {
+    let refund = is_refunded.then(|| json!({ "at": "2025-02-09T10:00:00Z", "refund_cents": 5 }));
+    let order = json!({
+        "number": "1", "placed_at": format!("2025-02-02T{time}:00Z"), "channel": channel,
+        "lines": [{ "item": 1, "quantity": 1, "unit_price_cents": 100 }],
+        "refunds": refund.as_slice(),
+    });
+    let body = json!({ "orders": [order], "numbers_repeat": numbers_repeat });
+    let reply = ok(store, post("/v1/orders/import", &body)).await;
+    json!([reply["created"], reply["refused"]])
+}
+
 #[tokio::test]
 async fn imports_of_two_channels_can_share_numbers() {
-    let store = committing().await;
-    let lines = json!([{ "item": 1, "quantity": 2, "unit_price_cents": 100 }]);
-    let refund = json!([{ "at": "2025-02-09T10:00:00Z", "refund_cents": 5 }]);
-    for (channel, numbers_repeat, refunds) in [
-        (Some("north"), false, json!([])),
-        (Some("typo"), false, json!([])),
-        (None, false, refund),
-        (Some("south"), true, json!([])),
-        (Some("south"), true, json!([])),
-    ] {
-        let mut order = json!({ "number": "1", "placed_at": "2025-02-02T10:00:00Z" });
-        (order["channel"], order["lines"], order["refunds"]) =
-            (json!(channel), lines.clone(), refunds);
-        let body = json!({ "orders": [order], "numbers_repeat": numbers_repeat });
-        ok(&store, post("/v1/orders/import", &body)).await;
+    for channel_of_refund in [Some("north"), None] {
+        let store = committing().await;
+        for (receipt, numbers_repeat, expected) in [
+            ((Some("north"), "10:00", false), false, [1, 0]),
+            ((Some("typo"), "10:00", false), false, [0, 1]),
+            ((Some("typo"), "10:00", false), true, [0, 1]),
+            ((Some("south"), "12:15", false), false, [0, 1]),
+            ((Some("south"), "12:15", false), true, [1, 0]),
+            ((Some("south"), "12:15", false), false, [0, 0]),
+            ((channel_of_refund, "10:00", true), false, [1, 0]),
+            ((Some("north"), "10:00", true), true, [0, 0]),
+        ] {
+            let counts = import_receipt(&store, receipt, numbers_repeat).await;
+            assert_eq!(counts, json!(expected), "{receipt:?} {numbers_repeat}");
+        }
+        let rows = table(&store.get("/v1/journal").await.json()["rows"], "amount_cents channel");
+        assert_eq!(rows, ["100 north", "100 south", "-5 north"]);
     }
-    let rows = table(&store.get("/v1/journal").await.json()["rows"], "amount_cents channel");
-    assert_eq!(rows, ["200 north", "200 south", "-5 north"]);
+}
+
+#[tokio::test]
+async fn reported_receipt_blocks_no_other_channel() {
+    let store = Store::start().await;
+    ok(&store, post("/v1/orders", &of(1, json!({ "reference": "1", "channel": "town" })))).await;
+    for (channel, numbers_repeat, expected) in
+        [("town", true, [0, 1]), ("south", false, [0, 1]), ("south", true, [1, 0])]
+    {
+        let counts = import_receipt(&store, (Some(channel), "10:00", false), numbers_repeat).await;
+        assert_eq!(counts, json!(expected), "{channel} {numbers_repeat}");
+    }
 }
 
 #[tokio::test]

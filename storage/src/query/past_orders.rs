@@ -9,7 +9,7 @@ use super::View;
 use crate::{
     Result,
     apply::past_orders::{
-        Stamp, plan_import,
+        Stamp, booked, plan_import,
         search::{Review, find, unsearched_from},
     },
     disk::{
@@ -84,7 +84,10 @@ impl View {
         let has_own = |summary: &Summary| !summary.imported.is_some_and(|span| span.is_whole());
         let unsearched = (unsearched_from(orders, self.state.level()), &has_own as _);
         self.find_references(&wanted, unsearched, &mut |at, order| {
-            if order.imported.is_none() && order.is_credit_note() == orders[at].is_credit_note {
+            if order.imported.is_none()
+                && order.is_credit_note() == orders[at].is_credit_note
+                && !booked::only_shares_number(&orders[at], order)
+            {
                 found[at].namesake = Some(StoredOrder {
                     date_ms: order.source.time(order.placed_ms),
                     ..StoredOrder::of(order)

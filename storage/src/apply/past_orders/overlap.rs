@@ -5,16 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::booked::{discount_cents, is_full, is_undated};
+use super::booked::{MINUTE_MS, discount_cents, is_full, is_undated};
 use crate::model::{
-    BookedRow, Likeness, LogTimeMs, Money, Order, PastChange, PastLine, PastOrder, PastRefund,
-    PastRefusal, RefundAmounts, RowKind, SAME_ORDER_MS,
+    BookedRow, Likeness, LogTimeMs, Money, Order, OrderId, PastChange, PastLine, PastOrder,
+    PastRefund, PastRefusal, RefundAmounts, RowKind, SAME_ORDER_MS,
 };
 
 /// Begins the reference of a credit note that has further refunds of a stored sale.
 pub(crate) const REFERENCE_TO_SALE: &str = "order ";
 
-const MINUTE_MS: u64 = 60 * 1000;
 /// Time zones are multiples of this, and at most [`ZONE_MS_MAX`] from UTC.
 const ZONE_STEP_MS: u64 = 15 * MINUTE_MS;
 const ZONE_MS_MAX: u64 = 14 * 60 * MINUTE_MS;
@@ -48,8 +47,8 @@ pub(crate) enum Missing {
     All,
     /// The order without the refunds that the store has.
     Sale(PastOrder),
-    /// A credit note with the refunds that the store lacks.
-    Refunds(PastOrder),
+    /// A credit note with the refunds that the store lacks, and their stored sale.
+    Refunds(PastOrder, Option<OrderId>),
 }
 
 /// The offsets by which the sales of an import differ from their earlier import, because the file
@@ -134,7 +133,7 @@ pub(crate) fn missing(
     Ok(match is_sale_new {
         true => Missing::Sale(rest()),
         false if new.is_empty() => Missing::Nothing,
-        false => Missing::Refunds(credit_note(rest(), sale)),
+        false => Missing::Refunds(credit_note(rest(), sale), sale.map(|sale| sale.order)),
     })
 }
 

@@ -54,10 +54,8 @@ pub(crate) fn find(
     let known = orders.iter().map(|order| match searched(order, state.level()) {
         Some(found) => found.known.clone(),
         None => Known {
-            order: None,
-            namesake: None,
-            channel: None,
             rows: (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new),
+            ..Known::default()
         },
     });
     let sees_customers = proposer.is_some();
@@ -171,12 +169,10 @@ impl<'a> Matches<'a> {
         let key = (imported.key, imported.is_draft());
         for &position in self.positions.get(&key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
-            let channel = order.source.channel.as_deref();
-            // Channels keep orders apart only on request, because an import may be repeated with a
-            // corrected channel.
-            if wanted.numbers_repeat
-                && wanted.channel.as_deref().zip(channel).is_some_and(|(own, other)| own != other)
-            {
+            if booked::has_other_channel(wanted, order) {
+                if booked::may_be_same(wanted, (order, imported)) {
+                    found.in_other_channel.get_or_insert(order.id);
+                }
                 continue;
             }
             if let Some(rows) = &mut found.rows {
@@ -184,8 +180,11 @@ impl<'a> Matches<'a> {
                 if rows.last().is_none_or(|last| last.order < order.id) {
                     booked::add(rows, wanted, (order, imported), self.sees_customers);
                     offered.push(position);
-                    if rows.last().is_some_and(|last| last.order == order.id) {
-                        found.channel = channel.map(str::to_owned);
+                    if let Some(channel) = order.source.channel.as_deref()
+                        && !wanted.refunds.is_empty()
+                        && rows.last().is_some_and(|last| last.order == order.id)
+                    {
+                        found.channels.push((order.id, channel.to_owned()));
                     }
                 }
                 continue;

@@ -217,6 +217,14 @@ pub enum PastRefusal {
          give it another number if it is another sale"
     )]
     MayBeBooked(#[serde(with = "Added::<15>")] OrderId),
+    /// An earlier import may have had this order, and another name for its channel.
+    #[doc(hidden)]
+    #[error(
+        "it may be order {0}, which was imported with this number into another channel; if so, \
+         name that channel; if both use the same numbers, add numbers_repeat, and renumber a sale \
+         that has the same minute and lines"
+    )]
+    InOtherChannel(#[serde(with = "Added::<15>")] OrderId),
 }
 
 impl Imported {
