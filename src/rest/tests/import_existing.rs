@@ -71,6 +71,20 @@ async fn further_listing_of_item_adds_no_stock() {
 }
 
 #[tokio::test]
+async fn second_listing_replaces_no_price() {
+    let store = store_with("7,CUP,Cup,A,500\n").await;
+    let rows = "100000000001,Cup,CUP,9,5\n100000000002,Six cups,CUP,9,27";
+    assert_eq!(counts(&store, "", &format!("{EBAY}{rows}")).await, json!([0, 0, 1]));
+}
+
+#[tokio::test]
+async fn relisting_may_follow_listing_with_its_label() {
+    let store = store_with("100000000001,BOX,Vase,A,500\n100000000002,,Clock,A,9900\n").await;
+    let rows = "100000000002,Clock,BOX,9,99\n100000000003,Vase,BOX,2,5";
+    assert_eq!(counts(&store, "", &format!("{EBAY}{rows}")).await, json!([0, 0, 0]));
+}
+
+#[tokio::test]
 async fn listing_number_can_be_the_sku() {
     let store = store_with("7,100000000001,Vase,A,1000\n").await;
     let file = format!("{EBAY}100000000001,Vase,VASE,5,10\n");

@@ -5,7 +5,7 @@
 
 use std::{
     collections::HashSet,
-    hash::{BuildHasher, RandomState},
+    hash::{BuildHasher, Hash, RandomState},
     mem,
 };
 
@@ -15,14 +15,14 @@ use pygmy_table::ItemValues;
 /// From here on, an item does not have the number of another shop's product by chance. The numbers
 /// of a marketplace have twelve digits.
 pub(super) const DISTINCT_NUMBER_MIN: ItemId = 100_000_000_000;
-/// The most SKUs that are compared. They fill a set of 9 MiB.
+/// The most hashes that are compared, two for a listing. They fill a set of 9 MiB.
 const SKUS_MAX: usize = 900_000;
 
 /// Finds the items for the rows of one file.
 #[derive(Default)]
 pub(super) struct ExistingItems {
     hasher: RandomState,
-    /// The hashes of the SKUs of the listings so far, because listings can share a SKU.
+    /// The hashes of the SKUs so far, alone and with their titles. Listings can share a SKU.
     skus: HashSet<u64>,
     /// The listings that stay without a SKU, because another item has their label.
     without_sku: u64,
@@ -35,14 +35,16 @@ impl ExistingItems {
         let (numbered, owner) = (row.id.and_then(|id| view.item(id)), with_sku(&row.sku));
         if inferred.id {
             let is_first = self.is_first(row.sku.as_deref());
+            let is_first_with_title = self.is_first((&row.sku, &row.title));
             let has_sku = numbered.is_some_and(|item| item.sku.is_some());
             // Listings can share a label, so the item of another one is meant only by a relisting.
             let same = owner.filter(|item| {
                 item.id < DISTINCT_NUMBER_MIN
-                    || is_first && row.title.as_deref() == Some(&item.title)
+                    || is_first_with_title && row.title.as_deref() == Some(&item.title)
             });
             if let (None, Some(owner)) = (numbered, same) {
-                row.id = Some(owner.id);
+                // Rows without a number must agree, so a second listing cannot replace the first.
+                row.id = (owner.id >= DISTINCT_NUMBER_MIN).then_some(owner.id);
             } else if inferred.sku && (has_sku || owner.is_some() || !is_first) {
                 row.sku = None;
                 self.without_sku += u64::from(!has_sku);
@@ -74,8 +76,8 @@ impl ExistingItems {
         })
     }
 
-    fn is_first(&mut self, sku: Option<&str>) -> bool {
-        let hash = self.hasher.hash_one(sku);
+    fn is_first(&mut self, key: impl Hash) -> bool {
+        let hash = self.hasher.hash_one(key);
         if self.skus.len() < SKUS_MAX { self.skus.insert(hash) } else { !self.skus.contains(&hash) }
     }
 }
