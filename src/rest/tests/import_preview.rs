@@ -87,17 +87,18 @@ async fn condition_without_effect_is_refused() {
 }
 
 #[tokio::test]
-async fn preview_warns_of_supplier_prices() {
+async fn preview_warns_of_delivery() {
     let store = Store::start().await;
     store.send(import("", "SKU,Name,Price,Stock\nA,Vase,10,12\n")).await;
     for (file, expected) in [
-        ("SKU,Name,Price,Qty\nA,Vase,4,12\n", true),
-        ("SKU,Name,Category,Price,Qty\nA,VASE GL,Home,10,3\n", true),
-        ("SKU,Name,Price,Qty\nA,Vase,10,3\nB,Bowl,4,3\n", false),
-        ("SKU,Name,Price,Stock\nA,Vase,11,3\n", false),
-        ("SKU,Price\nA,11\n", false),
+        ("SKU,Name,Price,Qty\nA,Vase,4,12\n", [true; 2]),
+        ("SKU,Name,Category,Price,Qty\nA,VASE GL,Home,10,3\n", [true; 2]),
+        ("SKU,Name,Price,Qty\nA,Vase,10,12\nB,Bowl,4,3\n", [false; 2]),
+        ("SKU,Quantity\nA,3\n", [false, true]),
+        ("SKU,Name,Price,Stock\nA,Vase,11,3\n", [false; 2]),
+        ("SKU,Price\nA,11\n", [false; 2]),
     ] {
-        for query in ["dry_run=true", "dry_run=true&stock=set"] {
+        for (query, expected) in ["dry_run=true", "dry_run=true&stock=set"].iter().zip(expected) {
             let notes = store.send(import(query, file)).await.json()["notes"].to_string();
             assert_eq!(notes.contains(pygmy_table::DELIVERY_WARNING), expected, "{query} {file}");
         }

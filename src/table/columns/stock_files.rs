@@ -14,9 +14,10 @@ pub const STOCK_COMMANDS: &str = "If this file is a delivery, pygmy receive FILE
                                   Unlike an import, both leave titles and prices alone.";
 
 /// The warning of a dry run. The command line knows it by its text.
-pub const DELIVERY_WARNING: &str = "This file may be a supplier's delivery. An import replaces \
-                                    your titles or selling prices with those of the file, and \
-                                    adds no units to existing items.";
+pub const DELIVERY_WARNING: &str = "This file may be a supplier's delivery. An import adds no \
+                                    units to existing items. It replaces your titles and selling \
+                                    prices with those of the file, and your stock, too, if you \
+                                    let it set the stock.";
 
 impl Columns {
     /// Whether the table has quantities, and no name says that they are the stock.

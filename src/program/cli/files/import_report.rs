@@ -8,8 +8,8 @@ use crate::{
     cli::text::show,
 };
 
-/// The most changes that a question shows.
-const EXAMPLES_MAX: usize = 6;
+/// The most changes of one field that a question shows.
+const EXAMPLES_MAX: usize = 3;
 
 /// The counts, and in a dry run the first rows as they would be stored and the changes.
 pub(super) fn summary(report: &ImportReport) -> String {
@@ -35,8 +35,8 @@ pub(super) fn summary(report: &ImportReport) -> String {
 /// What a person must answer before the import, if its dry run warns of a delivery.
 pub(super) fn question(preview: &ImportReport) -> Option<String> {
     preview.notes.iter().find(|note| *note == DELIVERY_WARNING)?;
-    let examples = ["price_cents", "title"].into_iter().flat_map(|field| {
-        preview.changes.iter().filter(move |change| change.field == field).take(EXAMPLES_MAX / 2)
+    let examples = ["stock", "price_cents", "title"].into_iter().flat_map(|field| {
+        preview.changes.iter().filter(move |change| change.field == field).take(EXAMPLES_MAX)
     });
     Some(format!(
         "{DELIVERY_WARNING} For example:\n{}\n{STOCK_COMMANDS}\nImport it, and change {} of your \

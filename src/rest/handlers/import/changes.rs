@@ -61,13 +61,13 @@ pub(super) struct Changes {
     /// Each with the amount by which it changes a price.
     first: Vec<(u64, ImportChange)>,
     count: u64,
-    pub(super) has_title_or_price: bool,
+    pub(super) has_title_price_or_stock: bool,
 }
 
 impl Changes {
     pub(super) fn add(&mut self, line: u64, item: &Item, (field, old, new): Difference) {
         self.count += 1;
-        self.has_title_or_price |= matches!(field, "title" | "price_cents");
+        self.has_title_price_or_stock |= matches!(field, "title" | "price_cents" | "stock");
         let prices = old.as_u64().zip(new.as_u64()).filter(|_| field == "price_cents");
         let amount = prices.map_or(0, |(old, new)| old.abs_diff(new));
         // Rows arrive by line, so the new one follows those with the same amount.

@@ -254,7 +254,7 @@ async fn run(
     });
     report.stock_kept = progress.stock_kept;
     (report.repeated, report.repeated_items) = (progress.repeats.count, progress.repeats.first);
-    let needs_warning = file.header.may_be_delivery && progress.changes.has_title_or_price;
+    let needs_warning = file.header.may_be_delivery && progress.changes.has_title_price_or_stock;
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
     report.notes.extend(progress.existing.note());
