@@ -37,6 +37,10 @@ def read_receipts(path: str, till: str) -> list[Receipt]:
     receipts: dict[str, Receipt] = {}
     with open(path, newline="", encoding="utf-8-sig") as file:
         for row in csv.DictReader(file, restval=""):
+            if not any(row.values()):
+                continue
+            if "receipt" not in row:
+                raise ValueError(f"the header must be {COLUMNS}, with commas")
             quantity, cents = int(row["quantity"]), int(row["unit_price_cents"])
             if quantity < 1 or cents < 0 or not row["receipt"]:
                 raise ValueError(f"{row} needs a receipt, units, and a price without a sign")

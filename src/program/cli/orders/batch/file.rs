@@ -27,10 +27,18 @@ const COLUMNS: [&str; 11] = [
     "unique_reference",
 ];
 
+const SEPARATORS: &[u8] = b",;\t";
+
+/// The file from its first value on.
+fn content(file: &[u8]) -> &[u8] {
+    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+    let is_empty = |byte: &&u8| byte.is_ascii_whitespace() || SEPARATORS.contains(byte);
+    &text[text.iter().take_while(is_empty).count()..]
+}
+
 /// Whether the file is a table with amounts, which need the decimals of the store.
 pub(super) fn has_amounts(file: &[u8]) -> bool {
-    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
-    let header = text.split(|byte| b"\r\n{[".contains(byte)).next().unwrap_or_default();
+    let header = content(file).split(|byte| b"\r\n{[".contains(byte)).next().unwrap_or_default();
     column_name(&String::from_utf8_lossy(header)).contains("unit_price")
 }
 
@@ -38,11 +46,17 @@ fn column_name(text: &str) -> String {
     text.to_lowercase().replace(' ', "_")
 }
 
-pub(super) fn parse(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
-    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
-    let orders = match text.first() {
-        Some(byte) if byte.is_ascii_alphabetic() || *byte == b'"' => parse_table(file, decimals)?,
-        Some(_) => parse_json(file)?,
+/// `flags` has the channel and the switches for the orders that do not have their own.
+pub(super) fn parse(
+    file: &[u8],
+    decimals: u8,
+    flags: &NewBatchOrderBody,
+) -> Result<Vec<NewBatchOrderBody>, String> {
+    let orders = match content(file).first() {
+        Some(byte) if byte.is_ascii_alphabetic() || *byte == b'"' => {
+            parse_table(file, decimals, flags)?
+        }
+        Some(_) => parse_json(file, flags)?,
         None => Vec::new(),
     };
     if orders.is_empty() {
@@ -54,30 +68,62 @@ pub(super) fn parse(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>,
 }
 
 /// Parses an array of orders, or one order per line.
-fn parse_json(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+fn parse_json(file: &[u8], flags: &NewBatchOrderBody) -> Result<Vec<NewBatchOrderBody>, String> {
     // The store checks the lengths of orders.
     let options = Options::new(true, FILE_BYTES_MAX, usize::MAX - 1);
     let mut reader = pygmy_table::open(file, options).map_err(|refusal| refusal.detail)?;
     let mut orders = Vec::new();
     while let Some(row) = reader.next().map_err(|refusal| refusal.detail)? {
         let Ok(Content::Json(order)) = row.content else {
-            return Err("the file is a workbook; save it as CSV".into());
+            return Err(
+                "the file is neither JSON nor CSV with a header; save it as CSV UTF-8".into()
+            );
         };
-        let order = parse_json_in_file(&order, row.line).map_err(|error| {
-            let place = if error.pointer.is_empty() { "" } else { ": " };
-            format!("line {}: {}{place}{}", row.line, error.pointer, error.detail)
-        })?;
+        let mut order: NewBatchOrderBody =
+            parse_json_in_file(&order, row.line).map_err(|error| {
+                let place = if error.pointer.is_empty() { "" } else { ": " };
+                format!("line {}: {}{place}{}", row.line, error.pointer, error.detail)
+            })?;
+        order.already_sold |= flags.already_sold;
+        order.handed_over |= flags.handed_over;
+        order.unique_reference |= flags.unique_reference;
+        order.channel = order.channel.or_else(|| flags.channel.clone());
         orders.push(order);
     }
     Ok(orders)
 }
 
+/// The rows that have a value, each with its line. Spreadsheets also save rows that were cleared.
+fn rows(file: &[u8]) -> impl Iterator<Item = Result<(u64, csv::StringRecord), String>> {
+    let separator = file.iter().copied().find(|byte| SEPARATORS.contains(byte)).unwrap_or(b',');
+    let mut options = csv::ReaderBuilder::new();
+    options.delimiter(separator).trim(csv::Trim::All).has_headers(false).flexible(true);
+    // A record begins before the line breaks that precede it.
+    let line = |position: Option<&csv::Position>| {
+        position.map_or(0, |at| {
+            let rest = file.iter().skip(usize::try_from(at.byte()).unwrap_or(usize::MAX));
+            let breaks = rest.take_while(|byte| b"\r\n".contains(byte));
+            at.line() + breaks.filter(|byte| **byte == b'\n').count() as u64
+        })
+    };
+    options.from_reader(file).into_records().filter_map(move |row| match row {
+        Ok(row) if row.iter().all(str::is_empty) => None,
+        Ok(row) => Some(Ok((line(row.position()), row))),
+        Err(error) => {
+            let line = line(error.position());
+            Some(Err(format!("line {line} is not UTF-8; save the file as CSV UTF-8")))
+        }
+    })
+}
+
 /// Parses a table with a row for each line. Rows with the same reference are one order.
-fn parse_table(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
-    let separator = file.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
-    let mut reader =
-        csv::ReaderBuilder::new().delimiter(separator).trim(csv::Trim::All).from_reader(file);
-    let header = reader.headers().map_err(|error| error.to_string())?;
+fn parse_table(
+    file: &[u8],
+    decimals: u8,
+    flags: &NewBatchOrderBody,
+) -> Result<Vec<NewBatchOrderBody>, String> {
+    let mut rows = rows(file);
+    let (_, header) = rows.next().transpose()?.unwrap_or_default();
     let header: Vec<_> = header.iter().map(column_name).collect();
     for (place, name) in header.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
         if !COLUMNS.contains(&name.as_str()) || header[..place].contains(name) {
@@ -87,21 +133,21 @@ fn parse_table(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, Stri
     }
     let mut orders: Vec<NewBatchOrderBody> = Vec::new();
     let mut by_reference = HashMap::new();
-    for row in reader.records() {
-        let row = row.map_err(|error| error.to_string())?;
+    for row in rows {
+        let (line, row) = row?;
         let cell = |name: &str| {
             let place = header.iter().position(|column| column == name)?;
             row.get(place).filter(|text| !text.is_empty())
         };
-        let line = row.position().map_or(0, csv::Position::line);
-        // Spreadsheets save the rows and columns that were once in use.
-        if row.iter().all(str::is_empty) {
-            continue;
+        if row.len() != header.len() {
+            let (found, expected) = (row.len(), header.len());
+            return Err(format!("line {line}: it has {found} cells, and the header {expected}"));
         }
         if header.iter().zip(&row).any(|(name, text)| name.is_empty() && !text.is_empty()) {
             return Err(format!("line {line}: a value is in a column without a name"));
         }
-        let order = order_of_row(cell, decimals).map_err(|what| format!("line {line}: {what}"))?;
+        let order =
+            order_of_row(cell, decimals, flags).map_err(|what| format!("line {line}: {what}"))?;
         let first = order.reference.clone().and_then(|text| match by_reference.entry(text) {
             Entry::Occupied(known) => Some(*known.get()),
             Entry::Vacant(new) => {
@@ -144,6 +190,7 @@ fn differences(
 fn order_of_row<'a>(
     cell: impl Fn(&str) -> Option<&'a str>,
     decimals: u8,
+    flags: &NewBatchOrderBody,
 ) -> Result<NewBatchOrderBody, String> {
     let item = match (cell("item"), cell("sku")) {
         (Some(item), None) => item.parse()?,
@@ -151,6 +198,11 @@ fn order_of_row<'a>(
         _ => return Err("name the item in one of the columns item and sku".into()),
     };
     let quantity = cell("quantity").unwrap_or("1");
+    if quantity.starts_with('-') {
+        return Err(
+            "the quantity is negative; remove the row, and book it with pygmy return".into()
+        );
+    }
     let quantity =
         quantity.parse().map_err(|_| format!("the quantity {quantity:?} is not a whole number"))?;
     let mut order = NewBatchOrderBody::default();
@@ -163,15 +215,16 @@ fn order_of_row<'a>(
     order.lines.push(line);
     order.customer = cell("customer").map(str::to_owned);
     order.reference = cell("reference").map(str::to_owned);
-    order.channel = cell("channel").map(str::to_owned);
+    order.channel = cell("channel").or(flags.channel.as_deref()).map(str::to_owned);
     let time = cell("happened_at").map(parse_happened_at).transpose();
     order.happened_at = time.map_err(|remedy| format!("happened_at: {remedy}"))?;
-    let switch = |name| match parse_switch(cell(name).unwrap_or_default()) {
-        Ok(is_on) => Ok(is_on == Some(true)),
+    let switch = |name, flag| match parse_switch(cell(name).unwrap_or_default()) {
+        Ok(is_on) => Ok(is_on.unwrap_or(flag)),
         Err(why) => Err(format!("{name}: {why}")),
     };
-    (order.already_sold, order.handed_over) = (switch("already_sold")?, switch("handed_over")?);
-    order.unique_reference = switch("unique_reference")?;
+    order.already_sold = switch("already_sold", flags.already_sold)?;
+    order.handed_over = switch("handed_over", flags.handed_over)?;
+    order.unique_reference = switch("unique_reference", flags.unique_reference)?;
     Ok(order)
 }
 
@@ -180,6 +233,24 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn parse(file: &[u8], decimals: u8) -> Result<Vec<NewBatchOrderBody>, String> {
+        super::parse(file, decimals, &NewBatchOrderBody::default())
+    }
+
+    #[test]
+    fn cell_has_precedence_over_flag() {
+        let mut flags = NewBatchOrderBody::default();
+        flags.handed_over = true;
+        let orders = super::parse(b"item,handed over\n5,no\n6,", 2, &flags).expect("a table");
+        assert_eq!([orders[0].handed_over, orders[1].handed_over], [false, true]);
+    }
+
+    #[test]
+    fn other_encoding_gets_a_remedy() {
+        let error = parse(b"item,customer\r\n5,M\xfcller\r\n", 2).expect_err("Windows-1252");
+        assert_eq!(error, "line 2 is not UTF-8; save the file as CSV UTF-8");
+    }
 
     #[test]
     fn orders_are_parsed_from_lines_or_array() {
@@ -202,6 +273,8 @@ mod tests {
             ("item,channel,reference\n5,town,a\n6,web,a".to_owned(), "another channel"),
             ("item,happened_at\n5,2026-12-18".to_owned(), "line 2: happened_at"),
             ("item,already_sold\n5,maybe".to_owned(), "line 2: already_sold"),
+            ("item,quantity\r\n5,1\r\n\r\n5,-1\r\n".to_owned(), "line 4: the quantity is negative"),
+            ("item,quantity\r\n5\r\n".to_owned(), "line 2: it has 1 cells"),
             (" \n".to_owned(), "no orders"),
             ("[]".to_owned(), "no orders"),
         ] {
@@ -229,7 +302,8 @@ mod tests {
     #[test]
     fn empty_rows_and_columns_are_skipped() {
         let plain = parse(b"item,unit_price\n5,2", 2).expect("a table");
-        assert_eq!(parse(b"Item,Unit Price,,\n5,2,,\n,,,\n", 2), Ok(plain));
+        let saved = b",,,\n,Item,Unit Price,\n,5,2,\n,,,\n";
+        assert_eq!((has_amounts(saved), parse(saved, 2)), (true, Ok(plain)));
         assert!(parse(b"item,unit_price,\n5,2,50", 2).is_err());
     }
 

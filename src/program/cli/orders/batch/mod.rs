@@ -31,14 +31,11 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
     let bytes = files::read(&args.orders, file::FILE_BYTES_MAX, "split it")?;
     let write = PendingWrite::new(&args.writing)?;
     let decimals = amounts::decimals_if(file::has_amounts(&bytes), &write.client).await?;
-    let mut orders = file::parse(&bytes, decimals)
+    let mut flags = NewBatchOrderBody::default();
+    (flags.already_sold, flags.handed_over) = (args.report.already_sold, args.report.handed_over);
+    (flags.unique_reference, flags.channel) = (args.report.unique_reference, args.sales.channel);
+    let orders = file::parse(&bytes, decimals, &flags)
         .map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
-    for order in &mut orders {
-        order.already_sold |= args.report.already_sold;
-        order.handed_over |= args.report.handed_over;
-        order.unique_reference |= args.report.unique_reference;
-        order.channel = order.channel.take().or_else(|| args.sales.channel.clone());
-    }
     let parts =
         if args.atomic { vec![NewOrderBatchBody::new(true, orders)] } else { split(orders) };
     let reply = match &parts[..] {
@@ -62,7 +59,7 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
         }
         false => format!("{placed} of {total} orders were placed."),
     });
-    Ok(CommandOutput { text: table(&reply.results), note, exit })
+    Ok(CommandOutput { text: table(&parts, &reply.results), note, exit })
 }
 
 /// Splits the orders into batches within the limits of a store with default settings.
@@ -124,8 +121,9 @@ async fn place_parts(
 }
 
 /// A table with a row for each order, numbered from 1 in the order of the file.
-fn table(results: &[OrderResultDetails]) -> String {
-    let rows = (1..).zip(results).map(|(number, result): (usize, _)| {
+fn table(parts: &[NewOrderBatchBody], results: &[OrderResultDetails]) -> String {
+    let orders = parts.iter().flat_map(|part| &part.orders).zip(results);
+    let rows = (1..).zip(orders).map(|(number, (sent, result)): (usize, _)| {
         let status = match result.status {
             OrderResultStatus::Placed if result.replayed => "already placed".to_owned(),
             status => status.as_str().replace('_', " "),
@@ -138,10 +136,11 @@ fn table(results: &[OrderResultDetails]) -> String {
             order
                 .map(|order| show::money(order.total_cents, order.currency_decimals))
                 .unwrap_or_default(),
+            sent.reference.clone().unwrap_or_default(),
             result.problem.as_ref().map(|problem| problem.detail.clone()).unwrap_or_default(),
         ]
     });
-    show::table(&["#", "status", "#order", "#total", "reason"], rows)
+    show::table(&["#", "status", "#order", "#total", "reference", "reason"], rows)
 }
 
 #[cfg(test)]
