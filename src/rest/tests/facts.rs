@@ -134,8 +134,8 @@ async fn imports_of_two_channels_can_share_numbers() {
             ((Some("typo"), "10:00", false), false, [0, 1]),
             ((Some("typo"), "10:00", false), true, [0, 1]),
             ((Some("south"), "12:15", false), false, [0, 1]),
-            ((Some("south"), "12:15", false), true, [1, 0]),
-            ((Some("south"), "12:15", false), false, [0, 0]),
+            ((Some("south"), "12:07", false), true, [1, 0]),
+            ((Some("south"), "12:07", false), false, [0, 0]),
             ((channel_of_refund, "10:00", true), false, [1, 0]),
             ((Some("north"), "10:00", true), true, [0, 0]),
         ] {
@@ -145,6 +145,24 @@ async fn imports_of_two_channels_can_share_numbers() {
         let rows = table(&store.get("/v1/journal").await.json()["rows"], "amount_cents channel");
         assert_eq!(rows, ["100 north", "100 south", "-5 north"]);
     }
+}
+
+#[tokio::test]
+async fn refund_in_other_channel_is_booked_once() {
+    let store = Store::start().await;
+    import_receipt(&store, (Some("web"), "10:00", false), false).await;
+    let at = "2025-02-09T10:00:00Z";
+    let note = json!({
+        "number": "1", "placed_at": at, "channel": "town", "credit_note": true,
+        "lines": [{ "title": "Refund", "quantity": 1, "unit_price_cents": 0 }],
+        "refunds": [{ "at": at, "refund_cents": 5 }],
+    });
+    ok(&store, post("/v1/orders/import", &json!({ "orders": [note] }))).await;
+    for numbers_repeat in [false, true] {
+        import_receipt(&store, (Some("web"), "10:00", true), numbers_repeat).await;
+    }
+    let rows = table(&store.get("/v1/journal").await.json()["rows"], "amount_cents channel");
+    assert_eq!(rows, ["100 web", "-5 town"]);
 }
 
 #[tokio::test]

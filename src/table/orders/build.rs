@@ -80,8 +80,7 @@ impl OrderBuilder {
             counted(
                 spread,
                 "orders have rows that are hours apart. If these are several sales, add \
-                 --numbers-repeat for those of different days, map the column of their tills to \
-                 channel, or renumber them.",
+                 --numbers-repeat for those of different days, and renumber the others.",
             ),
             counted(
                 without_time,
@@ -107,14 +106,6 @@ impl OrderBuilder {
     /// The orders of the rows with one number, which are in the order of the file. Each comes with
     /// its first line.
     pub fn orders(&mut self, rows: Vec<OrderRow>) -> Vec<(u64, Result<PastOrder, RowProblem>)> {
-        let channels = match &self.form {
-            Some(form) => groups::by_channel(form, rows),
-            None => vec![rows],
-        };
-        channels.into_iter().flat_map(|rows| self.of_channel(rows)).collect()
-    }
-
-    fn of_channel(&mut self, rows: Vec<OrderRow>) -> Vec<(u64, Result<PastOrder, RowProblem>)> {
         let groups = match &self.form {
             Some(form) if rows.len() > 1 && form.options.numbers != Numbers::Unique => {
                 groups::split(form, rows, |rows| misses_total(form, rows))

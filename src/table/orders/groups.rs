@@ -1,6 +1,6 @@
 //! Divides the rows with one number into orders, because a till may count from 1 each day.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use jiff::{SignedDuration, Timestamp};
 use pygmy_client::api::{PastNamesake, PastOrder};
@@ -22,20 +22,6 @@ struct Group {
     places: Vec<usize>,
     /// The time of its last line.
     last: Timestamp,
-}
-
-/// The rows of each channel. A row without a channel has the one above it, or else the first.
-pub(super) fn by_channel(form: &Form, given: Vec<OrderRow>) -> Vec<Vec<OrderRow>> {
-    if !form.columns.has(Field::Channel) {
-        return vec![given];
-    }
-    let channel = |row: &OrderRow| Row::new(form, row).text(Field::Channel).map(str::to_owned);
-    let (mut above, mut channels) = (given.iter().find_map(channel), BTreeMap::<_, Vec<_>>::new());
-    for row in given {
-        above = channel(&row).or(above);
-        channels.entry(above.clone()).or_default().push(row);
-    }
-    channels.into_values().collect()
 }
 
 /// The rows of each order, in the order of the file. `misses_total`: whether rows have a total that

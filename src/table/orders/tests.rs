@@ -546,12 +546,3 @@ fn foreign_channel_needs_a_map() {
     assert_eq!(orders(file, "")[0].get("channel"), None);
     assert_eq!(orders(file, "Channel=channel")[0]["channel"], "web");
 }
-
-#[test]
-fn channels_of_one_file_can_share_numbers() {
-    let file = "Order,Date,SKU,Qty,Unit price,Till\n1,2025-01-31,A,1,10,north\n\
-                1,2025-01-31,B,1,10,south\n1,2025-01-31,C,1,10,";
-    let shown = |order: &Value| json!([order["channel"], order["lines"].as_array().map(Vec::len)]);
-    let all: Vec<_> = orders(file, "Till=channel").iter().map(shown).collect();
-    assert_eq!(json!(all), json!([["north", 1], ["south", 2]]));
-}

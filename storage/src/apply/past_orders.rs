@@ -75,18 +75,9 @@ pub(crate) fn plan_import(
             let known = matches.get(position as usize);
             match missing(past, &whole.order, known, &shifts)? {
                 Missing::Nothing => Ok(None),
-                Missing::All => {
-                    check_other_channel(known)?;
-                    check_namesake(&whole.order, known).map(|()| Some(whole))
-                }
-                Missing::Sale(sale) => {
-                    check_other_channel(known)?;
-                    plan_order(state, stamp, id, &sale).map(Some)
-                }
-                Missing::Refunds(mut note, sale) => {
-                    let of_sale = known.channels.iter().find(|(order, _)| Some(*order) == sale);
-                    let given = past.channel.as_ref().filter(|_| sale.is_none());
-                    note.channel = of_sale.map(|(_, name)| name).or(given).cloned();
+                Missing::All => check_namesake(&whole.order, known).map(|()| Some(whole)),
+                Missing::Sale(sale) => plan_order(state, stamp, id, &sale).map(Some),
+                Missing::Refunds(note) => {
                     let note = plan_order(state, stamp, id, &note)?;
                     outcome.completed += 1;
                     Ok(Some(note))
@@ -125,7 +116,9 @@ fn missing(
         }
         (Some(known), _) if differs(past, whole, known) => Err(PastRefusal::Differs(known.id)),
         (Some(_), _) => Ok(Missing::Nothing),
-        (None, Some(rows)) if !rows.is_empty() => overlap::missing(past, whole, rows, shifts),
+        (None, Some(rows)) if !rows.is_empty() => {
+            overlap::missing(past, whole, (rows, &known.channels), shifts)
+        }
         (None, _) => Ok(Missing::All),
     }
 }
@@ -325,8 +318,4 @@ fn check_namesake(new: &Order, known: &Known) -> Result<(), PastRefusal> {
         .iter()
         .find(is_alike)
         .map_or(Ok(()), |booked| Err(PastRefusal::MayBeBooked(booked.id)))
-}
-
-fn check_other_channel(known: &Known) -> Result<(), PastRefusal> {
-    known.in_other_channel.map_or(Ok(()), |order| Err(PastRefusal::InOtherChannel(order)))
 }

@@ -7,7 +7,6 @@ use crate::model::{
     PastOrder, RowKind, same_dates,
 };
 
-pub(super) const MINUTE_MS: u64 = 60 * 1000;
 /// The most rows for an order, besides one for each of its refunds. They travel in its log entry.
 const ROWS_MAX: usize = 32;
 /// The most that a refund without a date is taken to be later than its sale.
@@ -78,28 +77,11 @@ pub(crate) fn add(
     }
 }
 
-/// Channels number their sales independently, so such an order adds no rows.
-pub(super) fn has_other_channel(wanted: &PastOrder, order: &Order) -> bool {
-    differ(wanted.channel.as_deref(), order.source.channel.as_deref())
-}
-
-/// Whether an order of another channel may come from the same file, whose channel was mistyped.
-pub(super) fn may_be_same(wanted: &PastOrder, stored: (&Order, &Imported)) -> bool {
-    let mut rows = Vec::new();
-    add(&mut rows, wanted, stored, false);
-    let times = || wanted.refunds.iter().map(|refund| refund.at_ms).chain([wanted.placed_ms]);
-    rows.iter().any(|row| {
-        !wanted.numbers_repeat
-            || row.likeness == Likeness::Same
-                && times().any(|ms| ms.abs_diff(row.at_ms) < MINUTE_MS)
-    })
-}
-
 /// Whether the file says that a sale which another channel has reported only shares its number.
 pub(crate) fn only_shares_number(wanted: &PastOrder, reported: &Order) -> bool {
     let is_near = same_dates(wanted.placed_ms).contains(&reported.source.time(reported.placed_ms));
     wanted.numbers_repeat
-        && has_other_channel(wanted, reported)
+        && differ(wanted.channel.as_deref(), reported.source.channel.as_deref())
         && !(is_near && likeness(wanted, reported, true) == Likeness::Same)
 }
 

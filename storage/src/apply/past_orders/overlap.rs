@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::booked::{MINUTE_MS, discount_cents, is_full, is_undated};
+use super::booked::{differ, discount_cents, is_full, is_undated};
 use crate::model::{
     BookedRow, Likeness, LogTimeMs, Money, Order, OrderId, PastChange, PastLine, PastOrder,
     PastRefund, PastRefusal, RefundAmounts, RowKind, SAME_ORDER_MS,
@@ -14,6 +14,7 @@ use crate::model::{
 /// Begins the reference of a credit note that has further refunds of a stored sale.
 pub(crate) const REFERENCE_TO_SALE: &str = "order ";
 
+const MINUTE_MS: u64 = 60 * 1000;
 /// Time zones are multiples of this, and at most [`ZONE_MS_MAX`] from UTC.
 const ZONE_STEP_MS: u64 = 15 * MINUTE_MS;
 const ZONE_MS_MAX: u64 = 14 * 60 * MINUTE_MS;
@@ -47,8 +48,8 @@ pub(crate) enum Missing {
     All,
     /// The order without the refunds that the store has.
     Sale(PastOrder),
-    /// A credit note with the refunds that the store lacks, and their stored sale.
-    Refunds(PastOrder, Option<OrderId>),
+    /// A credit note with the refunds that the store lacks.
+    Refunds(PastOrder),
 }
 
 /// The offsets by which the sales of an import differ from their earlier import, because the file
@@ -70,7 +71,7 @@ impl ZoneShifts {
 pub(crate) fn missing(
     past: &PastOrder,
     whole: &Order,
-    rows: &[BookedRow],
+    (rows, channels): (&[BookedRow], &[(OrderId, String)]),
     shifts: &ZoneShifts,
 ) -> Result<Missing, PastRefusal> {
     if is_full(rows, past) {
@@ -82,6 +83,14 @@ pub(crate) fn missing(
     let refunds = whole.imported.as_ref().map_or(&[][..], |imported| &imported.refunds);
     let has_sale = !past.is_credit_note || refunds.is_empty();
     let sale = if has_sale { find_sale(past, whole.paid(), rows)? } else { None };
+    // A channel never makes a row new: it may be mistyped, and goods come back to any till.
+    let channel = match sale {
+        Some(sale) => channels.iter().find(|one| one.0 == sale.order).map(|one| &one.1),
+        None => past.channel.as_ref(),
+    };
+    if let Some(sale) = sale.filter(|_| differ(channel, past.channel.as_ref())) {
+        return Err(PastRefusal::InOtherChannel(sale.order));
+    }
     let mut unmatched: Vec<&BookedRow> = rows.iter().filter(|row| !row.is_sale()).collect();
     let mut new: Vec<_> = past.sorted_refunds().into_iter().zip(refunds).collect();
     // The refunds of a sale that is read with another time have other times, too.
@@ -133,7 +142,9 @@ pub(crate) fn missing(
     Ok(match is_sale_new {
         true => Missing::Sale(rest()),
         false if new.is_empty() => Missing::Nothing,
-        false => Missing::Refunds(credit_note(rest(), sale), sale.map(|sale| sale.order)),
+        false => {
+            Missing::Refunds(PastOrder { channel: channel.cloned(), ..credit_note(rest(), sale) })
+        }
     })
 }
 

@@ -169,19 +169,12 @@ impl<'a> Matches<'a> {
         let key = (imported.key, imported.is_draft());
         for &position in self.positions.get(&key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
-            if booked::has_other_channel(wanted, order) {
-                if booked::may_be_same(wanted, (order, imported)) {
-                    found.in_other_channel.get_or_insert(order.id);
-                }
-                continue;
-            }
             if let Some(rows) = &mut found.rows {
                 // Orders come by ascending number, and a continued search offers some again.
                 if rows.last().is_none_or(|last| last.order < order.id) {
                     booked::add(rows, wanted, (order, imported), self.sees_customers);
                     offered.push(position);
                     if let Some(channel) = order.source.channel.as_deref()
-                        && !wanted.refunds.is_empty()
                         && rows.last().is_some_and(|last| last.order == order.id)
                     {
                         found.channels.push((order.id, channel.to_owned()));

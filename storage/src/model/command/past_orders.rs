@@ -220,9 +220,8 @@ pub enum PastRefusal {
     /// An earlier import may have had this order, and another name for its channel.
     #[doc(hidden)]
     #[error(
-        "it may be order {0}, which was imported with this number into another channel; if so, \
-         name that channel; if both use the same numbers, add numbers_repeat, and renumber a sale \
-         that has the same minute and lines"
+        "it equals order {0}, which was imported into another channel; if it is the same sale, \
+         name that channel, and otherwise give this one another number"
     )]
     InOtherChannel(#[serde(with = "Added::<15>")] OrderId),
 }

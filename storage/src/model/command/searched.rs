@@ -36,12 +36,9 @@ pub(crate) struct Known {
     /// An order that this store has booked itself, and that has its reference.
     #[serde(with = "Since::<15>")]
     pub(crate) namesake: Option<StoredOrder>,
-    /// The channels of the orders with these rows, for the further refunds of a sale.
+    /// The channels of the orders with these rows.
     #[serde(with = "Since::<15>")]
     pub(crate) channels: Vec<(OrderId, String)>,
-    /// The first imported order that it may be, although that one has another channel.
-    #[serde(with = "Since::<15>")]
-    pub(crate) in_other_channel: Option<OrderId>,
 }
 
 /// The result of a search in the first rows of the orders. It holds in every later state.
