@@ -3,7 +3,7 @@
 //! The store checks that they add up, because prices that are left out are those of the catalog.
 
 use pygmy_client::api::{
-    AMOUNT_MAX, ConfirmBody, ConfirmLine, LINES_MAX, NewOrderBody, NewOrderLineBody,
+    AMOUNT_MAX, ConfirmBody, ConfirmLine, EditOrder, LINES_MAX, NewOrderBody, NewOrderLineBody,
 };
 use pygmy_storage::model::{Charges, ConfirmCharged, LineCharge, OrderCharge, ReservationId};
 
@@ -106,6 +106,17 @@ pub(super) fn check_order(order: &NewOrderBody, place: &str, validator: &mut Val
 /// The amounts of an order.
 pub(super) fn of_order(order: &NewOrderBody) -> Option<Charges> {
     Amounts::of_order(order).with_lines(of_lines(&order.lines))
+}
+
+/// Checks the amounts of what an edit adds, and returns them.
+pub(super) fn of_edit(edit: &EditOrder, validator: &mut Validator) -> Option<Charges> {
+    let EditOrder { discount_cents, shipping_cents, tax_cents, .. } = *edit;
+    let (amounts, lines) = (
+        Amounts { discount_cents, shipping_cents, tax_cents, tax_included: None },
+        of_lines(&edit.add),
+    );
+    amounts.check(&lines, "", validator);
+    amounts.with_lines(lines)
 }
 
 /// The amounts of each line. Empty if no line has any.

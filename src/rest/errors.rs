@@ -186,6 +186,14 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::WrongState(WrongState::OrderReturned { .. }) => {
             " If it was a mistake, book a sale of its units for the refunded amount."
         }
+        Rejection::RevisionConflict { .. } => " Nothing was changed. Use a higher revision.",
+        Rejection::OtherChannel(()) => " Begin each reference with the name of its shop.",
+        Rejection::WrongState(WrongState::StockOnly(())) => {
+            " Change the order there, or report it to /v1/channel-orders/{reference}."
+        }
+        Rejection::WrongState(
+            WrongState::CannotGrow { .. } | WrongState::TooManyAdditions { .. },
+        ) => " Place a further order.",
         Rejection::Time(_) => " Check the clock and the time zone. Nothing was changed.",
         Rejection::RefundUnclear { .. } => " Give the amount as `refund_cents`.",
         Rejection::RefundRequired { .. } => " Refund the payment.",
@@ -262,6 +270,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             | WrongState::DecimalsInUse { .. }
             | WrongState::NothingToRefund { .. }
             | WrongState::OrderReturned { .. }
+            | WrongState::StockOnly(())
+            | WrongState::CannotGrow { .. }
+            | WrongState::TooManyAdditions { .. }
             | WrongState::UnknownShipment { .. },
         )
         | Rejection::TooManyOpenOrders { .. }
@@ -288,9 +299,10 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::Time(why) => {
             ApiError::new(Code::Invalid, detail).error("/happened_at", why.to_string())
         }
-        Rejection::ReferenceTaken { .. } | Rejection::AlreadyBooked(()) => {
-            problem::added(AddedCode::REFERENCE_TAKEN, detail)
-        }
+        Rejection::RevisionConflict { .. } => problem::added(AddedCode::REVISION_CONFLICT, detail),
+        Rejection::ReferenceTaken { .. }
+        | Rejection::AlreadyBooked(())
+        | Rejection::OtherChannel(()) => problem::added(AddedCode::REFERENCE_TAKEN, detail),
         Rejection::RefundRequired { lines, .. } => {
             let error = problem::added(AddedCode::REFUND_REQUIRED, detail);
             let lines: Vec<_> = lines.iter().map(line_problem).collect();

@@ -90,6 +90,19 @@ impl Validator {
         }
     }
 
+    /// Runs checks that call a list `lines`, for a list with another name.
+    pub(super) fn with_lines_named<T>(
+        &mut self,
+        name: &str,
+        check: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let (earlier, result) = (self.0.len(), check(self));
+        for error in &mut self.0[earlier..] {
+            error.pointer = error.pointer.replacen("lines", name, 1);
+        }
+        result
+    }
+
     /// The number of errors found so far.
     pub(super) fn error_count(&self) -> usize {
         self.0.len()

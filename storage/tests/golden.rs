@@ -112,6 +112,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         credit: None,
         source: Default::default(),
         leaves_at_booking: false,
+        is_stock_only: false,
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -168,6 +169,7 @@ fn order_with_amounts_needs_level_4() {
         credit: None,
         source: Default::default(),
         leaves_at_booking: false,
+        is_stock_only: false,
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -236,6 +238,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         metadata: Metadata::default(),
         changed: None,
         missing: Vec::new(),
+        is_stock_only: false,
         source: Default::default(),
     }
 }
@@ -409,6 +412,7 @@ fn chunk_summaries_have_golden_bytes() {
         credit: None,
         source: Default::default(),
         leaves_at_booking: false,
+        is_stock_only: false,
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

@@ -37,7 +37,8 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
-         GET /v1/policy/money, GET /v1/identity, GET /v1/sales",
+         GET /v1/policy/money, GET /v1/identity, GET /v1/sales, \
+         GET /v1/channel-orders/{reference}",
     ),
     (
         "order",
@@ -46,7 +47,8 @@ const ROUTES: [(&str, &str); 5] = [
          DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
          POST /v1/reservations/{id}/extend, PUT /v1/reservations/{id}/lines, \
          POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund, \
-         POST /v1/returns",
+         POST /v1/returns, POST /v1/orders/{id}/edit, PUT /v1/channel-orders/{reference}, \
+         PUT /v1/channel-orders/{reference}/hold",
     ),
     (
         "stock",
@@ -81,6 +83,8 @@ const NARROW: [(&str, [&str; 2]); 5] = [
             "GET /v1/orders, POST /v1/orders, POST /v1/orders/batch, GET /v1/orders/{id}, \
              PATCH /v1/orders/{id}, POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, \
              POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund, \
+             POST /v1/orders/{id}/edit, GET /v1/channel-orders/{reference}, \
+             PUT /v1/channel-orders/{reference}, PUT /v1/channel-orders/{reference}/hold, \
              POST /v1/returns, GET /v1/reservations, POST /v1/reservations, \
              GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
              POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \

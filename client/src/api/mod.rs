@@ -6,11 +6,13 @@
 mod amendments;
 mod batches;
 mod changes;
+mod channel_orders;
 mod closed;
 mod cluster;
 mod cluster_settings;
 mod confirmations;
 mod customers;
+mod edits;
 mod facts;
 mod files;
 mod item_writes;
@@ -40,6 +42,10 @@ pub use batches::{
     NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
 };
 pub use changes::{ChangeDetails, ChangeDetailsPage};
+pub use channel_orders::{
+    ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine, ChannelReport,
+    ChannelReportLine,
+};
 pub use cluster::{
     ArchiveStatus, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction,
     MemberChange, MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
@@ -47,6 +53,7 @@ pub use cluster::{
 pub use cluster_settings::{ClusterSettings, ClusterSettingsPatch};
 pub use confirmations::{ConfirmBody, ConfirmLine};
 pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
+pub use edits::{EditOrder, OrderAddition};
 pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};
 pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};

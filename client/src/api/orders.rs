@@ -118,6 +118,12 @@ pub struct OrderDetails {
     /// When it was cancelled, RFC 3339 UTC, if the request has said so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancel_happened_at: Option<String>,
+    /// What edits have added, oldest first. Missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub additions: Vec<super::OrderAddition>,
+    /// `true`: it is a channel order, whose units only its reports change. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stock_only: bool,
 }
 
 /// One line of an order or a reservation.

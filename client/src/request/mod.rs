@@ -6,6 +6,7 @@
 mod declare;
 
 mod changes;
+mod channel_orders;
 mod cluster;
 mod items;
 mod journal;
@@ -26,6 +27,7 @@ use serde::de::DeserializeOwned;
 pub(crate) use self::parts::Parts;
 pub use self::{
     changes::ListChanges,
+    channel_orders::{GetChannelOrder, HoldChannelOrder, ReportChannelOrder},
     cluster::{
         ChangeMember, GetCluster, GetClusterSettings, GetPurge, PatchClusterSettings, RaiseLevel,
         SetMaintenance, StartPurge, Verify,
@@ -36,7 +38,7 @@ pub use self::{
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
-    order_changes::{Cancel, EraseOrder, Refund, Return, Ship, Unship},
+    order_changes::{Cancel, Edit, EraseOrder, Refund, Return, Ship, Unship},
     orders::{
         CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder,
         ReturnWithoutOrder,

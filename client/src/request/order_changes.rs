@@ -34,6 +34,11 @@ requests! {
         Parts::new(Method::POST, &["orders", &id.to_string(), "cancel"]).body(cancel)
     }
 
+    /// Adds units to an order and removes unshipped ones: all, or nothing.
+    Edit<'a>(id: u64, edit: &'a api::EditOrder) -> OrderDetails {
+        Parts::new(Method::POST, &["orders", &id.to_string(), "edit"]).body(edit)
+    }
+
     /// Erases personal data from an order and its reservation.
     EraseOrder<'a>(id: u64, fields: &'a api::EraseOrder) -> ErasedCustomer {
         Parts::new(Method::POST, &["orders", &id.to_string(), "erase"]).body(fields)

@@ -100,6 +100,7 @@ impl Head {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::StockBooked(_)
+            | Outcome::NothingHeld(())
             | Outcome::RegistryChanged(())
             | Outcome::NumbersSkipped(())
             | Outcome::Ticked

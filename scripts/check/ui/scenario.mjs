@@ -65,6 +65,8 @@ const STEPS = [
   channels.recordedSaleLeavesReservationShort,
   channels.expiredReservationIsSold,
   channels.ledgerIsExported,
+  channels.sizeIsSwapped,
+  channels.channelOrderHasNoActions,
   sheets.itemIsReceivedWhileItSells,
   sheets.deliveryFileIsBookedOnce,
   sheets.scannedCountKeepsSales,

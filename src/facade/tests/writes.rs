@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 46] = [
+pub(super) const ALL: [Write; 49] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -74,6 +74,19 @@ pub(super) const ALL: [Write; 46] = [
     |net, _| request("POST", &format!("{}/confirm", held(net)), &Value::Null),
     |net, _| request("POST", &format!("{}/extend", held(net)), &json!({ "ttl_seconds": 5000 })),
     |net, _| request("DELETE", &held(net), &Value::Null),
+    |net, _| {
+        request("POST", &format!("{}/edit", placed(net)), &json!({ "add": order(1)["lines"] }))
+    },
+    |net, n| {
+        send(net, "PATCH", "/v1/items/1", &json!({ "sku": "one" }));
+        let body = json!({ "lines": [{ "sku": "one", "quantity": 1 }] });
+        request("PUT", &format!("/v1/channel-orders/{n}/hold"), &body)
+    },
+    |net, n| {
+        send(net, "PATCH", "/v1/items/1", &json!({ "sku": "one" }));
+        let body = json!({ "revision": 1, "lines": [{ "sku": "one", "quantity": 1 }] });
+        request("PUT", &format!("/v1/channel-orders/{n}"), &body)
+    },
     |_, n| request("POST", "/v1/deliveries", &sheet(n)),
     |_, n| request("POST", "/v1/counts", &sheet(n)),
     |_, _| {

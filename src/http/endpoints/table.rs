@@ -86,6 +86,8 @@ table! {
         write("POST", &[Admin], NO, WithKey, &[Private]);
     ORDER_CANCEL = "/v1/orders/{id}/cancel":
         write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
+    ORDER_EDIT = "/v1/orders/{id}/edit":
+        write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_RETURN = "/v1/orders/{id}/return":
         write("POST", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDER_SHIP = "/v1/orders/{id}/ship":
@@ -118,6 +120,13 @@ table! {
     // The reply does not show the items that it has removed.
     RESERVATION_LINES = "/v1/reservations/{id}/lines":
         write("PUT", &[Order, Checkout, Channel], All, WithKey, &[Versioned]);
+
+    CHANNEL_ORDER = "/v1/channel-orders/{reference}":
+        read(&[Read, Channel], ORDER, NO, &[]),
+        write("PUT", &[Order, Channel], Ordered, WithKey, &[]);
+    // Like new lines of a reservation.
+    CHANNEL_ORDER_HOLD = "/v1/channel-orders/{reference}/hold":
+        write("PUT", &[Order, Channel], All, WithKey, &[]);
 
     CHANGES = "/v1/changes":
         read(&[Read], CATALOG, NO, &[Feed, Polled, Observes]);

@@ -254,12 +254,17 @@ impl AddedCode {
     pub const REFUND_REQUIRED: Self =
         Self { name: "refund_required", title: "Refund required", like: Code::WrongState };
 
-    pub const ALL: [Self; 5] = [
+    /// A revision of a channel order was reported before with other lines.
+    pub const REVISION_CONFLICT: Self =
+        Self { name: "revision_conflict", title: "Revision conflict", like: Code::WrongState };
+
+    pub const ALL: [Self; 6] = [
         Self::KEY_FORGOTTEN,
         Self::NOT_FOR_SALE,
         Self::CUSTOMER_LIMIT_EXCEEDED,
         Self::REFERENCE_TAKEN,
         Self::REFUND_REQUIRED,
+        Self::REVISION_CONFLICT,
     ];
 }
 

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 48] = files![
+static FILES: [File; 50] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -79,6 +79,8 @@ static FILES: [File; 48] = files![
     "order.js",
     "order-timeline.js",
     "order-actions.js",
+    "order-form.js",
+    "order-swap.js",
     "new-order.js",
     "sales.js",
     "sales-report.js",

@@ -1,10 +1,12 @@
 // The forms that ship, return, refund, edit and cancel an order, and take a shipment back.
 
 import { get, hasChannels } from "./api.js";
-import { amount, askAbout, units } from "./dialog.js";
+import { amount, units } from "./dialog.js";
 import { button, checkbox, field, h } from "./dom.js";
 import { money, time, toCents, withSku } from "./format.js";
-import { describeUnits, timeline } from "./order-timeline.js";
+import { enteredLines, lineInput, openForm } from "./order-form.js";
+import { swapForm } from "./order-swap.js";
+import { describeUnits } from "./order-timeline.js";
 import { cancellable, isOpen, namesUnitsToShip, returnable, unshipped } from "./order-units.js";
 import { can } from "./token.js";
 
@@ -17,25 +19,10 @@ const paid = (order) =>
   BigInt(order.refunded_cents ?? 0) -
   BigInt(order.cancel_refund_cents ?? 0);
 
-/** Each form shows the history, in which a clerk sees what a colleague has done. */
-const openForm = ({ id }, formOf) =>
-  askAbout("order", id, async (order, change) => ({
-    subject: `order ${id}`,
-    state: timeline(order),
-    ...(await formOf(order, change)),
-  }));
+/** The units of a channel order change in its own system. */
+const canChange = (order) => can("order") && !order.stock_only;
 
 const isAboutLines = ({ errors }) => errors?.[0]?.pointer.startsWith("/lines");
-
-/** An input for units of a line, which is named by its position. */
-const lineInput = ({ title, sku }, position, attributes) =>
-  units([title, sku].filter(Boolean).join(" · "), position, { min: 0, ...attributes });
-
-/** The lines for which units are entered. */
-const enteredLines = (order, values) =>
-  order.lines
-    .map((_, line) => ({ line, quantity: Number(values[line]) }))
-    .filter(({ quantity }) => quantity);
 
 /** Returns whether a line needs a shipment. Earlier versions ship all items that they count. */
 async function shipmentRule(order) {
@@ -79,7 +66,7 @@ async function shipmentForm(order, change) {
 /** Of an order that waits for stock, the other units can be shipped if the store has shipments. */
 export function shipButton(order, hasShipments) {
   const isReady = (line) => isOpen(order, line, hasShipments) && unshipped(line) > 0;
-  if (!can("order") || !order.lines.some(isReady)) return null;
+  if (!canChange(order) || !order.lines.some(isReady)) return null;
   const about = `order ${order.id}`;
   return button("Ship", () => openForm(order, shipmentForm), { about, primary: true });
 }
@@ -90,7 +77,7 @@ const canTakeBack = (order, { index, lines }) =>
   lines.every(({ line, quantity }) => quantity <= returnable(order, order.lines[line]));
 
 export function takeBackButton(order, shipment) {
-  if (!can("order") || !canTakeBack(order, shipment)) return null;
+  if (!canChange(order) || !canTakeBack(order, shipment)) return null;
   const about = `shipment ${shipment.reference ?? `of ${time(shipment.shipped_at)}`}`;
   const formOf = (order, change) => ({
     action: "Take back",
@@ -138,7 +125,7 @@ const returnForm = (position, hasShipments) => (order, change) => {
 };
 
 export function returnButton(order, line, hasShipments) {
-  if (!can("order") || returnable(order, line, hasShipments) <= 0) return null;
+  if (!canChange(order) || returnable(order, line, hasShipments) <= 0) return null;
   const formOf = returnForm(order.lines.indexOf(line), hasShipments);
   return button("Return", () => openForm(order, formOf), { about: line.title });
 }
@@ -242,9 +229,13 @@ const isCancellable = (order) =>
   (order.fulfillment !== "shipped" ||
     !order.lines.some((line) => line.shipped > (line.returned ?? 0)));
 
-export const orderActions = (order, hasShipments, canCancelUnits) =>
-  can("order") && [
+export const orderActions = (order, hasShipments, canCancelUnits, canGrow) =>
+  canChange(order) && [
     button("Edit", () => openForm(order, editForm)),
+    canGrow &&
+      order.status === "placed" &&
+      !order.imported &&
+      button("Add or swap", () => openForm(order, swapForm)),
     paid(order) > 0 && button("Refund", () => openForm(order, refundForm)),
     canCancelUnits &&
       hasUnitsToCancel(order) &&

@@ -45,6 +45,16 @@ export function timeline(order, actionOf) {
         sourceOf(one),
       ],
     ]),
+    ...(order.additions ?? []).map((one) => [
+      one.at,
+      "Added",
+      [
+        one.lines.map((at) => `${order.lines[at].quantity} × ${withSku(order.lines[at])}`),
+        money(one.total_cents, order),
+        one.reference,
+        sourceOf(one),
+      ],
+    ]),
   ];
   if (order.cancelled_at) {
     const details = [refund(order.cancel_refund_cents), order.cancel_reason];

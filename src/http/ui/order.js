@@ -1,6 +1,6 @@
 // One order with its lines, amounts and history.
 
-import { find, hasChannels, hasShipments } from "./api.js";
+import { find, hasChannels, hasFacts, hasShipments } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
@@ -24,8 +24,9 @@ const isPartlyCancelled = ({ status, lines }) =>
 
 export const status = (order) => [
   state(order),
-  isPartlyCancelled(order) && [" ", badge("Partly cancelled")],
+  isPartlyCancelled(order) && [" ", badge(order.additions ? "Edited" : "Partly cancelled")],
   order.imported && [" ", badge("Imported")],
+  order.stock_only && [" ", badge("Stock only")],
 ];
 
 /** An imported line has the item 0 if the catalog lacks its item. */
@@ -34,14 +35,16 @@ const name = ({ item, title, sku }) => [
   sku && h("p.muted", sku),
 ];
 
-function render(order, hasShipments, hasChannels) {
+function render(order, hasShipments, hasChannels, canGrow) {
+  const actions = orderActions(order, hasShipments, hasChannels, canGrow);
   const amount = (cents) => money(cents, order);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
   const ifUsed = (name, key) =>
     order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
-    heading(`Order ${order.id}`, status(order), orderActions(order, hasShipments, hasChannels)),
+    heading(`Order ${order.id}`, status(order), actions),
+    order.stock_only && h("p.note.plain", "Change this order in the system that has sold it."),
     card(
       "Lines",
       table("Lines", order.lines, [
@@ -88,7 +91,8 @@ export function page({ id, signal }) {
     if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
     const isCurrent = await hasChannels(signal);
     const needsPolicy = !isCurrent && order.fulfillment === "waiting";
-    patch(view, render(order, needsPolicy && (await hasShipments(signal)), isCurrent));
+    const ships = needsPolicy && (await hasShipments(signal));
+    patch(view, render(order, ships, isCurrent, await hasFacts(signal)));
   });
   return view;
 }

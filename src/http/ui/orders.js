@@ -52,6 +52,7 @@ function parametersOf({ state, label, from, to }) {
 
 function contents({ lines }) {
   const [first = lines[0], ...others] = lines.filter(uncancelled);
+  if (!first) return null;
   return [
     `${uncancelled(first) || first.quantity} × ${withSku(first)}`,
     others.length > 0 && h("span.muted", ` and ${others.length} more`),

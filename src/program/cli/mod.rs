@@ -275,6 +275,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Order(args) => orders::order(args).await,
         Command::Cancel(args) => amend::cancel(args).await,
         Command::Ship(args) => amend::ship(args).await,
+        Command::EditOrder(args) => amend::edit_order(args).await,
         Command::Unship(args) => amend::unship(args).await,
         Command::Refund(args) => amend::refund(args).await,
         Command::Journal(args) => journal::journal(args).await,

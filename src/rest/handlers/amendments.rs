@@ -11,10 +11,10 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
-use pygmy_raft::node::Freshness;
+use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
-    model::{ChangeOrder, Command, OrderChange, OrderId, Outcome, RefundAmounts},
+    model::{ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, RefundAmounts},
     query::View,
 };
 
@@ -358,7 +358,7 @@ pub(super) fn check_refund(refund: RefundAmounts, reason: Option<&str>, validato
 }
 
 /// Writes a change of an order, and replies with the order after it.
-async fn write(
+pub(super) async fn write(
     api: &Api,
     headers: &HeaderMap,
     mut change: ChangeOrder,
@@ -387,10 +387,24 @@ async fn write(
         Outcome::Amended(_) | Outcome::Cancelled(_) => None,
         _ => return Ok(errors::refused(&reply)),
     };
+    let row = changed_order(api, &reply, id, deadline).await?;
+    let row = match revision {
+        Some(revision) => row.at(revision),
+        None => row.until(reply.applied.index),
+    };
+    Ok(versioned_reply(&reply, StatusCode::OK, (&render::order(&row), row.version())))
+}
+
+/// Reads an order that a write has changed. It may have later changes, too.
+pub(super) async fn changed_order(
+    api: &Api,
+    reply: &Reply,
+    id: OrderId,
+    deadline: Instant,
+) -> Result<FullOrder, ApiError> {
     // The log has decided the change. After an error, only the reply is lost.
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);
-    let index = reply.applied.index;
-    let changed = Freshness::AtIndex(index);
+    let changed = Freshness::AtIndex(reply.applied.index);
     api.await_fresh(changed, deadline).await.map_err(lost)?;
     let row = match api.node.peek(|state| state.recent_order(id)) {
         Ok(Some(recent)) => Some(recent),
@@ -398,10 +412,5 @@ async fn write(
             find(&api.read_until(changed, deadline).await.map_err(lost)?, id).await.map_err(lost)?
         }
     };
-    let row = row.ok_or_else(|| lost(errors::unexpected_outcome(&reply)))?;
-    let row = match revision {
-        Some(revision) => row.at(revision),
-        None => row.until(index),
-    };
-    Ok(versioned_reply(&reply, StatusCode::OK, (&render::order(&row), row.version())))
+    row.ok_or_else(|| lost(errors::unexpected_outcome(reply)))
 }

@@ -94,7 +94,7 @@ impl Cursor {
 pub(super) fn row(entry: &Entry) -> api::JournalRow {
     let sign = if entry.kind == EntryKind::Sale { 1 } else { -1 };
     let mut row = api::JournalRow::default();
-    (row.id, row.kind) = (entry.kind.id(entry.order), entry.kind.as_str().to_owned());
+    (row.id, row.kind) = (entry.id(), entry.kind.as_str().to_owned());
     (row.at, row.order, row.index) = (render::time(entry.at_ms), entry.order, entry.index);
     [row.actor, row.channel, row.happened_at] = render::source(&entry.source);
     row.amount_cents = sign * i128::from(entry.money.cents);

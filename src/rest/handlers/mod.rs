@@ -15,11 +15,13 @@ pub(crate) mod amendments;
 mod backup;
 mod batch;
 mod changes;
+mod channel_orders;
 mod cluster;
 mod cluster_settings;
 mod customers;
 mod docs;
 pub(crate) mod document;
+mod edits;
 pub(crate) mod export;
 mod health;
 pub(crate) mod import;
@@ -99,6 +101,8 @@ handlers! {
     orders: list, create, get;
     // After the read of an order, because `Allow` has the methods in this order.
     amendments: patch, cancel, ship, unship, return_units, refund;
+    edits: edit;
+    channel_orders: get, report, hold;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
     purge: get, start;

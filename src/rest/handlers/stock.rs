@@ -151,6 +151,7 @@ fn check_change(
                     | StockReason::Correction
                     | StockReason::Restock
                     | StockReason::Deleted
+                    | StockReason::Sold
                     | StockReason::Cancelled,
                 )
                 | None => true,

@@ -13,8 +13,8 @@ pub(super) use self::{
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,
         CustomerConflictErrors, FactConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors,
-        OrderConflictErrors, PreconditionErrors, ReadErrors, SaleConflictErrors, StatelessErrors,
-        StockConflictErrors, WriteErrors, WrongStateErrors,
+        OrderConflictErrors, PreconditionErrors, ReadErrors, ReportConflictErrors,
+        SaleConflictErrors, StatelessErrors, StockConflictErrors, WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},
 };

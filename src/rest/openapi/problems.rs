@@ -101,6 +101,8 @@ further_conflicts! {
     CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
     /// The confirmation of a reservation.
     ConfirmConflictErrors: CustomerConflictErrors, REFERENCE_TAKEN, REFUND_REQUIRED;
+    /// The report of a channel order.
+    ReportConflictErrors: FactConflictErrors, REVISION_CONFLICT;
     /// A new order.
     SaleConflictErrors: OrderConflictErrors, REFERENCE_TAKEN;
 }

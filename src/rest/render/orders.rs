@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use pygmy_client::api;
 use pygmy_storage::model::{
-    Charged, EntryKind, FullOrder, Order, OrderLine, OrderStatus, Reservation, Return, Shipment,
+    Addition, Charged, EntryKind, FullOrder, Order, OrderLine, OrderStatus, Reservation, Return,
+    Shipment,
 };
 
 use super::{currency_decimals, metadata_bytes, source, time};
@@ -35,6 +36,7 @@ pub(crate) fn order_bytes(row: &FullOrder) -> usize {
     };
     let returns = row.returns().iter().map(Return::line_count);
     let lists = returns.chain(shipments(row).iter().map(|one| one.lines.len()));
+    let lists = lists.chain(additions(row).iter().map(|_| 0));
     let amended: usize = lists.map(|lines| RETURN_BYTES + lines * RETURNED_LINE_BYTES).sum();
     lines_bytes(&order.lines) + charged + metadata_bytes(row.metadata()) + amended
 }
@@ -82,7 +84,29 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     (details.shipments, details.shipments_taken_back) =
         shipments.partition(|one| one.taken_back_at.is_none());
     add_refunds(&mut details, row);
+    details.stock_only = order.is_stock_only;
+    let mut end = u32::try_from(order.lines.len()).unwrap_or(u32::MAX);
+    for one in additions(row).iter().rev() {
+        let shown = addition(one, end);
+        end = shown.lines.first().copied().unwrap_or(end);
+        details.additions.insert(0, shown);
+    }
     details
+}
+
+fn additions(row: &FullOrder) -> &[Addition] {
+    row.amendment.as_ref().map_or(&[], |amendment| amendment.additions())
+}
+
+/// An addition whose lines end before a position.
+fn addition(one: &Addition, end: u32) -> api::OrderAddition {
+    let mut shown = api::OrderAddition::default();
+    shown.lines = (0..end).skip(end as usize - one.lines.len()).collect();
+    (shown.total_cents, shown.tax_cents) = (one.paid().cents, one.paid().tax_cents);
+    shown.reference = one.reference.as_deref().map(str::to_owned);
+    [shown.actor, _, _] = source(&one.source);
+    (shown.at, shown.index) = (time(one.at_ms), one.index);
+    shown
 }
 
 fn if_any(units: u64) -> Option<u64> {

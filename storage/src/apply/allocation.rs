@@ -2,7 +2,7 @@
 //! and the newest one loses missing units first.
 
 use crate::{
-    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, OrderId, SaleTerms},
+    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, OrderId, QueuePlace, SaleTerms},
     state::State,
 };
 
@@ -11,11 +11,12 @@ use crate::{
 pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
     let mut left_shelf = 0;
     while item.waiting > item.owed {
-        let order =
-            state.orders.amendments().oldest_waiting(item.id).expect("waiting units have an order");
+        let (place, order) =
+            state.orders.amendments().first_waiting(item.id).expect("waiting units have an order");
         let mut amendment = state.orders.amendment_of(order);
         let id = item.id;
-        for line in amendment.open.iter_mut().filter(|line| line.item == id) {
+        for line in amendment.open.iter_mut().filter(|line| (line.item, line.place) == (id, place))
+        {
             let units = line.waiting.min(item.waiting - item.owed);
             line.waiting -= units;
             item.close(0, units);
@@ -41,12 +42,20 @@ pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
     if missing > 0 {
         item.unallocate(missing);
     }
-    let mut order = OrderId::MAX;
+    let mut end = OrderId::MAX;
     while missing > 0 {
-        let next = state.orders.amendments().newest_allocated(item.id, order);
-        order = next.expect("allocated units have an order");
+        let next = state.orders.amendments().last_allocated(item.id, end);
+        let (place, order) = next.expect("allocated units have an order");
+        if place == QueuePlace::default() {
+            end = order;
+        }
         let mut amendment = state.orders.amendment_of(order);
-        for line in amendment.open.iter_mut().rev().filter(|line| line.item == item.id) {
+        for line in amendment
+            .open
+            .iter_mut()
+            .rev()
+            .filter(|line| (line.item, line.place) == (item.id, place))
+        {
             let units = line.allocated.min(missing);
             line.allocated -= units;
             line.waiting += units;

@@ -3,7 +3,10 @@
 
 use std::sync::Arc;
 
-use super::{changing::Changing, taken_back::Restocked};
+use super::{
+    changing::{Changing, Purpose},
+    taken_back::Restocked,
+};
 use crate::{
     disk::level::JOURNAL,
     model::{
@@ -82,15 +85,7 @@ pub(super) fn cancel_units(
     reason: Option<&str>,
 ) -> Result<Event, Rejection> {
     changing.check_placed()?;
-    let (sale, mut units) = (&changing.sale, Vec::new());
-    let progress = sale.progress(&changing.amendment);
-    for (at, (line, requested)) in changing.find_lines(named)? {
-        let (item, left) = (sale.sold.lines[at].item, sale.cancelled_units(at, &progress[at]));
-        if !(1..=left).contains(&requested) {
-            return Err(Rejection::LineNotCancellable { line, item, requested, left });
-        }
-        units.push((at, requested));
-    }
+    let units = find_cancellable(changing, named)?;
     changing.check_refunds(units.len())?;
     let (refund, fee) = changing.refund_for(units.iter().copied(), amounts, true)?;
     let restocked = free(changing, &units)?;
@@ -104,6 +99,23 @@ pub(super) fn cancel_units(
     changing.store_refund(Return { subject, fee, ..Return::default() }, refund, reason);
     restocked.store(changing.state, StockReason::Cancelled, true);
     Ok(Event::UnitsCancelled)
+}
+
+/// The units that a request cancels, by the position of their line.
+pub(super) fn find_cancellable(
+    changing: &Changing<'_>,
+    named: &[(LineName, u64)],
+) -> Result<Vec<(usize, u64)>, Rejection> {
+    let (sale, mut units) = (&changing.sale, Vec::new());
+    let progress = sale.progress(&changing.amendment);
+    for (at, (line, requested)) in changing.find_lines(named, Purpose::Cancel)? {
+        let (item, left) = (sale.sold.lines[at].item, sale.cancelled_units(at, &progress[at]));
+        if !(1..=left).contains(&requested) {
+            return Err(Rejection::LineNotCancellable { line, item, requested, left });
+        }
+        units.push((at, requested));
+    }
+    Ok(units)
 }
 
 /// Takes units from the lines at these positions, waiting ones first. Returns the items after that.
@@ -121,7 +133,8 @@ fn free(
             open.allocated -= allocated;
         }
         if sale.is_tracked(at)
-            && let Some(back) = restocked.item(state, sale.sold.lines[at].item, units)?
+            && let Some(back) =
+                restocked.item(state, (sale.sold.lines[at].item, sale.index_of(at)), units)?
         {
             back.restock(units, (allocated, waiting))?;
         }

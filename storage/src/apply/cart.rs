@@ -11,7 +11,10 @@ use super::{
 };
 use crate::{
     disk::level::KEPT_INACTIVE,
-    model::{Event, Item, ItemId, Outcome, Rejection, ReplaceLines, Reservation, tracked_units},
+    model::{
+        Event, Item, ItemId, Outcome, PlaceOrderLine, Rejection, ReplaceLines, Reservation,
+        tracked_units,
+    },
     state::{Owner, State},
 };
 
@@ -23,14 +26,29 @@ pub(super) fn replace_lines(
         check_version(state, request.id, version)?;
     }
     let held = find_held(state, request.id)?;
+    replace(state, Reservation::clone(&held), (&request.lines, request.separate_lines))
+}
+
+/// Gives lines to a copy of a held reservation, which may have another customer and expiry.
+pub(super) fn replace(
+    state: &mut State,
+    held: Reservation,
+    lines: (&[PlaceOrderLine], bool),
+) -> Result<Outcome, Rejection> {
+    let stored = find_held(state, held.id)?;
     let (owner, before) = (Owner::reservation(held.id), tracked_units(&held.lines));
     let units = |of: &BTreeMap<ItemId, u64>, item| of.get(&item).copied().unwrap_or(0);
-    let sellable = |item: &Item| item.sellable().saturating_add(units(&before, item.id));
+    let sellable = |item: &Item| {
+        // A channel asks again to learn whether it may charge, so it must hear of lost units.
+        let own =
+            if held.is_stock_only { held.promised_units(item.id) } else { units(&before, item.id) };
+        item.sellable().saturating_add(own)
+    };
     let customer = held.customer.as_deref();
     let kept = if state.level() >= KEPT_INACTIVE { &held.lines[..] } else { &[] };
     let buyer =
         Buyer { customer, is_holding: true, replaces: Some(owner), held: kept, ..Buyer::default() };
-    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
+    let plan = plan(state, lines, None, buyer, sellable)?;
     // Nothing is refused from here on.
     let missing = plan_missing(state, &plan.lines, Some(&held));
     let after = tracked_units(&plan.lines);
@@ -48,11 +66,10 @@ pub(super) fn replace_lines(
     customer_limits::remove(state, owner);
     plan.counts.store(state, owner);
     let (lines, total_cents, currency) = (plan.lines, plan.total_cents, state.policy().currency);
-    if (&lines, currency) == (&held.lines, held.currency) {
-        return Ok(Outcome::Reservation(held));
+    if (&lines, currency) == (&held.lines, held.currency) && held == *stored {
+        return Ok(Outcome::Reservation(stored));
     }
     let changed = Some(state.index());
-    let replaced =
-        Reservation { lines, total_cents, currency, changed, missing, ..Reservation::clone(&held) };
+    let replaced = Reservation { lines, total_cents, currency, changed, missing, ..held };
     Ok(Outcome::Reservation(state.put_reservation(replaced, Event::Edited)))
 }

@@ -9,7 +9,7 @@ use super::{
     items::checked_metadata,
     orders::{self, Shortfall, push_order, sale_terms},
     refused_lines::RefusedLines,
-    reservations::{find_held, finish, release_units},
+    reservations::{check_ordinary, find_held, finish, release_units},
 };
 use crate::{
     model::{
@@ -60,6 +60,7 @@ pub(super) fn confirm(
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let held = &find_sellable(state, id, request, fetched)?;
+    check_ordinary(held)?;
     let metadata = match request.metadata.is_empty() {
         true => held.metadata.clone(),
         false => {
@@ -106,6 +107,7 @@ pub(super) fn confirm(
             source: state.source().clone(),
             credit: None,
             leaves_at_booking: false,
+            is_stock_only: false,
         },
     );
     finish(state, held, ReservationStatus::Confirmed(order));

@@ -30,6 +30,9 @@ impl ApplyState {
                 CHUNKS_PER_ENTRY
             }
             Command::Erase(_) => CHUNKS_PER_ENTRY,
+            Command::ChannelOrder(request) => {
+                request.search.found.map_or(0, |id| of_change(state, id))
+            }
             // The refusal of a sale that was booked before has its order.
             _ => {
                 let row = command.reservation().and_then(|id| state.holds.all().get(&id));

@@ -8,7 +8,10 @@ use std::collections::BTreeMap;
 use super::refused_lines::RefusedLines;
 use crate::{
     disk::level::COUNTS_WITHOUT_CUSTOMER,
-    model::{ItemId, OrderId, OrderLine, RecordedSale, RefusedLine, Rejection, Reservation, Sale},
+    model::{
+        ItemId, OrderId, OrderLine, RecordedSale, RefusedLine, Rejection, Reservation, Sale,
+        units_of,
+    },
     state::{COUNTS_MAX, Count, CustomerHash, Owner, State},
 };
 
@@ -184,8 +187,36 @@ pub(super) fn plan_correction(
     counts.check(state, buyer, RefusedLines::default())
 }
 
-/// Gives back the units of an order that were cancelled or returned.
-pub(super) fn give_back(state: &mut State, order: OrderId, sale: &Sale) {
+/// Counts the units of a channel order. No limit refuses them.
+pub(super) fn count_reported(
+    state: &mut State,
+    order: OrderId,
+    sale: &Sale,
+    customer: Option<&str>,
+) {
+    let (mut counts, owner) = (NewCounts::default(), Owner::order(order));
+    for sold in sale.order.iter().flat_map(|order| &order.lines) {
+        counts.add(0, sold, limit_of(state, sold.item));
+    }
+    let buyer = Buyer {
+        customer,
+        replaces: Some(owner),
+        recorded: Some(RecordedSale::Promised),
+        ..Buyer::default()
+    };
+    counts.check(state, buyer, RefusedLines::default()).unwrap_or_default().store(state, owner);
+    recount(state, order, sale);
+}
+
+/// Makes the counts of a reservation equal to its lines.
+pub(super) fn recount_hold(state: &mut State, hold: &Reservation) {
+    for count in Vec::from_iter(state.customer_counts.of(Owner::reservation(hold.id))) {
+        state.customer_counts.put(Count { units: units_of(&hold.lines, count.item), ..count });
+    }
+}
+
+/// Makes the counts of an order equal to the units that its customer has or will get.
+pub(super) fn recount(state: &mut State, order: OrderId, sale: &Sale) {
     let counts: Vec<Count> = state.customer_counts.of(Owner::order(order)).collect();
     if counts.is_empty() {
         return;

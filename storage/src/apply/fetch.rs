@@ -30,6 +30,8 @@ pub(super) struct Fetched {
     pub(super) keys: Vec<ChunkChange>,
     /// The order that has the reference which it requires to be unique.
     namesake: ReferenceSearch,
+    /// That order, if it is a channel order that the command may change.
+    pub(super) channel_order: Option<Arc<Order>>,
     /// For a change of stock with its own time or a unique reference.
     pub(super) stock: Option<StockSearch>,
 }
@@ -56,7 +58,13 @@ pub(super) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
     let Some(order) = order else {
         let Some((reference, search)) = command.unique_reference() else { return Ok(None) };
         let namesake = continue_search(state, proposal, reference, search)?;
-        return Ok(Some(Fetched { namesake, ..Fetched::default() }));
+        let channel_order = match (command, namesake.found) {
+            (Command::ChannelOrder(_), Some(id)) if !namesake.is_hidden => {
+                fetch_channel_order(state, id)?
+            }
+            _ => None,
+        };
+        return Ok(Some(Fetched { namesake, channel_order, ..Fetched::default() }));
     };
     let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
     fetch_amendments(state, [order])?;
@@ -65,6 +73,13 @@ pub(super) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
         && state.amendment(order).is_none_or(|row| row.cancel_refund.is_none());
     let cancellations = if is_needed { cancellations(state, [order])? } else { Vec::new() };
     Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
+}
+
+fn fetch_channel_order(state: &mut State, id: OrderId) -> Result<Option<Arc<Order>>> {
+    let order =
+        state.read_order(id, state.history().as_deref())?.filter(|order| order.is_stock_only);
+    fetch_amendments(state, order.as_ref().map(|order| order.id))?;
+    Ok(order)
 }
 
 /// The order that the proposer has found, or else the first later one that was sold with a

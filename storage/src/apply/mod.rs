@@ -5,6 +5,7 @@
 //! however the entries are divided into batches. The only I/O precedes all effects: it fetches the
 //! records of its keys and of an old order.
 
+mod added_units;
 mod allocation;
 mod apply_state;
 mod batch;
@@ -12,11 +13,13 @@ pub(crate) mod book_stock;
 mod cancel;
 mod cart;
 mod changing;
+mod channel_order;
 mod confirm;
 mod cost;
 mod credit;
 mod currency;
 mod customer_limits;
+mod edit;
 mod erase;
 mod expiry;
 pub(crate) mod facts;
@@ -213,6 +216,7 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
         Command::ChangeStockOfSku { sku, change } => {
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
+        Command::ChannelOrder(request) => channel_order::call(state, request, fetched),
         Command::Restock => Ok(stock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)

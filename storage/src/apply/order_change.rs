@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use super::{
-    cancel, changing::Changing, customer_limits, facts, fetch::Fetched, items::patched_metadata,
-    refund, returns, ship,
+    cancel, changing::Changing, customer_limits, edit, facts, fetch::Fetched,
+    items::patched_metadata, refund, returns, ship,
 };
 use crate::{
     model::{
         Amendment, ChangeKind, ChangeOrder, Event, Metadata, MetadataPatch, OrderChange, Outcome,
-        Rejection, Revision, Sale,
+        Rejection, Revision, Sale, WrongState,
     },
     state::{Owner, State},
 };
@@ -24,10 +24,17 @@ pub(super) fn change_order(
 ) -> Result<Outcome, Rejection> {
     let order = request.order;
     state.order_status(order).ok_or(Rejection::UnknownOrder { order })?;
-    let sale = fetched.and_then(|fetched| fetched.order.as_ref()).map_or_else(carried, Sale::of);
+    let (record, amendment) =
+        (fetched.and_then(|fetched| fetched.order.as_ref()), state.orders.amendment_of(order));
+    if amendment.report().is_some()
+        && !matches!(request.change, OrderChange::Patch { reference: None, .. })
+    {
+        return Err(WrongState::StockOnly(()).into());
+    }
+    let sale = record.map_or_else(carried, |record| Sale::with(record, &amendment));
     let cancelled = fetched.and_then(|fetched| fetched.cancellations.first());
     let unamended = cancelled.map_or(sale.sold.index, |cancellation| cancellation.index);
-    let amendment = state.orders.amendment_of(order);
+
     let current = amendment.index.max(unamended);
     if request.is_unique && is_booked(request, &amendment) {
         return Err(Rejection::AlreadyBooked(()));
@@ -77,9 +84,14 @@ pub(super) fn change_order(
             Some(refund::refund(&mut changing, named, *refund, texts)?)
         }
         OrderChange::Unship { shipment } => Some(ship::unship(&mut changing, *shipment)?),
+        OrderChange::Edit(request) => Some(edit::edit(&mut changing, request)?),
     };
+    if let (Some(Event::UnitsAdded), Some(record)) = (event, record) {
+        let grown = Sale::with(record, &changing.state.orders.amendment_of(order));
+        customer_limits::recount(changing.state, order, &grown);
+    }
     if matches!(event, Some(Event::Cancelled | Event::Returned | Event::UnitsCancelled)) {
-        customer_limits::give_back(changing.state, order, &changing.sale);
+        customer_limits::recount(changing.state, order, &changing.sale);
     }
     if let Some(event) = event {
         state.push_change(ChangeKind::Order, order, event);
@@ -113,6 +125,10 @@ fn is_booked(request: &ChangeOrder, amendment: &Amendment) -> bool {
         }
         OrderChange::Refund { reference, .. } => has_refund(reference, false, false),
         OrderChange::CancelUnits { .. } => has_refund(&request.reference, false, true),
+        OrderChange::Edit(_) => {
+            has_refund(&request.reference, false, true)
+                || amendment.additions().iter().any(|one| is(&request.reference, &one.reference))
+        }
         OrderChange::Cancel { .. } => is(&request.reference, &amendment.cancel_reference),
         OrderChange::Patch { .. } | OrderChange::Unship { .. } => false,
     }

@@ -20,7 +20,7 @@ use crate::{
 
 /// An order with more lines than `SHORT_LINES_MAX` has at most `TEXT_BYTES_MAX` in their titles and
 /// SKUs, as a shorter one has. Otherwise its chunk could exceed the limit of a record.
-const SHORT_LINES_MAX: usize = 100;
+pub(super) const SHORT_LINES_MAX: usize = 100;
 const TEXT_BYTES_MAX: usize = 120_000;
 
 /// The lines of an order for the same item, merged into one.
@@ -275,6 +275,7 @@ pub(super) fn add_order(
             is_recorded: order.recorded.is_some(),
             source,
             credit: order.credit.clone(),
+            is_stock_only: false,
             leaves_at_booking: order.recorded == Some(RecordedSale::Promised)
                 && order.happened_ms.is_some()
                 && !state.stock_policy().commits,

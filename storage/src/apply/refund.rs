@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::changing::Changing;
+use super::changing::{Changing, Purpose};
 use crate::{
     disk::level::{JOURNAL, KEPT_REFUNDS},
     model::{
@@ -18,7 +18,7 @@ pub(super) fn refund(
     amounts: RefundAmounts,
     [reference, reason]: [Option<&str>; 2],
 ) -> Result<Event, Rejection> {
-    let lines = changing.find_lines(named)?;
+    let lines = changing.find_lines(named, Purpose::Refund)?;
     changing.check_refunds(lines.len())?;
     let Changing { sale, amendment, is_cancelled, .. } = &*changing;
     let mut subject = RefundSubject {

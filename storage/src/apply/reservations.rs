@@ -18,6 +18,14 @@ use crate::{
 };
 
 pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
+    reserve_as(state, request, false)
+}
+
+pub(super) fn reserve_as(
+    state: &mut State,
+    request: &Reserve,
+    is_stock_only: bool,
+) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms)?;
     let limit = state.policy().reservation_limit;
     if state.held_count() >= limit {
@@ -51,6 +59,7 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
         changed: None,
         source: state.source().clone(),
         missing,
+        is_stock_only,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))
@@ -64,7 +73,7 @@ pub(super) fn hold_units(state: &mut State, id: ItemId, units: u64) {
 }
 
 /// Refuses a longer duration than the policy allows.
-fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
+pub(super) fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
     let max_ms = state.policy().reservation_ttl_max_ms;
     match ttl_ms <= max_ms {
         true => Ok(()),
@@ -73,7 +82,7 @@ fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
 }
 
 /// The log time at which a reservation expires that lasts for this time from now on.
-fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
+pub(super) fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
     // At least 1 ms: a reservation that expires at once would still be held until the next entry.
     state.log_time_ms().checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
 }
@@ -158,6 +167,21 @@ pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
             Err(WrongState::ReservationEnded { reservation: id, status }.into())
         }
     }
+}
+
+/// The same for a command that needs no reservation. It expires one that is overdue.
+pub(super) fn still_held(state: &mut State, id: ReservationId) -> Option<Arc<Reservation>> {
+    let held = find_held(state, id).ok()?;
+    if held.expires_ms <= state.log_time_ms() {
+        expire(state, id);
+        return None;
+    }
+    Some(held)
+}
+
+/// Refuses to sell the hold of a channel order, because its report would sell the units again.
+pub(super) fn check_ordinary(hold: &Reservation) -> Result<(), Rejection> {
+    if hold.is_stock_only { Err(WrongState::StockOnly(()).into()) } else { Ok(()) }
 }
 
 fn free_lines(state: &mut State, held: &Reservation, event: Event) {

@@ -1,7 +1,10 @@
 //! Returns: units go back to the stock or are written off, and the customer gets a refund. A return
 //! without lines is a refund alone.
 
-use super::{changing::Changing, taken_back::Restocked};
+use super::{
+    changing::{Changing, Purpose},
+    taken_back::Restocked,
+};
 use crate::{
     disk::level::JOURNAL,
     model::{
@@ -58,16 +61,16 @@ pub(super) fn take_back(
 /// The units of each line that a request names.
 fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Returned>, Rejection> {
     let mut merged: Vec<Returned> = Vec::with_capacity(named.len());
-    for (place, (name, units)) in (0u32..).zip(named) {
-        let (position, item) = match (changing.find_line(place, name), name) {
+    for (place, position, units) in changing.spread(named, Purpose::Return) {
+        let (position, item) = match (position, &named[place as usize].0) {
             (Ok(position), _) => (Some(position), changing.sale.sold.lines[position].item),
             // It is refused as a line without units.
             (Err(Rejection::UnknownLine { .. }), LineName::Item(item)) => (None, *item),
             (Err(refusal), _) => return Err(refusal),
         };
         match merged.iter_mut().find(|line| (line.position, line.item) == (position, item)) {
-            Some(line) => line.units = line.units.checked_add(*units).ok_or(Rejection::Overflow)?,
-            None => merged.push(Returned { place, position, item, units: *units }),
+            Some(line) => line.units = line.units.checked_add(units).ok_or(Rejection::Overflow)?,
+            None => merged.push(Returned { place, position, item, units }),
         }
     }
     Ok(merged)
@@ -104,7 +107,11 @@ fn move_units(
         if units > left || given_up > 0 && !restock {
             return Err(refuse(if units > left { left } else { delivered }));
         }
-        let item = if sale.is_tracked(at) { restocked.item(state, id, units)? } else { None };
+        let item = if sale.is_tracked(at) {
+            restocked.item(state, (id, sale.index_of(at)), units)?
+        } else {
+            None
+        };
         let Some(back) = item else {
             missing.push(id);
             continue;

@@ -4,17 +4,17 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     allocation::hand_over,
-    changing::Changing,
+    changing::{Changing, Purpose},
     item_change::{update_counts, update_item},
     orders::check_open_orders,
     stock::StockMove,
     taken_back::Restocked,
 };
 use crate::{
-    disk::{Level, level::ONE_QUEUE},
+    disk::level::ONE_QUEUE,
     model::{
-        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, OpenLine, Rejection,
-        SHIPMENTS_MAX, Shipment, StockReason, WrongState,
+        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, LogTimeMs, OpenLine,
+        Rejection, SHIPMENTS_MAX, Shipment, StockReason, WrongState,
     },
     state::State,
 };
@@ -31,7 +31,7 @@ pub(super) fn ship(
     if !changing.amendment.commits || to_ship(&changing.amendment).next().is_none() {
         return Err(WrongState::OrderShipped { order }.into());
     }
-    let mut wanted = Vec::from_iter(changing.find_lines(named)?);
+    let mut wanted = Vec::from_iter(changing.find_lines(named, Purpose::Ship { has_left })?);
     let Changing { amendment, sale, .. } = changing;
     if named.is_empty() {
         let all = |line: &OpenLine| (line.line as usize, (0, line.allocated + line.waiting));
@@ -89,7 +89,7 @@ pub(super) fn ship(
     Ok(Event::Shipped)
 }
 
-fn take_from_shelf(state: &mut State, id: ItemId, (allocated, waiting): (u64, u64)) {
+pub(super) fn take_from_shelf(state: &mut State, id: ItemId, (allocated, waiting): (u64, u64)) {
     let (units, happened_ms) = (allocated + waiting, state.source().happened_ms);
     if happened_ms.is_some() {
         state.note_shelf(id, -i128::from(units), happened_ms);
@@ -134,9 +134,7 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         found.zip(sale.order.as_ref()).ok_or(WrongState::UnknownShipment { shipment })?;
     let mut arrived =
         Shipment { lines: Vec::new(), reference: None, index: state.index(), ..found.clone() };
-    // The parcel has never left, so a count since then has seen its units.
     let shipped_ms = found.source.time(found.at_ms);
-    let is_counted = |item: &Item| Some(shipped_ms) < item.counted_ms;
     found.taken_back = Some((state.index(), state.log_time_ms()));
     if amendment.open.is_empty() {
         check_open_orders(state)?;
@@ -151,12 +149,9 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         let Some(units) = Some(units - returned).filter(|units| *units > 0) else { continue };
         let waiting = match sold.is_untracked {
             true => Some(0),
-            false => restocked.item(state, sold.item, units)?.and_then(|back| {
-                match is_counted(&back.item) {
-                    true => back.item.unship(units),
-                    false => unship_units(&mut back.item, units, state.level()),
-                }
-            }),
+            false => restocked
+                .item(state, (sold.item, sale.index_of(position as usize)), units)?
+                .and_then(|back| put_on_shelf(state, &mut back.item, (units, shipped_ms))),
         };
         let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;
         let line = open.entry(position).or_insert_with(|| OpenLine::of(position, sold));
@@ -170,23 +165,39 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
 
     // Nothing is refused from here on.
     changing.store();
-    for (mut item, units) in restocked.into_items() {
-        changing.state.note_shelf(item.id, units.into(), Some(shipped_ms));
-        if is_counted(&item) {
-            StockMove::by(-units, StockReason::Count)
-                .reported()
-                .move_units(changing.state, &mut item);
-            changing.state.correct_count(&item, -units);
-        }
-        update_item(changing.state, item, Event::Unshipped);
+    for (item, units) in restocked.into_items() {
+        store_unshipped(changing.state, item, (units, shipped_ms));
     }
     Ok(Event::Unshipped)
 }
 
+/// The parcel has never left, so a count since then has seen its units.
+fn is_counted(item: &Item, shipped_ms: LogTimeMs) -> bool {
+    Some(shipped_ms) < item.counted_ms
+}
+
+/// Stores an item after [`put_on_shelf`].
+pub(super) fn store_unshipped(
+    state: &mut State,
+    mut item: Item,
+    (units, shipped_ms): (i64, LogTimeMs),
+) {
+    state.note_shelf(item.id, units.into(), Some(shipped_ms));
+    if is_counted(&item, shipped_ms) {
+        StockMove::by(-units, StockReason::Count).reported().move_units(state, &mut item);
+        state.correct_count(&item, -units);
+    }
+    update_item(state, item, Event::Unshipped);
+}
+
 /// Puts shipped units on the shelf, and returns how many of them their order waits for. If others
 /// wait, it takes its place in their queue, because the shipment may have taken their units.
-fn unship_units(item: &mut Item, units: u64, level: Level) -> Option<u64> {
-    let has_queue = item.waiting > 0 && level >= ONE_QUEUE;
+pub(super) fn put_on_shelf(
+    state: &State,
+    item: &mut Item,
+    (units, shipped_ms): (u64, LogTimeMs),
+) -> Option<u64> {
+    let has_queue = item.waiting > 0 && state.level() >= ONE_QUEUE && !is_counted(item, shipped_ms);
     let waiting = item.unship(units)?;
     if !has_queue {
         return Some(waiting);

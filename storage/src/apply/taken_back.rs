@@ -1,6 +1,6 @@
 //! The items that get sold units back from their order.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::item_change::update_item;
 use crate::{
@@ -10,8 +10,10 @@ use crate::{
 };
 
 /// Changed copies of the items of an order. Nothing is stored before all lines are accepted.
+#[derive(Default)]
 pub(super) struct Restocked {
-    placed_index: LogIndex,
+    /// For the ledger.
+    reference: Option<Arc<str>>,
     /// No unit comes back before this time, because none has left the shelf before it.
     earliest_ms: LogTimeMs,
     /// In the order of the lines.
@@ -46,12 +48,11 @@ impl TakenBack {
 impl Restocked {
     pub(super) fn new(sale: &Sale) -> Self {
         let late = sale.order.as_ref().filter(|order| order.leaves_at_booking);
-        Self {
-            placed_index: sale.sold.index,
-            earliest_ms: late.map_or(0, |order| order.placed_ms),
-            items: Vec::new(),
-            places: BTreeMap::new(),
-        }
+        Self { earliest_ms: late.map_or(0, |order| order.placed_ms), ..Self::default() }
+    }
+
+    pub(super) fn with_reference(reference: Option<Arc<str>>) -> Self {
+        Self { reference, ..Self::default() }
     }
 
     /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
@@ -59,11 +60,10 @@ impl Restocked {
     pub(super) fn item(
         &mut self,
         state: &State,
-        id: ItemId,
+        (id, sold_index): (ItemId, LogIndex),
         units: u64,
     ) -> Result<Option<&mut TakenBack>, Rejection> {
-        let sold = state.item(id).filter(|item| item.created_index <= self.placed_index);
-        let Some(sold) = sold else { return Ok(None) };
+        let Some(sold) = state.item_since(id, sold_index) else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
             self.items.push(TakenBack {
                 item: Item::clone(sold),
@@ -92,9 +92,11 @@ impl Restocked {
                 );
             }
             let shelf = (state.level() >= FACTS).then_some(arrived);
-            state
-                .catalog
-                .push_ledger(LedgerRow { shelf, ..state.ledger_row(item.id, units, reason) });
+            state.catalog.push_ledger(LedgerRow {
+                shelf,
+                reference: self.reference.clone(),
+                ..state.ledger_row(item.id, units, reason)
+            });
             if !is_sellable {
                 state.catalog.push_ledger(state.ledger_row(item.id, -units, StockReason::Damaged));
             } else if is_counted && units > unshipped {

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Credit, Currency, Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money,
-    OpenLine, Order, OrderId, PersonalFields, Shipment, Source, customer_key, label_key,
-    reference_key,
+    Addition, Credit, Currency, Fulfillment, Growth, ItemId, LineProgress, LogIndex, LogTimeMs,
+    Metadata, Money, OpenLine, Order, OrderId, PersonalFields, Shipment, Source, customer_key,
+    label_key, reference_key,
 };
 use crate::disk::Since;
 
@@ -55,6 +55,10 @@ pub struct Amendment {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub cancel_reference: Option<Arc<str>>,
+    /// The lines that it has got since.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub growth: Option<Arc<Growth>>,
 }
 
 /// Units that a customer has returned, or a refund without any.
@@ -223,6 +227,12 @@ impl Amendment {
                 add(position as usize, units, |line| &mut line.cancelled);
             }
         }
+        if let Some(report) = self.report() {
+            for (line, reported) in lines.iter_mut().zip(&report.lines) {
+                (line.shipped, line.returned) = (reported.units.shipped, reported.units.restocked);
+                line.cancelled = reported.sold.quantity.saturating_sub(reported.units.quantity);
+            }
+        }
         lines
     }
 
@@ -239,11 +249,11 @@ impl Amendment {
     }
 }
 
-/// The place of a return in the journal.
+/// The place of a return or an addition in the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RefundRow {
     pub(crate) order: OrderId,
-    /// Its position among the returns of the order, from 1.
+    /// Its position among the returns or the sales of the order, from 1.
     pub(crate) number: u32,
     pub(crate) has_goods: bool,
     /// `None` for a return from before the journal: a reader takes it from the order.
@@ -253,9 +263,26 @@ pub(crate) struct RefundRow {
     /// Its actor, channel and own time.
     #[serde(with = "Since::<15>")]
     pub(crate) source: Source,
+    /// Whether the customer pays it.
+    #[serde(with = "Since::<15>")]
+    pub(crate) is_addition: bool,
 }
 
 impl RefundRow {
+    /// The row of the addition at a position. The first sale is the order itself.
+    pub(crate) fn of_addition(order: &Order, at: usize, one: &Addition) -> Self {
+        Self {
+            order: order.id,
+            number: u32::try_from(at + 2).unwrap_or(u32::MAX),
+            has_goods: false,
+            amounts: Some((one.paid(), order.currency)),
+            index: one.index,
+            at_ms: one.at_ms,
+            source: one.source.clone(),
+            is_addition: true,
+        }
+    }
+
     /// The row of a return, for an order in this currency.
     pub(crate) fn of(
         order: OrderId,
@@ -274,6 +301,7 @@ impl RefundRow {
             index: one.index,
             at_ms: one.at_ms,
             source: one.source.clone(),
+            is_addition: false,
         }
     }
 }

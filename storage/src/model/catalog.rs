@@ -381,6 +381,9 @@ pub enum StockReason {
     Deleted,
     /// A cancelled order.
     Cancelled,
+    /// Units that an order has got after its sale.
+    #[doc(hidden)]
+    Sold,
 }
 
 impl StockReason {
@@ -395,6 +398,7 @@ impl StockReason {
             Self::Restock => "restock",
             Self::Deleted => "deleted",
             Self::Cancelled => "cancelled",
+            Self::Sold => "sold",
         }
     }
 

@@ -121,6 +121,9 @@ pub enum Event {
     /// The order is a return without a receipt. It is no sale, so its action is not that of one.
     #[doc(hidden)]
     Credited,
+    /// The order has got further lines or amounts.
+    #[doc(hidden)]
+    UnitsAdded,
 }
 
 impl Event {
@@ -151,6 +154,7 @@ impl Event {
             Self::UnitsCancelled => "units_cancelled",
             Self::Unshipped => "unshipped",
             Self::Credited => "credited",
+            Self::UnitsAdded => "units_added",
         }
     }
 

@@ -4,6 +4,7 @@
 //! disk. The golden bytes in `tests.rs` prove it.
 
 mod changes;
+mod channel_orders;
 mod claim;
 mod earlier;
 mod items;
@@ -16,7 +17,8 @@ mod unique;
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    changes::{ChangeOrder, LineName, OrderChange, ReplaceLines, ReservationChange},
+    changes::{ChangeOrder, EditOrder, LineName, OrderChange, ReplaceLines, ReservationChange},
+    channel_orders::{ChannelCall, ChannelOrder},
     claim::{KeyClaim, KeyHash},
     earlier::{AmendOrder, CancelOrder, ReturnUnits},
     items::{
@@ -250,6 +252,9 @@ pub enum Command {
     /// Books a delivery or a count of many items: all, or none.
     #[doc(hidden)]
     BookStock(#[serde(with = "Added::<15>")] BookStock),
+    /// Holds or reports the units of an order that another system keeps.
+    #[doc(hidden)]
+    ChannelOrder(#[serde(with = "Added::<15>")] ChannelOrder),
 }
 
 impl Command {
@@ -292,6 +297,7 @@ impl Command {
             | Self::ChangeStockOfSku { .. }
             | Self::PatchItemOfSku { .. }
             | Self::BookStock(_)
+            | Self::ChannelOrder(_)
             | Self::ImportOrders(_)
             | Self::ReplaceLines(_)
             | Self::Erase(_) => false,
@@ -335,6 +341,7 @@ impl Command {
     pub(crate) fn happened_ms(&self) -> Option<LogTimeMs> {
         match self {
             Self::ChangeOrder(change) => change.happened_ms,
+            Self::ChannelOrder(request) => request.happened_ms,
             Self::PlaceOrder(_) | Self::PlaceOrderOfBatch(_) => self.new_order()?.happened_ms,
             _ => self.stock_fact()?.happened_ms,
         }

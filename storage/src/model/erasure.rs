@@ -13,6 +13,9 @@ impl Order {
     /// The order without these fields. `None` if none of them has data.
     pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
         let mut order = fields.any().then(|| self.clone())?;
+        // Without the reference of a channel order, a late report would sell it again.
+        let fields =
+            PersonalFields { reference: fields.reference && !self.is_stock_only, ..fields };
         let Self { customer, reference, metadata, .. } = &mut order;
         fields.clear(customer, reference, metadata).then_some(order)
     }
@@ -22,6 +25,8 @@ impl Reservation {
     /// The reservation without these fields. `None` if none of them has data.
     pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
         let mut reservation = fields.any().then(|| self.clone())?;
+        let fields =
+            PersonalFields { reference: fields.reference && !self.is_stock_only, ..fields };
         let Self { customer, reference, metadata, .. } = &mut reservation;
         fields.clear(customer, reference, metadata).then_some(reservation)
     }
@@ -38,6 +43,9 @@ impl Amendment {
         self.reference.take_if(|_| fields.reference);
         self.cancel_reference.take_if(|_| fields.reference);
         self.metadata.take_if(|_| fields.metadata);
+        for one in self.additions_mut().into_iter().flatten() {
+            one.reference.take_if(|_| fields.reference);
+        }
         for one in &mut self.shipments {
             one.reference.take_if(|_| fields.reference);
         }

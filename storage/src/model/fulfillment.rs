@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, OrderLine, Source};
+use super::{ItemId, LogIndex, LogTimeMs, OrderId, OrderLine, Source};
 use crate::disk::Since;
 
 /// The most shipments of one order, besides the one that completes it. Part of the effect of
@@ -35,6 +35,18 @@ pub struct OpenLine {
     /// Whether its units leave when they arrive, even if the order commits others.
     #[serde(with = "Since::<14>")]
     pub(crate) skips_shipment: bool,
+    /// The default for units that queue with their order. A line of a channel order can be open
+    /// at several places.
+    #[serde(with = "Since::<15>")]
+    pub(crate) place: QueuePlace,
+}
+
+/// The place in the queue of an item, for units that were added to an order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct QueuePlace {
+    /// The newest order at that time.
+    pub(crate) behind: OrderId,
+    pub(crate) index: LogIndex,
 }
 
 impl OpenLine {
@@ -42,7 +54,13 @@ impl OpenLine {
     pub(crate) fn of(line: u32, sold: &OrderLine) -> Self {
         let (item, is_untracked, skips_shipment) =
             (sold.item, sold.is_untracked, !sold.needs_shipment());
-        Self { line, item, allocated: 0, waiting: 0, is_untracked, skips_shipment }
+        let place = QueuePlace::default();
+        Self { line, item, allocated: 0, waiting: 0, is_untracked, skips_shipment, place }
+    }
+
+    /// Whether its units queue behind those of their order's sale.
+    pub(crate) fn is_added(&self) -> bool {
+        self.place.index > 0
     }
 
     /// Its share of [`Item::allocated`](super::Item::allocated).

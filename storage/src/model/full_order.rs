@@ -13,12 +13,14 @@ use super::{
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FullOrder {
-    /// The sale.
+    /// The sale, with the lines and amounts that were added since.
     pub order: Arc<Order>,
     /// The changes since, except for the cancellation.
     pub amendment: Option<Arc<Amendment>>,
     /// The cancellation.
     pub cancellation: Option<Arc<Cancellation>>,
+    /// The stored record, if `order` differs from it.
+    record: Option<Arc<Order>>,
 }
 
 /// The parts of an order that later changes overwrite, as they were after one change. Returns,
@@ -53,20 +55,46 @@ impl Revision {
 }
 
 impl FullOrder {
+    pub(crate) fn new(
+        sold: Arc<Order>,
+        amendment: Option<Arc<Amendment>>,
+        cancellation: Option<Arc<Cancellation>>,
+    ) -> Self {
+        let (order, record) = match amendment.as_ref().and_then(|row| row.growth.as_ref()) {
+            Some(growth) => (growth.applied_to(&sold), Some(sold)),
+            None => (sold, None),
+        };
+        Self { order, amendment, cancellation, record }
+    }
+
+    /// The order as it was sold.
+    pub(crate) fn record(&self) -> &Arc<Order> {
+        self.record.as_ref().unwrap_or(&self.order)
+    }
+
+    pub(crate) fn sale(&self) -> Sale {
+        self.amendment
+            .as_ref()
+            .map_or_else(|| Sale::of(&self.order), |row| Sale::with(self.record(), row))
+    }
+
     /// An order as it was at its sale.
     pub fn as_placed(order: Arc<Order>) -> Self {
         let is_amended = order.backordered.is_some() || order.credit.is_some();
         let amendment = is_amended.then(|| Amendment::of_sale(&order)).flatten();
-        Self { order, amendment: amendment.map(Arc::new), cancellation: None }
+        Self { order, amendment: amendment.map(Arc::new), cancellation: None, record: None }
     }
 
-    /// The order without the returns, shipments and cancellation after a log index.
+    /// The order without the additions, returns, shipments and cancellation after a log index.
     #[must_use]
     pub fn until(self, index: LogIndex) -> Self {
         let amendment = self.amendment.map(|mut amendment| {
             let changed = Arc::make_mut(&mut amendment);
             changed.returns.retain(|one| one.index <= index);
             changed.shipments.retain(|one| one.index <= index);
+            if let Some(additions) = changed.additions_mut() {
+                additions.retain(|one| one.index <= index);
+            }
             for one in &mut changed.shipments {
                 one.taken_back.take_if(|(at, _)| *at > index);
             }
@@ -74,7 +102,7 @@ impl FullOrder {
             amendment
         });
         let cancellation = self.cancellation.filter(|one| one.index <= index);
-        Self { order: self.order, amendment, cancellation }
+        Self::new(self.record.unwrap_or(self.order), amendment, cancellation)
     }
 
     /// The order as it was after a change.
@@ -150,8 +178,8 @@ impl FullOrder {
             return Some(Fulfillment::Ready);
         }
         let mut lines = self.order.lines.iter().zip(progress);
-        let has_units =
-            progress.is_empty() || lines.any(|(line, progress)| progress.cancelled < line.quantity);
+        let has_units = progress.is_empty() && !self.order.is_stock_only
+            || lines.any(|(line, progress)| progress.cancelled < line.quantity);
         (self.order.commits && has_units).then_some(Fulfillment::Shipped)
     }
 
@@ -168,7 +196,7 @@ impl FullOrder {
 
     /// The amounts of one of its returns.
     pub fn refund_of(&self, one: &Return) -> Money {
-        one.refund(self.order.paid())
+        one.refund(self.record().paid())
     }
 
     /// The amounts that its cancellation has refunded.

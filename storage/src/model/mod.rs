@@ -11,6 +11,7 @@ mod erasure;
 mod filter_keys;
 mod fulfillment;
 mod full_order;
+mod growth;
 mod idempotency;
 mod ids;
 mod imported;
@@ -26,6 +27,7 @@ mod prices;
 mod refunds;
 mod registry;
 mod rejection;
+mod reports;
 mod reservations;
 mod source;
 mod state_hash;
@@ -33,8 +35,9 @@ mod tokens;
 mod used_fields;
 
 pub(crate) use self::{
-    amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
-    idempotency::*, imported::*, lines::*, order_numbers::*, refunds::*, source::*, state_hash::*,
+    amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*, growth::*,
+    idempotency::*, imported::*, lines::*, money::proportion, order_numbers::*, refunds::*,
+    reports::*, source::*, state_hash::*,
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
@@ -43,18 +46,19 @@ pub use self::{
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
     command::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
-        BookStock, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
-        DeleteItem, Erase, ErasedOrder, ImportOutcome, ImportRefusal, ImportStock, ImportedSums,
-        ItemFlags, KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange,
-        PastLine, PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
-        PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
-        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked,
-        StockChange, StockFact,
+        BookStock, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder, Command,
+        ConfirmCharged, CreateItem, DeleteItem, EditOrder, Erase, ErasedOrder, ImportOutcome,
+        ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim, KeyHash, LineName,
+        OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal,
+        PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders, Precondition,
+        Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReferenceSearch, ReplaceLines,
+        ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
     },
     currency::Currency,
     filter_keys::{customer_key, item_key, reference_key},
     fulfillment::{Fulfillment, LineProgress, OpenLine, RETURNS_MAX, SHIPMENTS_MAX, Shipment},
     full_order::{FullOrder, Revision},
+    growth::{Addition, Growth},
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
@@ -69,6 +73,7 @@ pub use self::{
     refunds::{Sold, SoldLine},
     registry::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
+    reports::{Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,

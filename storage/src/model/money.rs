@@ -66,7 +66,7 @@ impl Money {
 }
 
 /// `cents` × `part` / `whole`, rounded down; 0 if the whole is.
-pub(super) fn proportion(cents: u64, part: u128, whole: u128) -> u64 {
+pub(crate) fn proportion(cents: u64, part: u128, whole: u128) -> u64 {
     let share = u128::from(cents).saturating_mul(part).checked_div(whole);
     share.map_or(0, |cents| u64::try_from(cents).unwrap_or(u64::MAX))
 }

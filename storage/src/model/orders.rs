@@ -93,6 +93,10 @@ pub struct Order {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub leaves_at_booking: bool,
+    /// Whether it is a channel order. It has no amounts, and its amendment has all of its lines.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub is_stock_only: bool,
 }
 
 /// A return of goods whose sale is unknown.

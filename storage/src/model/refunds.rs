@@ -86,12 +86,47 @@ pub(crate) struct Sale {
     pub(crate) order: Option<Arc<Order>>,
     /// The level whose rules apply to its refunds.
     pub(crate) level: Level,
+    /// The first sale and each addition, if the order has grown. Each shares its discount and its
+    /// tax among its own lines.
+    pub(crate) parts: Vec<Self>,
 }
 
 impl Sale {
     pub(crate) fn of(order: &Arc<Order>) -> Self {
         let (sold, metadata) = (Sold::of(order), order.metadata.clone());
-        Self { sold, metadata, order: Some(Arc::clone(order)), level: Level::FIRST }
+        Self {
+            sold,
+            metadata,
+            order: Some(Arc::clone(order)),
+            level: Level::FIRST,
+            parts: Vec::new(),
+        }
+    }
+
+    /// The sale of an order with the lines that it has got since.
+    #[inline]
+    pub(crate) fn with(order: &Arc<Order>, amendment: &Amendment) -> Self {
+        let Some(growth) = &amendment.growth else { return Self::of(order) };
+        let mut sale = Self::of(&growth.applied_to(order));
+        if !amendment.additions().is_empty() {
+            sale.parts.push(Self::of(order));
+            sale.parts
+                .extend(amendment.additions().iter().map(|one| Self::of(&one.as_order(order))));
+        }
+        sale
+    }
+
+    /// The parts, each with the position of its first line.
+    fn placed_parts(&self) -> impl Iterator<Item = (usize, &Self)> {
+        self.parts.iter().scan(0, |next, part| {
+            Some((std::mem::replace(next, *next + part.sold.lines.len()), part))
+        })
+    }
+
+    /// The log index at which a line was sold.
+    pub(crate) fn index_of(&self, position: usize) -> LogIndex {
+        let part = self.placed_parts().take_while(|(first, _)| *first <= position).last();
+        part.map_or(self, |(_, part)| part).sold.index
     }
 
     pub(crate) fn currency(&self) -> Option<Currency> {
@@ -166,8 +201,8 @@ impl Sale {
 
     /// The payment without these refunds.
     pub(crate) fn left_after<'a>(&self, returns: impl Iterator<Item = &'a Return>) -> Money {
-        let paid = self.paid();
-        returns.fold(paid, |left, one| left.minus(one.refund(paid)))
+        let first = self.parts.first().unwrap_or(self).paid();
+        returns.fold(self.paid(), |left, one| left.minus(one.refund(first)))
     }
 
     /// The payment without all refunds so far.
@@ -187,6 +222,15 @@ impl Sale {
 
     /// What the customer has paid for each line, and then for the shipping.
     pub(crate) fn values(&self) -> Vec<Money> {
+        if !self.parts.is_empty() {
+            let (mut values, mut shipping) = (Vec::new(), Money::default());
+            for part in &self.parts {
+                values.extend(part.values());
+                shipping = shipping.plus(values.pop().unwrap_or_default());
+            }
+            values.push(shipping);
+            return values;
+        }
         let lines = &self.sold.lines;
         let goods = self.share(&lines.iter().map(|line| line.quantity).collect::<Vec<_>>());
         let charged = self.order.as_ref().and_then(|order| order.charged.as_deref());
@@ -210,6 +254,10 @@ impl Sale {
 
     /// The refund for these units of each line in total.
     fn share(&self, units: &[u64]) -> Money {
+        if !self.parts.is_empty() {
+            let shares = self.placed_parts().map(|(first, part)| part.share(&units[first..]));
+            return shares.fold(Money::default(), Money::plus);
+        }
         let sold = &self.sold;
         let Some(charged) = self.order.as_ref().and_then(|order| order.charged.as_deref()) else {
             return Money { cents: sold.share_of(sold.goods_cents, units), tax_cents: 0 };

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ItemId, LISTED_LINES_MAX, LogIndex, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, OrderId,
-    RETURNS_MAX, ReservationId, ReservationStatus, SHIPMENTS_MAX,
+    ADDITIONS_MAX, GROWN_LINES_MAX, ItemId, LISTED_LINES_MAX, LogIndex, METADATA_BYTES_MAX,
+    METADATA_ENTRIES_MAX, OrderId, RETURNS_MAX, ReservationId, ReservationStatus, SHIPMENTS_MAX,
 };
 use crate::disk::Added;
 
@@ -416,6 +416,17 @@ pub enum Rejection {
         least_cents: u64,
         most_cents: u64,
     },
+    /// A revision of a channel order was reported before with other lines.
+    #[doc(hidden)]
+    #[error("revision {revision} was reported before with other lines")]
+    RevisionConflict {
+        #[serde(with = "Added::<15>")]
+        revision: u64,
+    },
+    /// A channel names the channel order or the hold of another one.
+    #[doc(hidden)]
+    #[error("another channel uses this reference")]
+    OtherChannel(#[serde(with = "Added::<15>")] ()),
 }
 
 impl Rejection {
@@ -651,6 +662,24 @@ pub enum WrongState {
     #[doc(hidden)]
     #[error("order {order} is a return without a receipt")]
     OrderReturned {
+        #[serde(with = "Added::<15>")]
+        order: OrderId,
+    },
+    /// Only the two calls of a channel order change its units and its reference.
+    #[doc(hidden)]
+    #[error("this belongs to a channel order, which another system keeps")]
+    StockOnly(#[serde(with = "Added::<15>")] ()),
+    /// The store has not sold this order at its present terms.
+    #[doc(hidden)]
+    #[error("order {order} cannot grow, because it is imported, a return, or in another currency")]
+    CannotGrow {
+        #[serde(with = "Added::<15>")]
+        order: OrderId,
+    },
+    /// The order has grown as far as it can.
+    #[doc(hidden)]
+    #[error("order {order} can have at most {ADDITIONS_MAX} additions and {GROWN_LINES_MAX} lines")]
+    TooManyAdditions {
         #[serde(with = "Added::<15>")]
         order: OrderId,
     },

@@ -49,6 +49,10 @@ pub struct Reservation {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
+    /// Whether it is the hold of the channel order with its reference.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub is_stock_only: bool,
 }
 
 /// The units of an item that a reservation waits for.
@@ -73,6 +77,12 @@ impl Reservation {
     pub(crate) fn missing_of(&self, item: ItemId) -> MissingUnits {
         let found = self.missing.binary_search_by_key(&item, |one| one.item);
         found.map_or(MissingUnits { item, waiting: 0, lost: 0 }, |at| self.missing[at])
+    }
+
+    /// The units of an item that it has reserved, and has not lost since.
+    pub(crate) fn promised_units(&self, item: ItemId) -> u64 {
+        let own = self.lines.iter().filter(|line| line.item == item && !line.is_untracked);
+        own.map(|line| line.quantity).sum::<u64>() - self.missing_of(item).lost
     }
 
     /// The missing units of each line; the last lines of an item have them. Empty without any.

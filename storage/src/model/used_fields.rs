@@ -63,6 +63,14 @@ impl UsedFields {
         self.returns |= !amendment.returns.is_empty();
         self.cancelled_units |=
             amendment.returns.iter().any(|one| !one.subject.cancelled.is_empty());
+        for one in amendment.additions() {
+            self.charged |= one.charged.is_some();
+            self.line_tax |= one.charged.as_ref().is_some_and(|charged| charged.has_line_tax());
+            (self.sku, self.fulfillment) = (true, true);
+        }
+        if amendment.report().is_some() {
+            (self.sku, self.returns, self.cancelled_units) = (true, true, true);
+        }
     }
 
     /// Whether these can be the fields of a state whose orders and amendments have the `current`

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Error, Result,
-    disk::{Engine, Filter, Key, Packer, Record, blob, level::COLD_AMENDMENTS},
+    disk::{Engine, Filter, Key, Packer, Record, Since, blob, level::COLD_AMENDMENTS},
     model::{Amendment, LogIndex, OrderId, PersonalFields},
 };
 
@@ -64,6 +64,10 @@ pub(crate) struct PageSummary {
     pub(crate) texts: Filter,
     /// The orders from which personal data was erased.
     pub(crate) erased: Vec<(OrderId, PersonalFields)>,
+    /// Has their [items](Amendment::item_keys). In `texts`, they would make a search for references
+    /// read more pages.
+    #[serde(with = "Since::<15>")]
+    pub(crate) items: Option<Filter>,
 }
 
 impl PageSummary {
@@ -73,6 +77,8 @@ impl PageSummary {
             index: rows.iter().map(|row| row.index).max().unwrap_or(0),
             texts: Filter::of(rows.iter().flat_map(|row| row.keys()).collect()),
             erased: erased.map(|row| (row.order, row.erased)).collect(),
+            items: Some(Filter::of(rows.iter().flat_map(|row| row.item_keys()).collect()))
+                .filter(|items| !items.is_empty()),
         }
     }
 }

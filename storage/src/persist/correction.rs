@@ -15,8 +15,8 @@ use crate::{
     Result,
     disk::{Key, Packer, Record},
     model::{
-        Amendment, Cancellation, Hashed, Item, KeyRecord, LedgerRow, LogTimeMs, Order, Outcome,
-        RefundRow, Reservation, StateHash,
+        Amendment, Cancellation, Growth, Hashed, Item, KeyRecord, LedgerRow, LogTimeMs, Order,
+        Outcome, RefundRow, Reservation, StateHash,
     },
     packed::{Chunk, Summary},
     state::{ItemPage, Meta},
@@ -260,6 +260,15 @@ impl Dated for Amendment {
     }
 
     fn correct(&mut self, times: Times) {
+        match self.growth.as_mut().map(Arc::make_mut) {
+            Some(Growth::Added(additions)) => {
+                additions.iter_mut().for_each(|one| one.at_ms = times.event(one.at_ms))
+            }
+            Some(Growth::Reported(report)) => {
+                report.lines.iter_mut().for_each(|one| one.shipped_ms = times.event(one.shipped_ms))
+            }
+            None => {}
+        }
         for one in &mut self.returns {
             one.at_ms = times.event(one.at_ms);
             times.optional(&mut one.source.happened_ms);
@@ -322,6 +331,7 @@ impl Dated for KeyRecord {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::StockBooked(_)
+            | Outcome::NothingHeld(())
             | Outcome::RegistryChanged(())
             | Outcome::NumbersSkipped(())
             | Outcome::Ticked

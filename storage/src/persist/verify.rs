@@ -9,6 +9,7 @@
 
 mod amendments;
 mod customer_counts;
+mod growth;
 mod history;
 mod keys;
 
@@ -57,10 +58,11 @@ struct Derived {
     tallies: BTreeMap<ItemId, Tally>,
     cancellations: BTreeMap<OrderId, Arc<Cancellation>>,
     /// The ledger rows that cancellations and returns lead to, by order, item, log index and
-    /// whether the units were written off. Each has its units, and whether it must exist.
-    ledger_rows: BTreeMap<(OrderId, ItemId, LogIndex, bool), (i128, bool)>,
-    /// The rows that returns lead to in the journal, by log index.
-    refund_rows: BTreeMap<LogIndex, RefundRow>,
+    /// whether the units were written off. Each has the units of the current item with that number,
+    /// and those of deleted ones, too, which may have no row.
+    ledger_rows: BTreeMap<(OrderId, ItemId, LogIndex, bool), (i128, i128)>,
+    /// The rows that returns lead to in the journal, by log index and whether it is an addition.
+    refund_rows: BTreeMap<(LogIndex, bool), RefundRow>,
     /// The sum of all payments less all refunds according to the orders, and that of their taxes.
     balance: [i128; 2],
     /// The numbers of the confirmed reservations.
@@ -72,6 +74,11 @@ struct Derived {
     counts: CountChecks,
     /// The returns without a receipt. Their units arrive like a delivery.
     credits: BTreeSet<OrderId>,
+    /// The units that orders have taken after their sale, less the rows of the ledger for them.
+    later_units: BTreeMap<(OrderId, ItemId), i128>,
+    channel_orders: BTreeSet<OrderId>,
+    /// The orders with additions. Like channel orders, they can use up reservations.
+    grown: BTreeSet<OrderId>,
 }
 
 /// Changes by the object that they belong to.
@@ -236,7 +243,11 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
             format!("reservation {id} does not hold the units that it waits for: {:?}", row.missing)
         });
         let order = derived.sold_as.get(id).filter(|order| order.lines == row.lines);
-        findings.expect(order.map(|order| order.id) == row.status.order(), || {
+        let is_used_up = row
+            .status
+            .order()
+            .is_some_and(|id| derived.grown.contains(&id) || derived.channel_orders.contains(&id));
+        findings.expect(is_used_up || order.map(|order| order.id) == row.status.order(), || {
             format!("reservation {id} is {:?}, but the order from it is {order:?}", row.status)
         });
         let newest = row.version();
@@ -357,6 +368,7 @@ mod tests {
             credit: None,
             source: Default::default(),
             leaves_at_booking: false,
+            is_stock_only: false,
         });
         state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));

@@ -82,10 +82,21 @@ impl View {
     ) -> Result<(Erase, bool)> {
         let own = || orders.iter().filter(|row| !is_former(row)).map(|row| &row.order);
         let confirmed = own().filter_map(|order| order.reservation);
+        let ids: BTreeSet<_> = own().map(|order| order.id).collect();
+        let references: BTreeSet<_> =
+            own().filter(|order| order.is_stock_only).map(|order| &order.reference).collect();
+        // An order does not name the reservations from which it has grown.
+        let used = self.state.holds.all().values().filter(|row| {
+            row.status.order().is_some_and(|id| ids.contains(&id))
+                || row.is_stock_only && references.contains(&row.reference)
+        });
         let subjects = Subjects {
             customer,
-            orders: own().map(|order| order.id).collect(),
-            reservations: confirmed.chain(named.iter().copied()).collect(),
+            orders: ids.clone(),
+            reservations: confirmed
+                .chain(used.map(|row| row.id))
+                .chain(named.iter().copied())
+                .collect(),
         };
         let reservations = self
             .state
@@ -142,7 +153,7 @@ fn erased_order(row: &FullOrder, fields: PersonalFields, is_former: bool) -> Opt
     if amendment.clone().without(fields, is_former) == amendment {
         return None;
     }
-    let erased = row.order.without(fields.for_order(is_former));
-    let hash_change = erased.map_or(0, |erased| erased.hash().wrapping_sub(row.order.hash()));
+    let erased = row.record().without(fields.for_order(is_former));
+    let hash_change = erased.map_or(0, |erased| erased.hash().wrapping_sub(row.record().hash()));
     Some(ErasedOrder { order: row.order.id, before: amendment.erased, hash_change, is_former })
 }

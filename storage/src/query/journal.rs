@@ -40,6 +40,20 @@ pub struct Entry {
     /// Its actor, channel and own time.
     #[doc(hidden)]
     pub source: Source,
+    /// Its position among the sales of its order, if it is an addition.
+    addition: Option<u32>,
+}
+
+impl Entry {
+    /// Its identity. Equal on all replicas, and never reused.
+    #[doc(hidden)]
+    pub fn id(&self) -> String {
+        let id = self.kind.id(self.order);
+        match self.addition {
+            Some(number) => format!("{id}-{number}"),
+            None => id,
+        }
+    }
 }
 
 /// A position in the journal: the next row of the orders, the returns and the cancellations. It is
@@ -116,11 +130,12 @@ impl JournalReader<'_> {
         self.imported.as_ref().map(|rows| rows.next).unwrap_or_default()
     }
 
-    /// Skips the records of imported orders, up to the end of the period.
+    /// Skips the records that are no rows, such as imported orders, up to the end of the period.
     fn skip_imported(&mut self) -> Result<()> {
         let (sales, end_ms) = (&mut self.sales, self.period_ms.end);
         let is_skipped = |row: Arc<Order>| {
-            (row.imported.is_some() || row.credit.is_some()) && row.placed_ms < end_ms
+            (row.imported.is_some() || row.credit.is_some() || row.is_stock_only)
+                && row.placed_ms < end_ms
         };
         while sales.peek()?.is_some_and(is_skipped) {
             sales.next += 1;
@@ -158,6 +173,10 @@ impl JournalReader<'_> {
             return Ok(Some(entry));
         }
         let Some((index, at_ms)) = first else { return Ok(None) };
+        let addition = returned
+            .as_ref()
+            .filter(|row| row.index == index && row.is_addition)
+            .map(|row| row.number);
         let (kind, order, (money, currency), source) = match (sale, returned, cancelled) {
             (Some(row), _, _) if row.index == index => {
                 self.sales.next += 1;
@@ -170,12 +189,11 @@ impl JournalReader<'_> {
                     one.map(|one| order.refund_of(one))
                 };
                 let amounts = self.amounts(row.order, row.amounts, of_order)?;
-                (
-                    EntryKind::of_return(row.number, row.has_goods),
-                    row.order,
-                    amounts,
-                    row.source.clone(),
-                )
+                let kind = match row.is_addition {
+                    true => EntryKind::Sale,
+                    false => EntryKind::of_return(row.number, row.has_goods),
+                };
+                (kind, row.order, amounts, row.source.clone())
             }
             (_, _, Some(row)) => {
                 self.cancellations.next += 1;
@@ -185,7 +203,7 @@ impl JournalReader<'_> {
             }
             (_, _, None) => unreachable!("one of the three rows has the index"),
         };
-        Ok(Some(Entry { kind, order, money, currency, index, at_ms, source }))
+        Ok(Some(Entry { kind, order, money, currency, index, at_ms, source, addition }))
     }
 
     /// The stored amounts of a row, or else those that follow from its order.

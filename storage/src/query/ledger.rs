@@ -270,7 +270,10 @@ fn sale_of(order: &Order, units: u64) -> MovementRow {
 fn change_of(row: &LedgerRow) -> MovementRow {
     let movement = Movement {
         delta: row.delta,
-        reason: MovementReason::Stock(row.reason),
+        reason: match row.reason {
+            StockReason::Sold => MovementReason::Sold,
+            other => MovementReason::Stock(other),
+        },
         reference: row.reference.clone(),
         order: row.order,
         reservation: None,

@@ -148,9 +148,18 @@ impl View {
         let reference = filter.reference.as_deref().map(reference_key);
         let both_keys = filter.reference.as_deref().map(reference_keys);
         let label = filter.label.as_deref().map(label_key);
-        // Each text must be that of the sale, or else that of an amendment.
-        let may_match = |first, last, [has_customer, has_reference]: [bool; 2]| {
-            let texts = [(customer, has_customer), (reference, has_reference), (label, false)];
+        let item = filter.item.map(item_key);
+        let has_item = |order: &Order| {
+            filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
+        };
+        // Each text and the item must be that of the sale, or else that of an amendment.
+        let may_match = |first, last, [has_customer, has_reference, has_item]: [bool; 3]| {
+            let texts = [
+                (customer, has_customer),
+                (reference, has_reference),
+                (label, false),
+                (item, has_item),
+            ];
             texts.into_iter().all(|(key, is_sold_with)| {
                 key.is_none_or(|key| is_sold_with || is_amended_to(key, first, last))
             })
@@ -162,8 +171,11 @@ impl View {
         };
         let chunk_may_match = |summary: &Summary| {
             let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
-            let sold_with =
-                [has(customer), both_keys.is_some_and(|keys| summary.may_have_reference(keys))];
+            let sold_with = [
+                has(customer),
+                both_keys.is_some_and(|keys| summary.may_have_reference(keys)),
+                has(item),
+            ];
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)
         };
@@ -175,7 +187,7 @@ impl View {
             found.map(|row| rows_below(row.order))
         };
         let criteria = Criteria {
-            keys: filter.item.map(item_key).into_iter().chain(listing.source.keys()).collect(),
+            keys: listing.source.keys().collect(),
             from_ms: period_ms.start,
             // The date of an imported order is before its log time.
             to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
@@ -190,9 +202,9 @@ impl View {
             let sold_with = [
                 order.customer.as_deref() == filter.customer.as_deref(),
                 order.reference.as_deref() == filter.reference.as_deref(),
+                has_item(order),
             ];
-            filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
-                && filter.status.is_none_or(|status| state.status_of(order) == status)
+            filter.status.is_none_or(|status| state.status_of(order) == status)
                 && listing.source.matches(&order.source)
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)
@@ -215,8 +227,12 @@ impl View {
                 }
             };
             let amendment = amendments.get(order.id)?;
-            let row = FullOrder { order, amendment, cancellation: None };
-            match listing.matches_texts(&row) && has_words(&row) {
+            let row = FullOrder::new(order, amendment, None);
+            // A channel order that has never had a line only keeps a revision.
+            let is_shown =
+                !(row.order.is_stock_only && row.order.lines.is_empty()) || listing.has_former;
+            match is_shown && listing.matches_texts(&row) && has_words(&row) && has_item(&row.order)
+            {
                 true if rows.len() < limit => rows.push(row),
                 true => break rows.last().map(|row| row.order.id),
                 false => {}

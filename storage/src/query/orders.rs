@@ -40,7 +40,7 @@ impl View {
     pub fn full_order(&self, id: OrderId) -> Result<Option<FullOrder>> {
         let Some(order) = self.order(id)? else { return Ok(None) };
         let amendment = AmendmentReader::new(self).get(id)?;
-        Ok(Some(FullOrder { order, amendment, cancellation: self.cancellation(id)? }))
+        Ok(Some(FullOrder::new(order, amendment, self.cancellation(id)?)))
     }
 
     /// Whether [`full_order`](Self::full_order) needs no disk.
@@ -118,14 +118,16 @@ impl<'a> AmendmentReader<'a> {
         Ok(rows.binary_search_by_key(&order, |row| row.order).ok().map(|at| rows[at].clone()))
     }
 
-    /// A test whether an amendment of the orders from `first` to `last` may have a text with this
-    /// key. `false` is certain.
+    /// A test whether an amendment of the orders from `first` to `last` may have a text or an item
+    /// with this key. `false` is certain.
     pub(crate) fn text_test(&self) -> impl Fn(u64, OrderId, OrderId) -> bool + use<'a> {
         let (view, summaries) = (self.view, self.summaries.clone());
         move |key, first, last| {
             view.state.orders.amendments().has_text(key, first, last)
                 || summaries.range(cold_page_of(first)..=cold_page_of(last)).any(|(_, summary)| {
-                    summary.index > view.index() || summary.texts.may_contain(key)
+                    summary.index > view.index()
+                        || summary.texts.may_contain(key)
+                        || summary.items.as_ref().is_some_and(|items| items.may_contain(key))
                 })
         }
     }

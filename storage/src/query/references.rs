@@ -46,6 +46,16 @@ impl View {
         Ok(())
     }
 
+    /// The channel order with a reference. May wait for the disk.
+    #[doc(hidden)]
+    pub fn channel_order(&self, reference: &str) -> Result<Option<FullOrder>> {
+        let mut found = None;
+        self.find_references(&[(reference, vec![0])].into(), (0, &|_| true), &mut |_, order| {
+            found = found.or(order.is_stock_only.then_some(order.id));
+        })?;
+        found.map_or(Ok(None), |id| self.full_order(id))
+    }
+
     /// Visits the orders whose present reference is wanted, oldest first, once for each position
     /// that wants it.
     pub(super) fn find_references(
@@ -85,11 +95,7 @@ impl View {
             (first, &|summary| is_needed(summary) && may_match(summary)),
             &mut |order| {
                 if is_wanted(&order.reference) || corrected.contains(&order.id) {
-                    let row = FullOrder {
-                        order: Arc::clone(order),
-                        amendment: amendments.get(order.id)?,
-                        cancellation: None,
-                    };
+                    let row = FullOrder::new(Arc::clone(order), amendments.get(order.id)?, None);
                     row.reference()
                         .and_then(|text| wanted.get(text))
                         .into_iter()

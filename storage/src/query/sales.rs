@@ -9,7 +9,7 @@ use super::{AmendmentReader, View, rows::Rows};
 use crate::{
     Result,
     model::{
-        Cancellation, FullOrder, LogTimeMs, Money, Order, OrderId, OrderLine, Sale, Source,
+        Cancellation, FullOrder, ItemId, LogTimeMs, Money, Order, OrderId, OrderLine, Sale, Source,
         SourceFilter,
     },
     packed::{CHUNK_ROWS, Summary},
@@ -60,6 +60,9 @@ impl std::ops::AddAssign for SalesSums {
 
 type Visit<'a> = &'a mut dyn FnMut(SalesGroup<'_>, SalesSums);
 
+/// A change of the stock of an item, and its time.
+type Moved = (ItemId, i64, LogTimeMs);
+
 impl SalesQuery {
     /// The time of a fact, if the report has it.
     fn time_of(&self, source: &Source, at_ms: LogTimeMs) -> Option<LogTimeMs> {
@@ -79,7 +82,10 @@ impl View {
     /// Visits the share of each line in each sale and refund. The shares add up to the journal.
     #[doc(hidden)]
     pub fn walk_sales(&self, query: &SalesQuery, visit: Visit<'_>) -> Result<()> {
-        let refunded = self.refunded_in(query)?;
+        let (mut refunded, moved) = (self.refunded_in(query)?, self.moved_in(query)?);
+        for order in moved.keys() {
+            refunded.entry(*order).or_default();
+        }
         let may_match = |summary: &Summary| {
             query.may_match(summary)
                 || refunded
@@ -98,18 +104,42 @@ impl View {
             if found.is_some()
                 || order.imported.as_ref().is_some_and(|past| !past.refunds.is_empty())
             {
-                let row = FullOrder {
-                    order: Arc::clone(order),
-                    amendment: amendments.get(order.id)?,
-                    cancellation: found.cloned().flatten(),
-                };
+                let row = FullOrder::new(
+                    Arc::clone(order),
+                    amendments.get(order.id)?,
+                    found.cloned().flatten(),
+                );
+                for one in row.amendment.iter().flat_map(|amendment| amendment.additions()) {
+                    if let Some(time_ms) = query.time_of(&one.source, one.at_ms) {
+                        visit_sale(&one.as_order(order), time_ms, visit);
+                    }
+                }
+                if let Some(moved) = moved.get(&order.id) {
+                    visit_moved(&row.order, moved, visit);
+                }
                 visit_refunds(&row, query, visit);
             }
             Ok(())
         })
     }
 
-    /// The orders with a refund in a report, and their cancellation if that is one.
+    /// The units that channel orders have taken and given back. Only the ledger dates them, in rows
+    /// that have both an order and a reference.
+    fn moved_in(&self, query: &SalesQuery) -> Result<BTreeMap<OrderId, Vec<Moved>>> {
+        let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let may_match = |summary: &Summary| query.period_ms.start <= summary.last_ms;
+        self.state.walk_ledger(Some(&self.history), (0, &may_match), &mut |row| {
+            if let (Some(order), Some(_), Some(time_ms)) =
+                (row.order, &row.reference, query.time_of(&row.source, row.at_ms))
+            {
+                found.entry(order).or_default().push((row.item, row.delta, time_ms));
+            }
+            Ok(())
+        })?;
+        Ok(found)
+    }
+
+    /// The orders with a refund or an addition in a report, and their cancellation if that is one.
     fn refunded_in(
         &self,
         query: &SalesQuery,
@@ -150,8 +180,20 @@ fn visit_sale(order: &Arc<Order>, time_ms: LogTimeMs, visit: Visit<'_>) {
     }
 }
 
+fn visit_moved(order: &Order, moved: &[Moved], visit: Visit<'_>) {
+    for &(item, delta, time_ms) in moved {
+        let dropped = OrderLine { item, ..OrderLine::default() };
+        let line = order.lines.iter().find(|line| line.item == item).or(Some(&dropped));
+        let [sold, returned] = [delta.min(0), delta.max(0)].map(i64::unsigned_abs);
+        visit(
+            SalesGroup { line, order, time_ms },
+            SalesSums { sold, returned, ..SalesSums::default() },
+        );
+    }
+}
+
 fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
-    let (order, sale) = (&*row.order, Sale::of(&row.order));
+    let (order, sale) = (&*row.order, row.sale());
     let (shipping, values) = (order.lines.len(), sale.values());
     let mut shares = Shares { order, unrefunded: values.clone(), values, visit };
     for one in row.returns() {

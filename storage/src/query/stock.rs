@@ -11,8 +11,8 @@ use crate::{
         stock_search::{Question, Replay},
     },
     model::{
-        Amendment, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, Rejection, Shipment,
-        Source, StockBooked, StockPast, StockSearch,
+        Amendment, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, Rejection, Sale,
+        Shipment, Source, StockBooked, StockPast, StockSearch,
     },
 };
 
@@ -55,11 +55,17 @@ impl View {
             });
             for one in later {
                 let Some(order) = self.order(row.order)? else { continue };
+                let sale = Sale::with(&order, row);
+                let order = sale.order.as_ref().unwrap_or(&order);
                 for &(at, units) in &one.lines {
                     if let Some(line) =
                         order.lines.get(at as usize).filter(|line| !line.is_untracked)
                     {
-                        search.add(&self.state, (line.item, order.index), units.into());
+                        search.add(
+                            &self.state,
+                            (line.item, sale.index_of(at as usize)),
+                            units.into(),
+                        );
                     }
                 }
             }

@@ -4,7 +4,7 @@
 use std::{ops::RangeBounds, sync::Arc};
 
 use super::Entry;
-use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId};
+use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId, QueuePlace};
 
 /// The newest orders are searched one by one. Those that are shipped at once never enter the list
 /// by item, which saves two changes of a tree for each line.
@@ -15,6 +15,9 @@ const LISTED_TOGETHER: u64 = 16;
 /// Orders by a key: an item, or the hash of a text.
 type Index = imbl::OrdSet<(u64, OrderId)>;
 
+/// The units of an order that have one place in the queue of an item.
+pub(crate) type Queued = (QueuePlace, OrderId);
+
 /// Amendments by order. All other fields are derived from them.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct AmendmentSet {
@@ -24,13 +27,16 @@ pub(crate) struct AmendmentSet {
     /// eviction looks at each of them once.
     closed: imbl::OrdSet<OrderId>,
     swept_below: OrderId,
-    /// By [`Amendment::keys`].
+    /// By [`Amendment::keys`] and [`Amendment::item_keys`].
     texts: Index,
     /// By the items of which they have waiting units.
     waiting: Index,
     /// Those below `listed_below`, by the items of which they have allocated units.
     allocated: Index,
     listed_below: OrderId,
+    /// The units that were added to their orders, by item and by whether they wait. The two lists
+    /// above leave them out, so that their entries can be small.
+    added: imbl::OrdSet<((ItemId, bool), Queued)>,
 }
 
 impl AmendmentSet {
@@ -67,13 +73,33 @@ impl AmendmentSet {
         self.texts.range((key, 0)..=(key, OrderId::MAX)).map(|(_, order)| *order)
     }
 
-    /// The oldest order that waits for units of an item.
-    pub(crate) fn oldest_waiting(&self, item: ItemId) -> Option<OrderId> {
-        self.waiting.range((item, 0)..=(item, OrderId::MAX)).next().map(|(_, order)| *order)
+    fn added(&self, item: ItemId, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {
+        let last = (QueuePlace { behind: OrderId::MAX, index: LogIndex::MAX }, OrderId::MAX);
+        let key = (item, waits);
+        self.added.range((key, Queued::default())..=(key, last)).map(|(_, queued)| *queued)
     }
 
-    /// The newest order below a number with allocated units of an item.
-    pub(crate) fn newest_allocated(&self, item: ItemId, end: OrderId) -> Option<OrderId> {
+    /// The units that have waited longest for an item.
+    pub(crate) fn first_waiting(&self, item: ItemId) -> Option<Queued> {
+        let sold =
+            self.waiting.range((item, 0)..=(item, OrderId::MAX)).next().map(|(_, order)| *order);
+        let added = self
+            .added(item, true)
+            .next()
+            .filter(|(place, _)| sold.is_none_or(|order| place.behind < order));
+        added.or(sold.map(|order| (QueuePlace::default(), order)))
+    }
+
+    /// The allocated units of an item that were sold last. No order from `end` on has any from its
+    /// sale.
+    pub(crate) fn last_allocated(&self, item: ItemId, end: OrderId) -> Option<Queued> {
+        let sold = self.newest_allocated(item, end);
+        let added =
+            self.added(item, false).next_back().filter(|(place, _)| Some(place.behind) >= sold);
+        added.or(sold.map(|order| (QueuePlace::default(), order)))
+    }
+
+    fn newest_allocated(&self, item: ItemId, end: OrderId) -> Option<OrderId> {
         let mut unlisted = self.range(self.listed_below.min(end)..end);
         match unlisted.rfind(|row| allocated_items(row).any(|own| own == item)) {
             Some(row) => Some(row.order),
@@ -128,6 +154,13 @@ impl AmendmentSet {
         if order < self.listed_below {
             update(&mut self.allocated, order, rows, allocated_items);
         }
+        if after.or(before).is_some_and(|row| row.growth.is_some()) {
+            update(&mut self.texts, order, rows, Amendment::item_keys);
+            for entry in before.into_iter().flat_map(added_entries) {
+                self.added.remove(&entry);
+            }
+            self.added.extend(after.into_iter().flat_map(added_entries));
+        }
     }
 
     /// Whether the indexes match the amendments.
@@ -143,7 +176,16 @@ impl AmendmentSet {
 
 /// The items of the open lines that have units of some kind.
 fn items(row: &Amendment, units: impl Fn(&OpenLine) -> u64) -> impl Iterator<Item = ItemId> {
-    row.open.iter().filter(move |line| units(line) > 0).map(|line| line.item)
+    row.open.iter().filter(move |line| units(line) > 0 && !line.is_added()).map(|line| line.item)
+}
+
+fn added_entries(row: &Amendment) -> impl Iterator<Item = ((ItemId, bool), Queued)> {
+    row.open.iter().filter(|line| line.is_added()).flat_map(|line| {
+        let kinds = [(false, line.counted()), (true, line.waiting)].into_iter();
+        kinds
+            .filter(|(_, units)| *units > 0)
+            .map(|(waits, _)| ((line.item, waits), (line.place, row.order)))
+    })
 }
 
 fn allocated_items(row: &Amendment) -> impl Iterator<Item = ItemId> {

@@ -56,6 +56,11 @@ pub struct ItemPage {
 }
 
 impl State {
+    /// The item that had a number at a log index, unless it was deleted since.
+    pub(crate) fn item_since(&self, id: ItemId, index: LogIndex) -> Option<&Arc<Item>> {
+        self.item(id).filter(|item| item.created_index <= index)
+    }
+
     /// An item.
     pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
         self.catalog.items.get(&id)

@@ -25,6 +25,11 @@ fn holding(row: &Reservation) -> impl Iterator<Item = (ItemId, ReservationId)> {
         .map(|(line, _)| (line.item, row.id))
 }
 
+/// The entry of a reservation in [`Holds::by_reference`].
+fn listed_reference(row: &Reservation) -> Option<&Arc<str>> {
+    row.reference.as_ref().filter(|_| row.is_stock_only && row.ended.is_none())
+}
+
 /// Reservations are numbered in log order, and each one is in `expiries` or in `ended`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Holds {
@@ -40,6 +45,8 @@ pub(crate) struct Holds {
     waiting_units: imbl::OrdMap<ItemId, u64>,
     /// Derived: those with units of each item on the shelf, except for the [`UNLISTED`] newest.
     holding: ByItem,
+    /// Derived: the held reservations of channel orders, by their reference.
+    by_reference: imbl::OrdMap<Arc<str>, ReservationId>,
     /// The items whose reserved units the current entry has yet to share again.
     unshared: Vec<ItemId>,
 }
@@ -86,6 +93,10 @@ impl Holds {
 
     pub(crate) fn ended(&self) -> &imbl::OrdSet<(LogIndex, ReservationId)> {
         &self.ended
+    }
+
+    pub(crate) fn of_channel_order(&self, reference: &str) -> Option<ReservationId> {
+        self.by_reference.get(reference).copied()
     }
 
     /// The items with reserved units. An item may occur more than once.
@@ -157,6 +168,9 @@ impl Holds {
     }
 
     fn list(&mut self, row: &Reservation) {
+        if let Some(reference) = listed_reference(row) {
+            self.by_reference.insert(Arc::clone(reference), row.id);
+        }
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),
             Some((index, _)) => self.ended.insert((index, row.id)),
@@ -178,6 +192,9 @@ impl Holds {
     }
 
     fn unlist(&mut self, row: &Reservation) {
+        if let Some(reference) = listed_reference(row) {
+            self.by_reference.remove(reference);
+        }
         match row.ended {
             None => self.expiries.remove(&(row.expires_ms, row.id)),
             Some((index, _)) => self.ended.remove(&(index, row.id)),
@@ -210,6 +227,9 @@ impl Holds {
         });
         findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
+        });
+        findings.expect(derived.by_reference == self.by_reference, || {
+            "the list of references does not match the reservations".to_owned()
         });
         findings.expect(derived.ended.iter().eq(&self.ended), || {
             "the list of ended reservations does not match the reservations".to_owned()

@@ -139,7 +139,7 @@ impl State {
             Some(row) => Some(Arc::clone(self.orders.cancellations().get(*row)?)),
             None => None,
         };
-        Some(FullOrder { order, amendment: self.orders.amendments.get(id).cloned(), cancellation })
+        Some(FullOrder::new(order, self.orders.amendments.get(id).cloned(), cancellation))
     }
 
     /// The changes of an order since its sale, if they are in memory: the order is open, among

@@ -129,6 +129,12 @@ impl State {
     /// sales independently. A sale without a channel may have been reported before the shop had
     /// channels.
     pub(crate) fn is_same_sale(&self, command: &Command, author: &Author, order: &Order) -> bool {
+        if matches!(command, Command::ChannelOrder(_))
+            && (order.is_stock_only || order.imported.is_some())
+        {
+            // An imported order has moved no stock.
+            return order.is_stock_only;
+        }
         let is_credit = command.new_order().is_some_and(|new| new.credit.is_some());
         let is_reported = command.new_order().is_some_and(|new| new.recorded.is_some());
         is_credit == order.credit.is_some()

@@ -6,6 +6,7 @@ mod backorders;
 mod batches;
 mod carts;
 mod changes;
+mod channel_orders;
 mod channels;
 mod charges;
 mod chunks_read;

@@ -10,19 +10,24 @@ use pygmy_storage::{
         level::{FACTS, STOCK_AND_MONEY},
     },
     model::{
-        AbsentFields, AmendOrder, Author, ChangeOrder, ChangeStock, Changes, Charges, Command,
-        ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, Item, ItemFlags, KeyClaim,
-        LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange, OrderCharge, Outcome,
-        PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy, Precondition, Proposal,
-        PutItem, PutItems, PutItemsRow, RecordedSale, RefundAmounts, RegistryChange, Rejection,
-        ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockFact,
-        StockPolicy, StockReason, TokenChange, TokenHash,
+        AbsentFields, AmendOrder, Author, ChangeOrder, ChangeStock, Changes, ChannelCall, Charges,
+        Command, ConfirmCharged, CreateItem, Currency, DeleteItem, EditOrder, ImportStock, Item,
+        ItemFlags, KeyClaim, LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange,
+        OrderCharge, Outcome, PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy,
+        Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, RefundAmounts,
+        RegistryChange, Rejection, ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold,
+        StockChange, StockFact, StockPolicy, StockReason, TokenChange, TokenHash,
     },
     persist::store,
     query::{OrderFilter, View, search::Listing},
 };
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 
-use super::{Machine, batch, cancel, fingerprint, order, plain_order, put, reserve};
+use super::{
+    Machine, batch, cancel, channel_orders, fingerprint, order, plain_order, put, reserve,
+    stock_policy,
+};
 
 /// A random command and the event after it. The numbers are small, so that commands affect each
 /// other.
@@ -50,7 +55,7 @@ enum Event {
 }
 
 /// Number of values for the kind of a command.
-pub(super) const KINDS: u8 = 54;
+pub(super) const KINDS: u8 = 66;
 
 /// The kind that sets a policy.
 pub(super) const SETS_POLICY: u8 = 19;
@@ -230,7 +235,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             let order = some_order(m, other);
             Command::ReturnUnits(ReturnUnits {
                 order: order.id,
-                lines: vec![(order.lines[0].item, units % 3 + 1)],
+                lines: vec![(order.lines.first().map_or(item, |line| line.item), units % 3 + 1)],
                 restock: units % 2 == 0,
                 refund_cents: (units == 5).then_some(other),
                 reason: None,
@@ -338,6 +343,30 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
                 ..Default::default()
             });
         }
+        54 | 55 => return channel_orders::put_with_sku(item % 3 + 1, other),
+        56..=61 => {
+            let shipped = other % (units + 1);
+            let lines =
+                [(item % 3 + 1, [units, shipped, item % (shipped + 1)]), (other % 4, [1, 0, 0])];
+            return match kind {
+                56 | 57 => channel_orders::hold(other % 3, &lines.into()),
+                _ => channel_orders::report(
+                    other % 3,
+                    m.view().index() + units,
+                    &lines.into(),
+                    item == 5,
+                ),
+            };
+        }
+        62..=65 => {
+            let mut edit = Box::<EditOrder>::default();
+            (edit.add, edit.remove, edit.refund) =
+                (plain_order(&[(item, units), (item, 1)]).lines, lines, refund);
+            edit.charges = (other % 3 == 0).then(|| charges(other, units));
+            (edit.has_tax, edit.is_recorded) = (other % 6 == 0, kind == 62);
+            edit.reservation = (kind < 65).then(|| some_reservation(m, units));
+            OrderChange::Edit(edit)
+        }
         50 | 51 => OrderChange::CancelUnits { lines, refund, reason },
         52 => OrderChange::Refund {
             lines,
@@ -423,6 +452,9 @@ fn add_facts(
             (change.reference, change.is_unique, change.happened_ms) =
                 (reference, is_unique, happened_ms)
         }
+        Command::ChannelOrder(request) => {
+            (request.happened_ms, request.customer) = (happened_ms, Some(some_customer(item)))
+        }
         Command::ChangeStock(change) => {
             (change.reference, change.fact) = (reference, StockFact::new(happened_ms, is_unique))
         }
@@ -502,6 +534,17 @@ fn assert_invariants(m: &Machine) {
     }
 }
 
+fn is_recorded(command: &Command) -> bool {
+    match command {
+        Command::PlaceOrder(sale) => sale.recorded.is_some(),
+        Command::ChangeOrder(ChangeOrder { change: OrderChange::Edit(edit), .. }) => {
+            edit.is_recorded
+        }
+        Command::ChannelOrder(request) => matches!(request.call, ChannelCall::Report { .. }),
+        _ => false,
+    }
+}
+
 /// Checks that no command promises more units than the limit of an item allows. A count promises
 /// nothing, but it can find fewer units than are reserved.
 fn assert_backorders_keep_limit(before: &View, after: &View) {
@@ -531,7 +574,7 @@ proptest! {
             let proposal = propose(&plain, *step);
             let before = plain.view();
             let applied = plain.apply(&proposal);
-            if !matches!(&proposal.command, Command::PlaceOrder(sale) if sale.recorded.is_some()) {
+            if !is_recorded(&proposal.command) {
                 assert_backorders_keep_limit(&before, &plain.view());
             }
             let expected = plain.state().maintenance()
@@ -580,6 +623,38 @@ proptest! {
             prop_assert_eq!(fingerprint(&m), fingerprint(&plain));
             assert_same_answers(&m, &plain);
         }
+    }
+}
+
+/// Long runs on a stocked shop, so that reports and edits meet the other commands often.
+#[test]
+fn growing_orders_keep_invariants() {
+    for seed in 0..300 {
+        let (mut m, mut random) = (Machine::latest(), ChaCha8Rng::seed_from_u64(seed));
+        m.run(stock_policy(seed % 4 > 0));
+        for _ in 0..200 {
+            let kind = match random.random_range(0..KINDS + 24) {
+                18 | SETS_POLICY => 6,
+                kind @ KINDS.. => 54 + kind % 12,
+                kind => kind,
+            };
+            let [item, units, other] = [1..4, 1..6, 0..20].map(|range| random.random_range(range));
+            let proposal = propose(
+                &m,
+                Step {
+                    wait_ms: random.random_range(0..12),
+                    ..Step::plain(kind, item, units, other)
+                },
+            );
+            let before = m.view();
+            m.apply(&proposal);
+            if !is_recorded(&proposal.command) {
+                assert_backorders_keep_limit(&before, &m.view());
+            }
+        }
+        assert_invariants(&m);
+        m.assert_consistent();
+        super::sales::total(&m.view());
     }
 }
 

@@ -158,6 +158,7 @@ fn wire_bytes(command: &Command) -> usize {
         // These can name each line by its SKU.
         Command::ConfirmCharged(_)
         | Command::ChangeReservationIf { .. }
+        | Command::ChannelOrder(_)
         | Command::ChangeOrder(_) => RESERVED_LINES_MAX + RESERVED_LINES_MAX / 4,
         Command::ReturnUnits(returned) => returned.lines.len() + returned.sold.lines.len(),
         Command::Erase(erase) => {

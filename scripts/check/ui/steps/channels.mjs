@@ -137,3 +137,27 @@ export async function earlierLevelKeepsItsForms() {
   assert.equal(await refund.locator(".packing").count(), 0);
   await press(page, "Close");
 }
+
+export async function sizeIsSwapped() {
+  const [SMALL, LARGE] = [30_011, 30_012];
+  await create(SMALL, "Tunic M", { sku: "TUNIC-M", stock: 1 });
+  await create(LARGE, "Tunic L", { sku: "TUNIC-L", stock: 1 });
+  const path = await openOrder({ lines: [line(SMALL, 1)], discount_cents: 100 });
+  const swap = await openForm(page, "Add or swap");
+  await swap.getByLabel("Item to add").fill("tunic");
+  await swap.locator("option[value=TUNIC-L]").waitFor({ state: "attached" });
+  await fill(swap, { "Item to add": "TUNIC-L", "Quantity to add": "2", "Tunic M": "1" });
+  await send(swap, "available");
+  await fill(swap, { "Quantity to add": "1" });
+  await send(swap, "nothing to pay");
+  await see(page, ".timeline", /Units cancelled.*Added.*1 × Tunic L.*€9.00/);
+  await api("POST", `${path}/ship`, {});
+}
+
+export async function channelOrderHasNoActions() {
+  const lines = [{ sku: "TUNIC-M", quantity: 1, shipped: 1 }];
+  const { order } = await api("PUT", "/v1/channel-orders/north:1", { revision: 1, lines });
+  await open(page, `/orders/${order}`);
+  await see(page, ".heading", /Shipped.*Stock only/);
+  assert.equal(await countButtons(/Return|Cancel|swap/), 0);
+}

@@ -40,7 +40,7 @@ pub(super) use self::{
         MaintenanceCommand, Manual, Own, Policy, PolicyCommand, Purge, RaiseLevel, Restart,
         Restore, Serve, SetPolicy, Verify, Wait,
     },
-    order_changes::{Cancel, PatchOrder, Refund, Return, Ship, Unship},
+    order_changes::{Cancel, EditOrder, PatchOrder, Refund, Return, Ship, Unship},
     order_history::ImportOrders,
     orders::{
         Amounts, Buy, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal, OrderBatch,
@@ -250,6 +250,13 @@ Exits with 1 if the order is already cancelled, or completely shipped.")]
   pygmy return --without-order sku:RR-1 --refund 12.50 --reference till-18 --unique-reference
 An order can have several returns. Exits with 1 if more units are returned than were sold.")]
     Return(Return),
+    /// Add units to an order and remove unshipped ones, all or nothing
+    #[command(after_help = "Examples:
+  pygmy edit-order 1 --remove sku:SHIRT-M --add sku:SHIRT-L
+  pygmy edit-order 1 --add 5:2 --price 9.90
+Without amounts, a swap keeps the discount and the tax of the removed units.
+It shows what the customer owes or gets back. The store moves no money itself.")]
+    EditOrder(EditOrder),
     /// Change the label, metadata, customer or reference of an order
     #[command(after_help = "Examples:
   pygmy patch-order 1 --label shipped --metadata parcel=DE-4711

@@ -4,11 +4,14 @@ use clap::Args;
 
 use super::{
     facts::Fact,
-    item_name::{LINES_HELP, parse_position_units, parse_sku_units, parse_units},
+    item_name::{LINES_HELP, parse_line, parse_position_units, parse_sku_units, parse_units},
     orders::Conditional,
     values::parse_entry_change,
 };
-use crate::{api::LineUnits, cli::text::amounts::TypedAmount};
+use crate::{
+    api::{LineUnits, NewOrderLineBody},
+    cli::text::amounts::TypedAmount,
+};
 
 // Lines and --only need each other, so that a script's empty list cannot cancel the whole order.
 #[derive(Debug, Args)]
@@ -58,6 +61,46 @@ pub(in crate::cli) struct PatchOrder {
     /// A string of your own under a key; a key alone removes it. Can be repeated
     #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_entry_change)]
     pub(in crate::cli) metadata: Vec<(String, Option<String>)>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+#[group(id = "edited", multiple = true, required = true)]
+#[group(args = ["add", "remove", "remove_line", "shipping"])]
+pub(in crate::cli) struct EditOrder {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Add units of an item: 5:2 or sku:RR-1. Can be repeated
+    #[arg(long, value_name = "ITEM[:QUANTITY]", value_parser = parse_line)]
+    pub(in crate::cli) add: Vec<NewOrderLineBody>,
+    /// Remove unshipped units of an item. Can be repeated
+    #[arg(long, value_name = "ITEM[:QUANTITY]", value_parser = parse_units)]
+    pub(in crate::cli) remove: Vec<LineUnits>,
+    /// Remove unshipped units of the line at this position, from 0. Can be repeated
+    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_position_units)]
+    pub(in crate::cli) remove_line: Vec<LineUnits>,
+    /// Price of each added unit [default: the terms of the removed units, then the catalog's]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, requires = "add")]
+    pub(in crate::cli) price: Option<TypedAmount>,
+    /// Further shipping
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) shipping: Option<TypedAmount>,
+    /// Tax on the addition [default: at the rate of the removed units, or of the order]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
+    /// Refund for the removed units [default: what the customer paid for them]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) refund: Option<TypedAmount>,
+    /// The added units are sold already, so they are never refused for stock
+    #[arg(long, requires = "add")]
+    pub(in crate::cli) already_sold: bool,
+    /// Your reference of this edit
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// Refuse the edit if the order has one with this --reference
+    #[arg(long, requires = "reference")]
+    pub(in crate::cli) unique_reference: bool,
     #[command(flatten)]
     pub(in crate::cli) writing: Conditional,
 }

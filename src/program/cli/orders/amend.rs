@@ -1,5 +1,7 @@
 //! Subcommands that change an order after its sale.
 
+use std::cmp::Ordering;
+
 use pygmy_table::amount::DECIMALS_DEFAULT;
 
 use super::show_order;
@@ -7,7 +9,7 @@ use crate::{
     api,
     cli::{
         CommandError, CommandOutput,
-        args::{Cancel, Conditional, PatchOrder, Refund, Return, Ship, Unship},
+        args::{Cancel, Conditional, EditOrder, PatchOrder, Refund, Return, Ship, Unship},
         prepare::pending_write::PendingWrite,
         text::{
             amounts::{self, TypedAmount},
@@ -26,6 +28,38 @@ pub(in crate::cli) async fn patch_order(args: PatchOrder) -> Result<CommandOutpu
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     let order = write.execute_if(if_version, request::PatchOrder::new(args.number, &patch)).await?;
     Ok(show_order(&order, writing.reading.json))
+}
+
+pub(in crate::cli) async fn edit_order(args: EditOrder) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let mut edit = api::EditOrder::new(args.add, args.remove.into_iter().chain(args.remove_line));
+    let price_cents;
+    [price_cents, edit.shipping_cents, edit.tax_cents, edit.refund_cents] =
+        to_cents(&write, args.number, [args.price, args.shipping, args.tax, args.refund]).await?;
+    edit.add.iter_mut().for_each(|line| line.unit_price_cents = price_cents);
+    (edit.reference, edit.unique_reference) = (args.reference, args.unique_reference);
+    edit.already_sold = args.already_sold;
+    let order = write.execute_if(if_version, request::Edit::new(args.number, &edit)).await?;
+    let mut output = show_order(&order, writing.reading.json);
+    if !writing.reading.json {
+        output.text += &format!("\nThis edit: {}", difference(&order));
+    }
+    Ok(output)
+}
+
+/// What the last change of an order has left to pay.
+fn difference(order: &api::OrderDetails) -> String {
+    let added = order.additions.last().filter(|one| one.index == order.version);
+    let removed = order.returns.last().filter(|one| one.index == order.version);
+    let (due, back) =
+        (added.map_or(0, |one| one.total_cents), removed.map_or(0, |one| one.refund_cents));
+    let amount = show::money(due.abs_diff(back), order.currency_decimals);
+    match due.cmp(&back) {
+        Ordering::Greater => format!("the customer owes {amount}"),
+        Ordering::Less => format!("the customer gets {amount} back"),
+        Ordering::Equal => "nothing to pay".to_owned(),
+    }
 }
 
 pub(in crate::cli) async fn ship(args: Ship) -> Result<CommandOutput, CommandError> {
@@ -53,8 +87,8 @@ pub(in crate::cli) async fn cancel(args: Cancel) -> Result<CommandOutput, Comman
     cancel.reason = args.reason;
     (cancel.reference, cancel.unique_reference, cancel.happened_at) = args.fact.into_fields();
     cancel.lines = args.only.then(|| args.units.into_lines().collect());
-    (cancel.refund_cents, cancel.tax_cents) =
-        to_cents(&write, args.number, args.refund.as_ref(), args.tax.as_ref()).await?;
+    [cancel.refund_cents, cancel.tax_cents] =
+        to_cents(&write, args.number, [args.refund, args.tax]).await?;
     let order = write.execute_if(if_version, request::Cancel::new(args.number, &cancel)).await?;
     let show = if args.only { show_refund } else { show_order };
     Ok(show(&order, writing.reading.json))
@@ -91,8 +125,8 @@ pub(in crate::cli) async fn refund(args: Refund) -> Result<CommandOutput, Comman
     let Conditional { if_version, write: writing } = args.writing;
     let write = PendingWrite::new(&writing)?;
     body.reason = args.reason;
-    (body.refund_cents, body.tax_cents) =
-        to_cents(&write, args.number, args.amount.as_ref(), args.tax.as_ref()).await?;
+    [body.refund_cents, body.tax_cents] =
+        to_cents(&write, args.number, [args.amount, args.tax]).await?;
     let order = write.execute_if(if_version, request::Refund::new(args.number, &body)).await?;
     Ok(show_refund(&order, writing.reading.json))
 }
@@ -105,8 +139,7 @@ async fn record(
     Conditional { if_version, write: writing }: Conditional,
 ) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&writing)?;
-    (body.refund_cents, body.tax_cents) =
-        to_cents(&write, number, refund.as_ref(), tax.as_ref()).await?;
+    [body.refund_cents, body.tax_cents] = to_cents(&write, number, [refund, tax]).await?;
     let order = write.execute_if(if_version, request::Return::new(number, &body)).await?;
     Ok(show_refund(&order, writing.reading.json))
 }
@@ -124,17 +157,19 @@ fn show_refund(order: &api::OrderDetails, json: bool) -> CommandOutput {
     output
 }
 
-/// Converts a refund and its tax with the decimals of the order. The store may have others now.
-async fn to_cents(
+/// Converts amounts with the decimals of the order. The store may have others now.
+async fn to_cents<const N: usize>(
     write: &PendingWrite,
     number: u64,
-    refund: Option<&TypedAmount>,
-    tax: Option<&TypedAmount>,
-) -> Result<(Option<u64>, Option<u64>), CommandError> {
-    if refund.is_none() && tax.is_none() {
-        return Ok((None, None));
+    typed: [Option<TypedAmount>; N],
+) -> Result<[Option<u64>; N], CommandError> {
+    let mut all = [None; N];
+    if typed.iter().any(Option::is_some) {
+        let order = write.client.execute(request::GetOrder::new(number)).await?;
+        let decimals = order.currency_decimals.unwrap_or(DECIMALS_DEFAULT);
+        for (cents, typed) in all.iter_mut().zip(&typed) {
+            *cents = amounts::cents(typed.as_ref(), decimals)?;
+        }
     }
-    let order = write.client.execute(request::GetOrder::new(number)).await?;
-    let decimals = order.currency_decimals.unwrap_or(DECIMALS_DEFAULT);
-    Ok((amounts::cents(refund, decimals)?, amounts::cents(tax, decimals)?))
+    Ok(all)
 }

@@ -50,6 +50,11 @@ async fn flags_reach_their_routes_and_fields() {
             "orders/1/refund",
             json!({"refund_cents": 200, "tax_cents": 0, "reference": "r", "reason": "late"}),
         ),
+        (
+            "edit-order 1 --remove sku:A:2 --remove-line 0 --add 8 --price 2",
+            "orders/1/edit",
+            json!({"remove": lines, "add": [{"item": 8, "quantity": 1, "unit_price_cents": 200}]}),
+        ),
         ("unship 1 97", "orders/1/unship", json!({"shipment": 97})),
         (
             "buy 8 --already-sold --handed-over --reference r --unique-reference",

@@ -9,6 +9,7 @@ pub(super) fn path_parameter(operation_id: &str, name: &Value) -> Value {
         // A new item, so that a click replaces none.
         ("put_item", "id") => json!(1000),
         ("revoke_token", _) => json!("example"),
+        (_, "reference") => json!("north-1001"),
         (_, "sku") => json!("RR-1"),
         (_, "topic") => json!("Misc"),
         ("ui_file", "file") => json!("style.css"),
@@ -59,6 +60,11 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         }
         "return_without_order" => {
             json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 900 })
+        }
+        "edit_order" => json!({ "add": [{ "item": 1, "quantity": 1 }] }),
+        "hold_channel_order" => json!({ "lines": [{ "sku": "RR-1", "quantity": 3 }] }),
+        "report_channel_order" => {
+            json!({ "revision": 7, "lines": [{ "sku": "RR-1", "quantity": 3, "shipped": 2 }] })
         }
         "patch_order" => json!({ "label": "shipped" }),
         "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),

@@ -7,8 +7,8 @@ use super::Command;
 use crate::{
     disk::{Added, Since},
     model::{
-        ConfirmCharged, ItemId, LogIndex, LogTimeMs, MetadataPatch, OrderId, PlaceOrderLine,
-        RefundAmounts, ReservationId,
+        Charges, ConfirmCharged, ItemId, LogIndex, LogTimeMs, MetadataPatch, OrderId,
+        PlaceOrderLine, RefundAmounts, ReservationId,
     },
 };
 
@@ -114,6 +114,29 @@ pub enum OrderChange {
         /// The client's own reference.
         reference: Option<String>,
     },
+    /// Adds units and removes unshipped ones: all, or nothing.
+    #[doc(hidden)]
+    Edit(#[serde(with = "Added::<15>")] Box<EditOrder>),
+}
+
+/// See [`OrderChange::Edit`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EditOrder {
+    /// Each becomes a line of its own.
+    pub add: Vec<PlaceOrderLine>,
+    /// The amounts of the addition. Those that it lacks follow from the removed units.
+    pub charges: Option<Charges>,
+    /// Whether these have a tax, even one of 0.
+    pub has_tax: bool,
+    /// The added lines take its units first, if it is still held.
+    pub reservation: Option<ReservationId>,
+    /// Whether the added units are sold already, so that no rule of an item refuses them.
+    pub is_recorded: bool,
+    pub remove: Vec<(LineName, u64)>,
+    pub refund: RefundAmounts,
+    pub reason: Option<String>,
 }
 
 /// How a request names a line of an order or a reservation.

@@ -76,6 +76,7 @@ impl ChangeOrder {
             | OrderChange::CancelUnits { .. }
             | OrderChange::Refund { .. }
             | OrderChange::Unship { .. }
+            | OrderChange::Edit(_)
             | OrderChange::RecordShipment { .. } => return None,
         })
     }

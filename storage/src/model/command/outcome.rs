@@ -84,6 +84,9 @@ pub enum Outcome {
     /// A delivery or a count of many items was booked.
     #[doc(hidden)]
     StockBooked(#[serde(with = "Added::<15>")] Arc<StockBooked>),
+    /// A channel order lacks no units, and has no reservation now.
+    #[doc(hidden)]
+    NothingHeld(#[serde(with = "Added::<15>")] ()),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

@@ -23,9 +23,9 @@ pub struct ReferenceSearch {
 }
 
 impl ReferenceSearch {
-    /// Keeps the first order that is the same sale.
+    /// Keeps the first order that is the same sale. A channel order has precedence.
     pub(crate) fn offer(&mut self, order: &Order, author: &Author) {
-        if self.found.is_none() {
+        if self.found.is_none() || order.is_stock_only {
             (self.found, self.is_hidden) =
                 (Some(order.id), !author.sees(order.source.channel.as_deref()));
         }
@@ -42,6 +42,7 @@ impl Command {
             Self::ChangeReservationIf { change: ReservationChange::Confirm(confirm), .. } => {
                 (confirm.unique?, &confirm.reference)
             }
+            Self::ChannelOrder(request) => return Some((&request.reference, request.search)),
             _ => return None,
         };
         Some((reference.as_deref()?, search))
@@ -55,6 +56,7 @@ impl Command {
             Self::ChangeReservationIf { change: ReservationChange::Confirm(confirm), .. } => {
                 confirm.unique.as_mut()
             }
+            Self::ChannelOrder(request) => Some(&mut request.search),
             _ => None,
         }
     }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::{Derived, each_row, is_of_current_item};
+use super::{Derived, each_row, growth, is_of_current_item};
 use crate::{
     Result,
     disk::level::JOURNAL,
     model::{
         Amendment, EntryKind, FullOrder, Hashed, Money, OpenLine, Order, PastRefund, RefundRow,
-        Sale, UsedFields,
+        UsedFields,
     },
     packed::cold_amendments::{self, PageSummary},
     query::{AmendmentReader, View},
@@ -35,12 +35,17 @@ impl<'a> OrderChecks<'a> {
     pub(super) fn check(&mut self, order: &Arc<Order>, derived: &mut Derived) -> Result<()> {
         let (id, amendment) = (order.id, self.amendments.get(order.id)?);
         let cancellation = derived.cancellations.remove(&id);
-        let row = FullOrder { order: Arc::clone(order), amendment, cancellation };
+        let row = FullOrder::new(Arc::clone(order), amendment, cancellation);
         self.fields.add(order);
         self.check_money(&row, derived);
         derived.counts.check_order(&self.view.state, &row);
         if let Some(amendment) = &row.amendment {
             self.check_amendment(&row, amendment, derived);
+            growth::check_additions((order, amendment), derived, &mut self.findings);
+            if let Some(report) = amendment.report() {
+                growth::check_report(self.view, (amendment, report), derived, &mut self.findings);
+                return Ok(());
+            }
         }
         let is_changed = row.amendment.is_some() || row.cancellation.is_some();
         if is_changed || order.commits {
@@ -62,7 +67,7 @@ impl<'a> OrderChecks<'a> {
         let reported = derived.changes.amended.remove(&id);
         let is_cancellation = row.cancellation.as_ref().is_some_and(|one| one.index == index);
         let is_right = match index == row.order.index || is_cancellation {
-            true => reported.is_none_or(|reported| reported < index),
+            true => reported.is_none_or(|reported| reported < index || row.order.is_stock_only),
             false => reported == (index > state.changes.complete_after()).then_some(index),
         };
         self.findings.expect(is_right, || {
@@ -73,12 +78,15 @@ impl<'a> OrderChecks<'a> {
 
     /// Each unit of a line waits, is on the shelf, was shipped, or was cancelled.
     fn check_units(&mut self, row: &FullOrder, derived: &mut Derived) {
-        let (order, id, sale) = (&row.order, row.order.id, Sale::of(&row.order));
+        let (order, id, sale) = (&row.order, row.order.id, row.sale());
         let amendment = row.amendment.as_deref().cloned().unwrap_or_default();
-        let mut expect_row = |item, index, is_written_off, units: u64| {
-            let is_needed = is_of_current_item(self.view, item, order.index);
+        let mut expect_row = |at: usize, index, is_written_off, units: u64| {
+            let item = order.lines[at].item;
+            let is_needed = is_of_current_item(self.view, item, sale.index_of(at));
             let key = (id, item, index, is_written_off);
-            derived.ledger_rows.entry(key).or_insert((0, is_needed)).0 += i128::from(units);
+            let (needed, most) = derived.ledger_rows.entry(key).or_default();
+            *needed += if is_needed { i128::from(units) } else { 0 };
+            *most += i128::from(units);
         };
         let mut open = amendment.open.iter().peekable();
         for (at, (line, progress)) in order.lines.iter().zip(sale.progress(&amendment)).enumerate()
@@ -89,7 +97,7 @@ impl<'a> OrderChecks<'a> {
                 row.cancellation.as_ref().filter(|_| !line.is_untracked || sale.ships(at));
             let freed = cancelled.map_or(0, |_| sale.cancelled_units(at, &progress));
             if let Some(cancellation) = cancelled.filter(|_| freed > 0 && !line.is_untracked) {
-                expect_row(line.item, cancellation.index, false, freed);
+                expect_row(at, cancellation.index, false, freed);
             }
             let sum = |units: &[u64]| units.iter().copied().map(u128::from).sum::<u128>();
             let (sold, unshipped) = (sum(&[line.quantity]), sum(&[allocated, progress.waiting]));
@@ -119,22 +127,23 @@ impl<'a> OrderChecks<'a> {
         });
         for one in &amendment.returns {
             for &(at, units) in &one.subject.cancelled {
-                if let Some(line) = order.lines.get(at as usize).filter(|line| !line.is_untracked) {
-                    expect_row(line.item, one.index, false, units);
+                if order.lines.get(at as usize).is_some_and(|line| !line.is_untracked) {
+                    expect_row(at as usize, one.index, false, units);
                 }
             }
             for (place, &(item, units)) in one.lines.iter().enumerate() {
-                let line = match one.positions.get(place) {
-                    Some(at) => order.lines.get(*at as usize).filter(|line| line.item == item),
-                    None => order.lines.iter().find(|line| line.item == item),
+                let at = match one.positions.get(place) {
+                    Some(at) => *at as usize,
+                    None => order.lines.iter().take_while(|line| line.item != item).count(),
                 };
+                let line = order.lines.get(at).filter(|line| line.item == item);
                 self.findings.expect(line.is_some(), || {
                     format!("the returns of order {id} do not match it: {one:?}")
                 });
                 if line.is_some_and(|line| !line.is_untracked) {
-                    expect_row(item, one.index, false, units);
+                    expect_row(at, one.index, false, units);
                     if !one.restocked {
-                        expect_row(item, one.index, true, units);
+                        expect_row(at, one.index, true, units);
                     }
                 }
             }
@@ -154,7 +163,7 @@ impl<'a> OrderChecks<'a> {
                 imported.push(PastRefund { kind, money, at_ms: one.at_ms });
             } else {
                 let refund = RefundRow::of(id, number, one, row.order.currency);
-                derived.refund_rows.insert(one.index, refund);
+                derived.refund_rows.insert((one.index, false), refund);
             }
         }
         let cancelled_ms = row.cancellation.as_ref().and_then(|one| one.imported_ms);

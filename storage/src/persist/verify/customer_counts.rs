@@ -1,7 +1,7 @@
 //! Checks that each count against a customer's limit has the customer and the units of its owner.
 
 use crate::{
-    model::{FullOrder, ItemId, Sale, StateHash, units_of},
+    model::{FullOrder, ItemId, StateHash, units_of},
     state::{Check, CustomerHash, Findings, Owner, State},
 };
 
@@ -18,7 +18,7 @@ impl CountChecks {
         let owner = Owner::order(row.order.id);
         if state.customer_counts.of(owner).next().is_some() {
             let amendment = row.amendment.as_deref().cloned().unwrap_or_default();
-            let kept = Sale::of(&row.order).kept_units(&amendment, row.cancellation.is_some());
+            let kept = row.sale().kept_units(&amendment, row.cancellation.is_some());
             self.check(state, owner, row.customer(), |item| kept.get(&item).copied().unwrap_or(0));
         }
     }

@@ -212,7 +212,8 @@ pub(super) fn check_ledger(
         tally.left += delta;
         if is_of_current_item(view, row.item, row.index) {
             match (row.reason, sold_by) {
-                (StockReason::Cancelled, _) | (StockReason::Returned, Some(_)) => {
+                (StockReason::Cancelled | StockReason::Sold, _)
+                | (StockReason::Returned, Some(_)) => {
                     tally.sold -= delta;
                 }
                 _ if delta >= 0 => tally.received += delta,
@@ -222,9 +223,17 @@ pub(super) fn check_ledger(
         findings.expect(row.reason != StockReason::Cancelled || row.order.is_some(), || {
             format!("the row {row:?} has no order")
         });
-        if let Some(order) = sold_by {
+        if let Some(order) = sold_by.filter(|order| derived.channel_orders.contains(order)) {
+            let is_current = is_of_current_item(view, row.item, row.index);
+            *derived.later_units.entry((order, row.item)).or_default() +=
+                if is_current { delta } else { 0 };
+        } else if row.reason == StockReason::Sold {
+            *derived.later_units.entry((sold_by.unwrap_or(0), row.item)).or_default() += delta;
+        } else if let Some(order) = sold_by {
             let expected = derived.ledger_rows.remove(&(order, row.item, row.index, delta < 0));
-            let is_right = expected.is_some_and(|(units, _)| units == delta.abs());
+            let is_right = expected.is_some_and(|(needed, most)| {
+                needed == delta.abs() || needed == 0 && delta.abs() <= most
+            });
             findings.expect(is_right, || format!("the row {row:?} does not match its order"));
         }
         derived.hash.ledger = derived.hash.ledger.wrapping_add(row.hash());
@@ -233,8 +242,13 @@ pub(super) fn check_ledger(
     findings.expect(rows == view.state.catalog.ledger().next(), || {
         format!("{rows} rows found, {} expected", view.state.catalog.ledger().next())
     });
-    for ((order, item, index, _), (units, is_needed)) in &derived.ledger_rows {
-        findings.expect(!is_needed, || {
+    for ((order, item), units) in &derived.later_units {
+        findings.expect(*units == 0, || {
+            format!("the ledger lacks {units} later units of item {item} from order {order}")
+        });
+    }
+    for ((order, item, index, _), (units, _)) in &derived.ledger_rows {
+        findings.expect(*units == 0, || {
             format!("the ledger lacks {units} units of item {item} from order {order} at {index}")
         });
     }

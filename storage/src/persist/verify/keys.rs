@@ -56,6 +56,7 @@ fn check_orders(state: &State, record: &KeyRecord, findings: &mut Findings) {
         | Outcome::MaintenanceSet(_)
         | Outcome::TokenChanged(())
         | Outcome::StockBooked(_)
+        | Outcome::NothingHeld(())
         | Outcome::RegistryChanged(())
         | Outcome::NumbersSkipped(())
         | Outcome::Ticked

@@ -107,8 +107,10 @@ impl<'a> ImportedRows<'a> {
             }
             let source = order.source.clone();
             let Order { id: order, currency, index, .. } = **order;
-            self.collected
-                .insert(position, Entry { kind, order, money, currency, index, at_ms, source });
+            self.collected.insert(
+                position,
+                Entry { addition: None, kind, order, money, currency, index, at_ms, source },
+            );
             if self.collected.len() > self.capacity {
                 self.collected.pop_last();
             }

@@ -3,12 +3,13 @@
 use pygmy_storage::{
     disk::Level,
     model::{
-        AbsentFields, BatchOrder, BookStock, CancelOrder, ChangeOrder, ChangeStock, Command,
-        ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, LineName,
-        OrderChange, PastLine, PastOrder, PatchItem, PersonalFields, PlaceOrderOfBatch,
-        PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow, RecordedSale,
-        RegistryChange, ReplaceLines, ReservationChange, ReturnUnits, Sold, StockChange, StockFact,
-        StockPolicy, StockReason, TokenChange, TokenHash,
+        AbsentFields, BatchOrder, BookStock, CancelOrder, ChangeOrder, ChangeStock, ChannelCall,
+        ChannelOrder, Command, ConfirmCharged, CreateItem, Currency, DeleteItem, EditOrder,
+        ImportStock, KeyClaim, LineName, OrderChange, PastLine, PastOrder, PatchItem,
+        PersonalFields, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders, Policy, Precondition,
+        PutItem, PutItems, PutItemsRow, RecordedSale, RegistryChange, ReplaceLines, ReportedUnits,
+        ReservationChange, ReturnUnits, Sold, StockChange, StockFact, StockPolicy, StockReason,
+        TokenChange, TokenHash,
     },
     query::View,
 };
@@ -111,6 +112,11 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             accepted("repeated", sheet(view, 1)).after(sheet(view, 1)),
             refused("booked-otherwise", sheet(view, 2)).after(sheet(view, 1)),
         ],
+        ChannelOrder => [
+            accepted("held", of_channel(view, hold())),
+            accepted("reported", of_channel(view, report(1))).after(of_channel(view, hold())),
+            refused("conflict", of_channel(view, report(2))).after(of_channel(view, report(1))),
+        ],
         PutItems => [
             accepted("created", import(UNKNOWN, false)),
             accepted("changed", import(OPEN, true)),
@@ -141,6 +147,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ],
         ChangeOrder => [
             accepted("shipped", change(OPEN, ship())),
+            accepted("grown", change(OPEN, add_unit())),
             accepted("units-cancelled", change(OPEN, cancel_unit())),
             accepted("unshipped", change(OPEN, OrderChange::Unship { shipment: INDEX }))
                 .after(change(OPEN, ship())),
@@ -264,6 +271,27 @@ fn change_stock(item: u64, change: StockChange) -> Command {
 fn stock(item: u64, change: StockChange) -> ChangeStock {
     let (reason, precondition) = (StockReason::Count, Precondition::None);
     ChangeStock { item, change, reason, reference: None, precondition, fact: Default::default() }
+}
+
+fn of_channel(view: &View, call: ChannelCall) -> Command {
+    let mut command = Command::ChannelOrder(ChannelOrder::new("north:1".to_owned(), call));
+    view.search_reference(&mut command).unwrap();
+    command
+}
+
+fn hold() -> ChannelCall {
+    ChannelCall::Hold { lines: vec![(sku(OPEN), 1)], ttl_ms: TTL_MS }
+}
+
+fn report(units: u64) -> ChannelCall {
+    let lines = [(sku(OPEN), ReportedUnits::new(units, 1, 0))].into();
+    ChannelCall::Report { revision: 1, lines, is_baseline: false }
+}
+
+fn add_unit() -> OrderChange {
+    let mut edit = Box::<EditOrder>::default();
+    edit.add = vec![PlaceOrderLine { item: OPEN, quantity: 1, ..PlaceOrderLine::default() }];
+    OrderChange::Edit(edit)
 }
 
 fn sheet(view: &View, units: u64) -> Command {

@@ -157,6 +157,7 @@ impl Store {
                 metadata: Metadata::default(),
                 changed: None,
                 missing: Vec::new(),
+                is_stock_only: false,
                 source: Default::default(),
             }));
         }

@@ -1,0 +1,170 @@
+//! Orders that another system keeps. The store books their stock only.
+
+use serde::{Deserialize, Serialize};
+
+use super::{ReservationDetails, object};
+
+/// `PUT /v1/channel-orders/{reference}/hold`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChannelHold {
+    /// All units that the order is to have, including reported ones. Empty to release the hold.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub lines: Vec<ChannelHoldLine>,
+    /// Seconds until it expires; 900 if left out. The policy sets the maximum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1))]
+    pub ttl_seconds: Option<u64>,
+    /// The customer, for the limits of items.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub customer: Option<String>,
+}
+
+impl ChannelHold {
+    /// A hold for an order that is to have these units of each SKU.
+    pub fn new<'a>(lines: impl IntoIterator<Item = (&'a str, u64)>) -> Self {
+        let lines = lines
+            .into_iter()
+            .map(|(sku, quantity)| ChannelHoldLine { sku: sku.to_owned(), quantity });
+        Self { lines: lines.collect(), ..Self::default() }
+    }
+}
+
+/// The wanted units of a SKU. Lines of one SKU add up.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChannelHoldLine {
+    /// The SKU.
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub sku: String,
+    /// Units.
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
+    pub quantity: u64,
+}
+
+/// The reply to a hold.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChannelHoldResult {
+    /// The order's reference.
+    pub reference: String,
+    /// The reservation of the units that the order lacks. Missing if it lacks none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reservation: Option<ReservationDetails>,
+}
+
+/// `PUT /v1/channel-orders/{reference}`: the present state of an order.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChannelReport {
+    /// A number that rises with each change of the order. An older report changes nothing.
+    #[cfg_attr(feature = "openapi", schema(minimum = 1))]
+    pub revision: u64,
+    /// All lines. A missing SKU has 0 units, also shipped ones.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub lines: Vec<ChannelReportLine>,
+    /// `true`: if this is the first report, its shipped and restocked units move no stock.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub baseline: bool,
+    /// The customer, if this is the first report; without it, that of the hold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub customer: Option<String>,
+    /// When the units have moved, RFC 3339 with an offset; without it, now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
+}
+
+impl ChannelReport {
+    /// A report with these lines.
+    pub fn new(revision: u64, lines: impl IntoIterator<Item = ChannelReportLine>) -> Self {
+        Self { revision, lines: lines.into_iter().collect(), ..Self::default() }
+    }
+}
+
+/// The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChannelReportLine {
+    /// The SKU.
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub sku: String,
+    /// Sold units, with the shipped and returned ones, and without the cancelled ones.
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
+    pub quantity: u64,
+    /// Units that have left the shelf, even if they have come back.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
+    pub shipped: u64,
+    /// Shipped units that are on the shelf again.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
+    pub restocked: u64,
+}
+
+impl ChannelReportLine {
+    /// A line whose units are not shipped yet.
+    pub fn new(sku: impl Into<String>, quantity: u64) -> Self {
+        Self { sku: sku.into(), quantity, ..Self::default() }
+    }
+}
+
+/// A channel order, as its newest report has left it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChannelOrder {
+    /// The order's reference.
+    pub reference: String,
+    /// Its number among all orders.
+    pub order: u64,
+    /// The highest reported revision.
+    pub revision: u64,
+    /// One line for each booked item. That of a removed item has 0 units.
+    pub lines: Vec<ChannelOrderLine>,
+    /// The reported SKUs that no item has. Nothing is booked for them.
+    pub unknown_skus: Vec<String>,
+}
+
+/// The booked units of an item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChannelOrderLine {
+    /// The reported SKU.
+    pub sku: String,
+    /// The item number.
+    pub item: u64,
+    /// Sold units.
+    pub quantity: u64,
+    /// Units that have left the shelf.
+    pub shipped: u64,
+    /// Shipped units that are on the shelf again.
+    pub restocked: u64,
+    /// Unshipped units that wait for stock.
+    pub waiting: u64,
+}

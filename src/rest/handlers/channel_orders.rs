@@ -1,0 +1,226 @@
+//! `/v1/channel-orders`: the stock of orders that another system keeps.
+
+use std::{collections::BTreeMap, sync::Arc, time::Instant};
+
+use axum::{extract::State, response::Response};
+use http::{HeaderMap, StatusCode};
+use pygmy_client::api::{
+    self, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
+    RESERVATION_TTL_SECONDS_DEFAULT, SKU_BYTES_MAX,
+};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
+use pygmy_storage::model::{ChannelCall, ChannelOrder, Command, FullOrder, Outcome, ReportedUnits};
+
+use super::{amendments::changed_order, orders::check_customer_and_reference};
+use crate::{
+    blocking::read_blocking,
+    errors::{self, not_applied},
+    extract::{Json, Params, PathText, parse_write},
+    node_api::Api,
+    openapi,
+    render::{self, json_reply, with_write_headers},
+    validation::Validator,
+};
+
+/// `PUT /v1/channel-orders/{reference}/hold`
+#[utoipa::path(
+    put,
+    path = paths::CHANNEL_ORDER_HOLD,
+    operation_id = "hold_channel_order",
+    tag = "orders",
+    summary = "Reserves the units that an order of another system lacks",
+    description = "Creates, replaces or renews the only reservation of this reference, or is \
+        refused as a whole, also if that reservation has lost units.",
+    params(
+        ("reference" = String, Path, description = "The order's name in its own system"),
+        openapi::Write,
+    ),
+    request_body = api::ChannelHold,
+    responses(
+        (status = 200, description = "The units are held", body = api::ChannelHoldResult),
+        openapi::NotFoundErrors,
+        openapi::SaleConflictErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn hold(
+    State(api): State<Api>,
+    PathText(reference): PathText,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ChannelHold>, ApiError>,
+) -> Result<Response, ApiError> {
+    let request = parse_write(|| params.finish().and_then(|()| to_hold(&reference, body?.0)))?;
+    let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
+    let mut shown = api::ChannelHoldResult::default();
+    shown.reference = reference;
+    shown.reservation = match &reply.applied.outcome {
+        Outcome::Reservation(hold) => Some(render::reservation(hold)),
+        Outcome::NothingHeld(()) => None,
+        _ => return Ok(errors::refused(&reply)),
+    };
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
+}
+
+/// `PUT /v1/channel-orders/{reference}`
+#[utoipa::path(
+    put,
+    path = paths::CHANNEL_ORDER,
+    operation_id = "report_channel_order",
+    tag = "orders",
+    summary = "Reports the present state of an order of another system",
+    description = "The store books the difference from the last report, and never refuses it for \
+        stock. An older or repeated revision changes nothing, so it needs no idempotency key.",
+    params(
+        ("reference" = String, Path, description = "The order's name in its own system"),
+        openapi::Write,
+    ),
+    request_body = api::ChannelReport,
+    responses(
+        (status = 200, description = "The stored state", body = api::ChannelOrder),
+        openapi::ReportConflictErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn report(
+    State(api): State<Api>,
+    PathText(reference): PathText,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ChannelReport>, ApiError>,
+) -> Result<Response, ApiError> {
+    let request = parse_write(|| params.finish().and_then(|()| to_report(&reference, body?.0)))?;
+    let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
+    let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
+    let Outcome::Amended(id) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
+    let row = changed_order(&api, &reply, id, deadline).await?;
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown(&row, reference))))
+}
+
+/// `GET /v1/channel-orders/{reference}`
+#[utoipa::path(
+    get,
+    path = paths::CHANNEL_ORDER,
+    operation_id = "get_channel_order",
+    tag = "orders",
+    summary = "Shows what is booked for an order of another system",
+    params(
+        ("reference" = String, Path, description = "The order's name in its own system"),
+        openapi::Read,
+    ),
+    responses(
+        (status = 200, description = "The stored state", body = api::ChannelOrder),
+        openapi::NotFoundErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn get(
+    State(api): State<Api>,
+    PathText(reference): PathText,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let (reply, author) = (api.read(freshness).await?, api.author(&headers)?);
+    let (view, wanted) = (Arc::clone(&reply.view), reference.clone());
+    let found = read_blocking(move || view.channel_order(&wanted)).await?;
+    Ok(match found.filter(|row| author.sees(row.order.source.channel.as_deref())) {
+        Some(row) => reply.json(&shown(&row, reference)),
+        None => reply.error(ApiError::new(Code::NotFound, "No report has had this reference.")),
+    })
+}
+
+fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
+    let mut shown = api::ChannelOrder::default();
+    (shown.reference, shown.order) = (reference, row.order.id);
+    if let Some(report) = row.amendment.as_ref().and_then(|amendment| amendment.report()) {
+        shown.revision = report.revision;
+        shown.unknown_skus = report.unknown_skus().map(str::to_owned).collect();
+        for (booked, progress) in report.lines.iter().zip(row.progress()) {
+            let (mut line, units) = (api::ChannelOrderLine::default(), booked.units);
+            (line.sku, line.item) = (booked.sold.sku().unwrap_or("").to_owned(), booked.sold.item);
+            [line.quantity, line.shipped, line.restocked, line.waiting] =
+                [units.quantity, units.shipped, units.restocked, progress.waiting];
+            shown.lines.push(line);
+        }
+    }
+    shown
+}
+
+/// Checks what both calls have.
+fn check<'a>(
+    reference: &str,
+    customer: Option<&str>,
+    lines: impl ExactSizeIterator<Item = (&'a str, [u64; 3])>,
+) -> Result<Validator, ApiError> {
+    if reference.len() > REFERENCE_BYTES_MAX
+        || reference.is_empty()
+        || reference.contains(char::is_control)
+    {
+        let limit = format_args!("1 to {REFERENCE_BYTES_MAX} bytes without control characters");
+        return Err(ApiError::new(Code::Invalid, format!("The reference must have {limit}.")));
+    }
+    let (mut validator, count) = (Validator::default(), lines.len());
+    check_customer_and_reference(customer, None, "", &mut validator);
+    validator.check(
+        count <= LINES_MAX,
+        "/lines",
+        format_args!("must have at most {LINES_MAX} lines, not {count}"),
+    );
+    for (n, (sku, numbers)) in lines.enumerate().take(LINES_MAX) {
+        validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("/lines/{n}/sku"));
+        for (units, name) in numbers.into_iter().zip(["quantity", "shipped", "restocked"]) {
+            validator.check(
+                units <= QUANTITY_MAX,
+                format_args!("/lines/{n}/{name}"),
+                format_args!("must be at most {QUANTITY_MAX}"),
+            );
+        }
+    }
+    Ok(validator)
+}
+
+fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiError> {
+    let lines = body.lines.iter().map(|line| (&*line.sku, [line.quantity, 0, 0]));
+    let mut validator = check(reference, body.customer.as_deref(), lines)?;
+    let ttl_ms = body.ttl_seconds.unwrap_or(RESERVATION_TTL_SECONDS_DEFAULT).saturating_mul(1000);
+    validator.check(ttl_ms > 0, "/ttl_seconds", "must be at least 1");
+    validator.finish()?;
+    let lines = body.lines.into_iter().map(|line| (line.sku, line.quantity)).collect();
+    let mut request = ChannelOrder::new(reference.to_owned(), ChannelCall::Hold { lines, ttl_ms });
+    request.customer = body.customer;
+    Ok(request)
+}
+
+fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, ApiError> {
+    let given =
+        body.lines.iter().map(|one| (&*one.sku, [one.quantity, one.shipped, one.restocked]));
+    let mut validator = check(reference, body.customer.as_deref(), given.clone())?;
+    validator.check(body.revision >= 1, "/revision", "must be at least 1");
+    let mut lines: BTreeMap<String, ReportedUnits> = BTreeMap::new();
+    for (sku, [quantity, shipped, restocked]) in given.clone().take(LINES_MAX) {
+        lines
+            .entry(sku.to_owned())
+            .or_default()
+            .add(ReportedUnits::new(quantity, shipped, restocked));
+    }
+    for (n, (sku, _)) in given.enumerate().take(LINES_MAX) {
+        validator.check(
+            lines[sku].is_consistent(),
+            format_args!("/lines/{n}"),
+            "must have `restocked` ≤ `shipped` ≤ `quantity`; returned units stay in all three",
+        );
+    }
+    let happened_ms = validator.happened_ms(body.happened_at.as_deref(), "");
+    validator.finish()?;
+    let call = ChannelCall::Report { revision: body.revision, lines, is_baseline: body.baseline };
+    let mut request = ChannelOrder::new(reference.to_owned(), call);
+    (request.customer, request.happened_ms) = (body.customer, happened_ms);
+    Ok(request)
+}

@@ -1,0 +1,167 @@
+//! The two calls for orders that another system keeps.
+
+use pygmy_http::problem::Code;
+use serde_json::{Value, json};
+
+use super::{
+    edits::{NOT_APPLIED, assert_consistent, clothes, rows, some},
+    facts::{minutes_ago, of, table, till, token},
+    shipping::{count, ids, ok, patch, units},
+};
+use crate::fixtures::store::{TestRequest, buy, post, put, request};
+
+const PATH: &str = "/v1/channel-orders/north:7";
+
+fn hold(lines: &Value) -> TestRequest {
+    put(&format!("{PATH}/hold"), &json!({ "lines": lines }))
+}
+
+fn state(revision: u64, sku: &str, [quantity, shipped, back]: [u64; 3]) -> Value {
+    let line = json!({ "sku": sku, "quantity": quantity, "shipped": shipped, "restocked": back });
+    json!({ "revision": revision, "lines": [line] })
+}
+
+fn report(revision: u64, numbers: [u64; 3]) -> TestRequest {
+    put(PATH, &state(revision, "M", numbers))
+}
+
+#[tokio::test]
+async fn hold_reserves_what_the_order_lacks() {
+    let store = clothes().await;
+    for (request, expected) in [
+        (hold(&some("M", 2)), [10, 0, 2, 8]),
+        (hold(&some("M", 4)), [10, 0, 4, 6]),
+        (report(1, [3, 0, 0]), [10, 3, 1, 6]),
+        (hold(&some("M", 5)), [10, 3, 2, 5]),
+        (report(2, [5, 2, 1]), [9, 3, 0, 6]),
+        (hold(&some("M", 5)), [9, 3, 0, 6]),
+        (hold(&some("M", 6)), [9, 3, 1, 5]),
+        (hold(&json!([])), [9, 3, 0, 6]),
+    ] {
+        ok(&store, request).await;
+        assert_eq!(units(&store, 1).await, expected);
+    }
+    let refused = store.send(hold(&json!([some("M", 5)[0], some("L", 11)[0]]))).await;
+    assert_eq!(table(&json!([refused.json()]), "code line"), ["out_of_stock 1"]);
+    assert_eq!(
+        rows(&store, "/v1/items/1/ledger?limit=3", "delta reason reference").await,
+        ["1 returned north:7", "-2 sold north:7", "-3 sold north:7"]
+    );
+    assert!(rows(&store, "/v1/journal", "id").await.is_empty());
+    assert_eq!(rows(&store, "/v1/sales", "sku sold returned").await, ["M 5 1"]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn lost_units_refuse_hold_but_no_report() {
+    let store = clothes().await;
+    ok(&store, hold(&some("M", 2))).await;
+    ok(&store, till(9, &minutes_ago(-1))).await;
+    store.send(hold(&some("M", 2))).await.problem(Code::OutOfStock, NOT_APPLIED);
+    assert_eq!(ok(&store, report(1, [2, 0, 0])).await["lines"][0]["waiting"], 1);
+    assert_eq!(ids(&store, "/v1/orders?fulfillment=waiting").await, [2]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn only_higher_revision_changes_the_order() {
+    let store = clothes().await;
+    let stored = ok(&store, report(2, [3, 0, 0])).await;
+    let split = json!({ "revision": 2, "lines": [some("M", 1)[0], some("M", 2)[0]] });
+    for again in [report(1, [9, 9, 0]), put(PATH, &split), request("GET", PATH)] {
+        assert_eq!(ok(&store, again).await, stored);
+    }
+    assert_eq!(store.send(report(2, [4, 0, 0])).await.json()["code"], "revision_conflict");
+    store.send(report(3, [1, 2, 0])).await.problem(Code::Invalid, NOT_APPLIED);
+    assert_eq!(units(&store, 1).await, [10, 3, 0, 7]);
+}
+
+#[tokio::test]
+async fn cancellation_before_its_sale_books_nothing() {
+    let store = clothes().await;
+    ok(&store, put(PATH, &json!({ "revision": 2, "lines": [] }))).await;
+    ok(&store, report(1, [3, 0, 0])).await;
+    assert_eq!(units(&store, 1).await, [10, 0, 0, 10]);
+    assert!(ids(&store, "/v1/orders").await.is_empty());
+}
+
+#[tokio::test]
+async fn other_routes_change_no_units() {
+    let store = clothes().await;
+    ok(&store, hold(&some("M", 3))).await;
+    ok(&store, report(1, [2, 1, 0])).await;
+    for request in [
+        post("/v1/orders/1/ship", &json!({})),
+        post("/v1/orders/1/cancel", &json!({})),
+        post("/v1/orders/1/return", &of(1, json!({ "restock": true }))),
+        post("/v1/orders/1/edit", &json!({ "add": some("L", 1) })),
+        patch("/v1/orders/1", &json!({ "reference": null })),
+        post("/v1/reservations/1/confirm", &json!({})),
+    ] {
+        store.send(request).await.problem(Code::WrongState, NOT_APPLIED);
+    }
+    let order = ok(&store, patch("/v1/orders/1", &json!({ "label": "seen" }))).await;
+    assert_eq!(table(&order["lines"], "sku quantity shipped to_ship"), ["M 2 1 1"]);
+}
+
+#[tokio::test]
+async fn line_follows_renamed_new_and_deleted_item() {
+    let store = clothes().await;
+    let send = |revision, sku, numbers| put(PATH, &state(revision, sku, numbers));
+    assert_eq!(ok(&store, send(1, "XL", [3, 1, 0])).await["unknown_skus"], json!(["XL"]));
+    assert_eq!(table(&store.get("/v1/orders/1").await.json()["lines"], "item sku"), ["0 XL"]);
+    let item = json!({ "title": "XL", "topic": "A", "sku": "XL", "price_cents": 5, "stock": 4 });
+    ok(&store, put("/v1/items/99", &item)).await;
+    ok(&store, send(2, "XL", [3, 1, 0])).await;
+    assert_eq!(units(&store, 99).await, [4, 2, 0, 2]);
+    ok(&store, patch("/v1/items/99", &json!({ "sku": "XXL" }))).await;
+    ok(&store, send(3, "XL", [3, 2, 0])).await;
+    ok(&store, send(4, "XXL", [3, 3, 0])).await;
+    assert_eq!(units(&store, 99).await, [2, 0, 0, 2]);
+    assert!(store.send(request("DELETE", "/v1/items/99")).await.status.is_success());
+    assert_eq!(ok(&store, send(5, "XXL", [3, 3, 1])).await["unknown_skus"], json!(["XXL"]));
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn count_has_seen_units_of_late_report() {
+    let store = clothes().await;
+    ok(&store, count(1, 8)).await;
+    let mut late = state(1, "M", [2, 2, 0]);
+    late["happened_at"] = minutes_ago(5).into();
+    ok(&store, put(PATH, &late)).await;
+    assert_eq!(units(&store, 1).await, [8, 0, 0, 8]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn reported_units_queue_from_their_report() {
+    let store = clothes().await;
+    for request in [report(1, [1, 0, 0]), buy(1, 1), report(2, [2, 0, 0]), count(1, 2)] {
+        ok(&store, request).await;
+    }
+    assert_eq!(ids(&store, "/v1/orders?fulfillment=waiting").await, [1]);
+    ok(&store, count(1, 1)).await;
+    assert_eq!(store.get(PATH).await.json()["lines"][0]["waiting"], 1);
+}
+
+#[tokio::test]
+async fn foreign_reference_is_refused() {
+    let store = clothes().await;
+    let north = token(&store, "north", "channel", Some("north")).await;
+    let south = token(&store, "south", "order", Some("south")).await;
+    let town = token(&store, "town", "channel", Some("town")).await;
+    for own in [hold(&some("M", 1)), report(1, [1, 0, 0])] {
+        ok(&store, north(own)).await;
+        for foreign in
+            [south(report(9, [5, 0, 0])), town(report(9, [5, 0, 0])), town(hold(&json!([])))]
+        {
+            assert_eq!(store.send(foreign).await.json()["code"], "reference_taken");
+        }
+    }
+    assert_eq!(store.send(town(request("GET", PATH))).await.status, 404);
+    ok(&store, post("/v1/orders", &of(1, json!({ "reference": "web" })))).await;
+    let refused = store.send(put("/v1/channel-orders/web", &state(1, "M", [1, 0, 0]))).await;
+    assert_eq!(refused.json()["code"], "reference_taken");
+    assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
+}

@@ -1,0 +1,141 @@
+//! Orders that another system keeps: finds the order and the hold of a reference, and decides
+//! whether a report is new.
+
+mod difference;
+mod hold;
+mod movements;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use self::difference::Difference;
+use super::{
+    added_units::{Taking, end_of_queue},
+    customer_limits, facts,
+    fetch::{Fetched, check_reference},
+    orders::{check_open_orders, push_order},
+    reservations::still_held,
+};
+use crate::{
+    disk::codec,
+    model::{
+        ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth, Metadata, Order,
+        Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale, Source,
+    },
+    state::State,
+};
+
+/// What the store has of a reference.
+struct Known {
+    order: Option<Arc<Order>>,
+    /// Without an order, it has the revision 0 and no lines.
+    report: Report,
+    hold: Option<Arc<Reservation>>,
+}
+
+pub(super) fn call(
+    state: &mut State,
+    request: &ChannelOrder,
+    fetched: Option<&Fetched>,
+) -> Result<Outcome, Rejection> {
+    let known = find(state, &request.reference, fetched)?;
+    match &request.call {
+        ChannelCall::Hold { lines, ttl_ms } => hold::hold(state, request, &known, (lines, *ttl_ms)),
+        ChannelCall::Report { revision, lines, is_baseline } => {
+            let lines = lines.iter().filter(|(_, units)| **units != ReportedUnits::default());
+            let lines = lines.map(|(sku, units)| (sku.as_str(), *units)).collect();
+            let is_baseline = *is_baseline && known.order.is_none();
+            report(state, request, known, (*revision, &lines, is_baseline))
+        }
+    }
+}
+
+/// All channels share the references. If each had its own, a shop whose token gets another channel
+/// would sell its orders again. So the reference of another channel is refused.
+fn find(state: &mut State, reference: &str, fetched: Option<&Fetched>) -> Result<Known, Rejection> {
+    let order = fetched.and_then(|fetched| fetched.channel_order.clone());
+    let hold = state.holds.of_channel_order(reference).and_then(|id| still_held(state, id));
+    let own = state.source().channel.clone();
+    let channel = match &order {
+        Some(order) => &order.source.channel,
+        None => {
+            check_reference(fetched)?;
+            hold.as_ref().map_or(&own, |hold| &hold.source.channel)
+        }
+    };
+    // An order may be older than the channel of its shop's token.
+    if own.is_some() && own != *channel && (channel.is_some() || order.is_none()) {
+        return Err(Rejection::OtherChannel(()));
+    }
+    state.set_source(Source { channel: channel.clone(), ..state.source().clone() });
+    let report = order.as_ref().and_then(|order| state.amendment(order.id)?.report());
+    Ok(Known { report: report.cloned().unwrap_or_default(), order, hold })
+}
+
+fn report(
+    state: &mut State,
+    request: &ChannelOrder,
+    Known { order, report: last, hold }: Known,
+    (revision, lines, is_baseline): (u64, &BTreeMap<&str, ReportedUnits>, bool),
+) -> Result<Outcome, Rejection> {
+    let fingerprint = codec::hash64(0, &codec::encode(lines));
+    if let Some(order) = order.as_ref().filter(|_| revision <= last.revision) {
+        return match revision < last.revision || fingerprint == last.fingerprint {
+            true => Ok(Outcome::Amended(order.id)),
+            false => Err(Rejection::RevisionConflict { revision }),
+        };
+    }
+    facts::check_time(state, request.happened_ms, FACT_AGE_DAYS)?;
+    let Difference { report, moves } = Difference::of(state, last, lines, is_baseline)?;
+    let amendment = order.as_ref().and_then(|order| state.amendment(order.id));
+    if amendment.is_none_or(|row| row.open.is_empty()) && moves.iter().any(|one| one.opens()) {
+        check_open_orders(state)?;
+    }
+
+    // Nothing is refused from here on.
+    let (order, place) = match order {
+        Some(order) => {
+            state.push_change(ChangeKind::Order, order.id, Event::Edited);
+            (order, end_of_queue(state))
+        }
+        None => (begin(state, request, hold.as_deref()), QueuePlace::default()),
+    };
+    let mut amendment = state.orders.amendment_of(order.id);
+    // Lines move up when one of a deleted item is dropped.
+    let positions: BTreeMap<_, _> =
+        moves.iter().map(|one| (one.line.item, one.line.line)).collect();
+    amendment.open.iter_mut().for_each(|open| open.line = positions[&open.item]);
+    amendment.growth = Some(Arc::new(Growth::Reported(Report { revision, fingerprint, ..report })));
+    let sale = Sale::with(&order, &amendment);
+    let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
+    let taking = Taking { hold, is_recorded: true, place, reference: order.reference.clone() };
+    movements::book(state, amendment, &moves, &taking);
+    customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
+    Ok(Outcome::Amended(order.id))
+}
+
+/// Adds an order without lines, so that its first report is booked like any other.
+fn begin(state: &mut State, request: &ChannelOrder, hold: Option<&Reservation>) -> Arc<Order> {
+    let order = Order {
+        id: state.next_order_number(),
+        lines: Vec::new(),
+        total_cents: 0,
+        customer: request.customer.as_deref().map(Arc::from).or_else(|| hold?.customer.clone()),
+        reference: Some(request.reference.as_str().into()),
+        index: state.index(),
+        placed_ms: state.log_time_ms(),
+        reservation: None,
+        charged: None,
+        currency: state.policy().currency,
+        metadata: Metadata::default(),
+        commits: true,
+        backordered: None,
+        imported: None,
+        is_recorded: true,
+        source: state.source().clone(),
+        credit: None,
+        leaves_at_booking: false,
+        is_stock_only: true,
+    };
+    push_order(state, order.clone());
+    Arc::new(order)
+}

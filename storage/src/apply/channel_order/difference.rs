@@ -1,0 +1,194 @@
+//! Compares a report with the last one. Changes nothing.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use crate::{
+    apply::orders::{SHORT_LINES_MAX, check_text_bytes},
+    model::{
+        Item, LogTimeMs, OpenLine, OrderLine, Rejection, Report, ReportedLine, ReportedUnits,
+        UnknownUnits, WrongState,
+    },
+    state::State,
+};
+
+/// The most units of an item. Sums and differences of such numbers cannot overflow.
+const UNITS_MAX: u64 = 1 << 48;
+
+/// Finds the item of a SKU. A booked line keeps its item, even if that has another SKU now.
+pub(super) struct Items<'a> {
+    state: &'a State,
+    booked: BTreeMap<&'a str, &'a Arc<Item>>,
+}
+
+impl<'a> Items<'a> {
+    pub(super) fn of(state: &'a State, lines: &'a [ReportedLine]) -> Self {
+        let booked = lines
+            .iter()
+            .filter_map(|line| line.sold.sku().zip(state.item_since(line.sold.item, line.index)));
+        Self { state, booked: booked.collect() }
+    }
+
+    pub(super) fn find(&self, sku: &str) -> Option<&'a Arc<Item>> {
+        self.booked.get(sku).copied().or_else(|| self.state.item_with_sku(sku))
+    }
+}
+
+/// The steps that lead from one state of a line to the next, in the sequence of their booking.
+#[derive(Clone, Copy)]
+pub(super) struct Moves {
+    pub(super) line: OpenLine,
+    pub(super) added: u64,
+    pub(super) shipped: u64,
+    pub(super) unshipped: u64,
+    pub(super) cancelled: u64,
+    pub(super) restocked: u64,
+    /// Units of the baseline that are back. The store has never counted them as sold.
+    pub(super) arrived: u64,
+    /// When the unshipped units were said to have left.
+    pub(super) shipped_ms: LogTimeMs,
+}
+
+impl Moves {
+    /// Gives a line its new numbers. A restock that is taken back is booked as a shipped sale.
+    fn of(at: u32, line: &mut ReportedLine, new: ReportedUnits, now_ms: LogTimeMs) -> Self {
+        let old = std::mem::replace(&mut line.units, new);
+        line.sold.quantity = line.sold.quantity.max(new.quantity);
+        let arrived = line.baseline.saturating_sub(new.gone());
+        line.baseline -= arrived;
+        let restocked = new.restocked.saturating_sub(old.restocked + arrived);
+        let resold = (old.restocked + arrived).saturating_sub(new.restocked);
+        let rise_and_fall = |old: u64, new: u64| (new.saturating_sub(old), old.saturating_sub(new));
+        let (added, cancelled) = rise_and_fall(old.quantity, new.quantity + resold);
+        let (shipped, unshipped) = rise_and_fall(old.shipped, new.shipped + resold);
+        if shipped > 0 || !line.sold.needs_shipment() {
+            line.shipped_ms = now_ms;
+        }
+        let (skips_shipment, shipped_ms) = (line.sold.is_untracked, line.shipped_ms);
+        let line = OpenLine { skips_shipment, ..OpenLine::of(at, &line.sold) };
+        Self { line, arrived, added, shipped, unshipped, cancelled, restocked, shipped_ms }
+    }
+
+    pub(super) fn opens(&self) -> bool {
+        !self.line.is_untracked && self.added + self.unshipped > self.shipped + self.cancelled
+    }
+
+    /// Refuses what the counters of an item cannot take.
+    fn check(&self, item: &Item) -> Result<(), Rejection> {
+        let units = self.arrived + self.added + self.shipped + self.unshipped;
+        if !item.has_room_for(2 * units) || self.added > item.countable() {
+            return Err(Rejection::Overflow);
+        }
+        match self.unshipped + self.restocked <= item.delivered().saturating_add(self.shipped) {
+            true => Ok(()),
+            false => Err(WrongState::ShipmentGone { item: item.id }.into()),
+        }
+    }
+}
+
+/// A report as it will be stored, and the moves of each of its lines.
+pub(super) struct Difference {
+    pub(super) report: Report,
+    pub(super) moves: Vec<Moves>,
+}
+
+impl Difference {
+    pub(super) fn of(
+        state: &State,
+        last: Report,
+        reported: &BTreeMap<&str, ReportedUnits>,
+        is_baseline: bool,
+    ) -> Result<Self, Rejection> {
+        if reported.values().any(|units| !units.is_consistent() || units.quantity > UNITS_MAX) {
+            return Err(Rejection::Overflow);
+        }
+        let (mut report, wanted) = resolve(state, last, reported, is_baseline);
+        let (now_ms, mut moves) = (state.source().time(state.log_time_ms()), Vec::new());
+        for ((at, line), units) in (0..).zip(&mut report.lines).zip(wanted) {
+            if units.quantity.max(line.units.quantity) > UNITS_MAX {
+                return Err(Rejection::Overflow);
+            }
+            let one = Moves::of(at, line, units, now_ms);
+            if !line.sold.is_untracked {
+                one.check(state.item(line.sold.item).expect("other lines were dropped"))?;
+            }
+            moves.push(one);
+        }
+        check_text_bytes(&Vec::from_iter(report.lines.iter().map(|line| line.sold.clone())))?;
+        Ok(Self { report, moves })
+    }
+}
+
+/// A report with a line for each item, still with its old numbers, and the new numbers of each.
+fn resolve(
+    state: &State,
+    mut last: Report,
+    reported: &BTreeMap<&str, ReportedUnits>,
+    is_baseline: bool,
+) -> (Report, Vec<ReportedUnits>) {
+    let mut report = Report { index: state.index(), ..Report::default() };
+    report.lines = kept_lines(state, &mut last);
+    let mut wanted = vec![ReportedUnits::default(); report.lines.len()];
+    let mut positions: BTreeMap<_, _> =
+        report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
+    let items = Items::of(state, &last.lines);
+    for (&sku, &units) in reported {
+        let earlier = match is_baseline {
+            true => UnknownUnits { units, baseline: units },
+            false => last.unknown.get(sku).copied().unwrap_or_default(),
+        };
+        let Some(item) = items.find(sku) else {
+            report.unknown.insert(sku.into(), UnknownUnits { units, ..earlier });
+            continue;
+        };
+        let at = *positions.entry(item.id).or_insert_with(|| {
+            report.lines.push(new_line(state, item));
+            wanted.push(ReportedUnits::default());
+            wanted.len() - 1
+        });
+        let line = &mut report.lines[at];
+        if !line.sold.sku().is_some_and(|own| reported.contains_key(own)) {
+            line.sold.sku = Some(Arc::<str>::from(sku).into());
+        }
+        // The first stock of a new item does not have the units that had left before.
+        let before = if item.created_index > last.index { earlier.units } else { earlier.baseline };
+        line.units.add(before.finished());
+        line.baseline += before.gone();
+        // A counted item that needs no shipment, such as a ticket, leaves at its sale.
+        let leaves = line.sold.requires_shipping == Some(false);
+        wanted[at].add(if leaves {
+            ReportedUnits { shipped: units.quantity, ..units }
+        } else {
+            units
+        });
+    }
+    (report, wanted)
+}
+
+/// The lines that stay. Those of an item that was deleted, or has begun to count its units, become
+/// unknown ones, because its stock has never had what they have shipped.
+fn kept_lines(state: &State, last: &mut Report) -> Vec<ReportedLine> {
+    let mut kept = Vec::new();
+    for line @ ReportedLine { sold, units, index, .. } in &last.lines {
+        if state
+            .item_since(sold.item, *index)
+            .is_none_or(|item| sold.is_untracked && !item.is_untracked)
+        {
+            let unknown = UnknownUnits { units: *units, baseline: *units };
+            last.unknown.extend(sold.sku().map(|sku| (sku.into(), unknown)));
+        } else if units.quantity > 0 || last.lines.len() <= SHORT_LINES_MAX {
+            kept.push(line.clone());
+        }
+    }
+    kept
+}
+
+fn new_line(state: &State, item: &Item) -> ReportedLine {
+    let sold = OrderLine {
+        item: item.id,
+        title: item.title.clone(),
+        is_untracked: item.is_untracked,
+        requires_shipping: item.unusual_shipping().filter(|_| !item.is_untracked),
+        ..OrderLine::default()
+    };
+    ReportedLine { sold, index: state.index(), ..ReportedLine::default() }
+}

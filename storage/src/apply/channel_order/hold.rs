@@ -1,0 +1,98 @@
+//! The only reservation of a channel order. It has the units that the order lacks.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{Known, difference::Items};
+use crate::{
+    apply::{
+        cart::replace,
+        reservations::{check_ttl, expiry, release, reserve_as},
+    },
+    model::{ChannelOrder, Outcome, PlaceOrderLine, RefusedLine, Rejection, Reservation, Reserve},
+    state::State,
+};
+
+pub(super) fn hold(
+    state: &mut State,
+    request: &ChannelOrder,
+    known: &Known,
+    (wanted, ttl_ms): (&[(String, u64)], u64),
+) -> Result<Outcome, Rejection> {
+    let (places, lines): (Vec<_>, Vec<_>) = lacking(state, known, wanted)?.into_iter().unzip();
+    if lines.is_empty() {
+        known.hold.as_ref().map(|hold| release(state, hold.id)).transpose()?;
+        return Ok(Outcome::NothingHeld(()));
+    }
+    check_ttl(state, ttl_ms)?;
+    let customer = request.customer.as_deref().map(Arc::from).or_else(|| match &known.order {
+        Some(order) => {
+            state.amendment(order.id)?.customer.as_ref().unwrap_or(&order.customer).clone()
+        }
+        None => known.hold.as_ref()?.customer.clone(),
+    });
+    let held = match known.hold.as_deref() {
+        Some(hold) => {
+            let expires_ms = expiry(state, ttl_ms)?.max(hold.expires_ms);
+            replace(state, Reservation { customer, expires_ms, ..hold.clone() }, (&lines, false))
+        }
+        None => {
+            let customer = customer.as_deref().map(str::to_owned);
+            let reference = Some(request.reference.clone());
+            let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
+            reserve_as(state, &new, true)
+        }
+    };
+    held.map_err(|refusal| at_places(refusal, &places))
+}
+
+/// The wanted units beyond the sold ones, each with its place in the request.
+fn lacking(
+    state: &State,
+    Known { report, .. }: &Known,
+    wanted: &[(String, u64)],
+) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
+    let items = Items::of(state, &report.lines);
+    let booked =
+        report.lines.iter().filter(|one| state.item_since(one.sold.item, one.index).is_some());
+    let mut sold: BTreeMap<_, _> = booked.map(|one| (one.sold.item, one.units.quantity)).collect();
+    // An order can grow although one of its items is unknown, or was deleted.
+    let unknown = report.unknown.iter().map(|(sku, one)| (&**sku, one.units.quantity));
+    let named = report.lines.iter().filter_map(|one| Some((one.sold.sku()?, one.units.quantity)));
+    let mut reported: BTreeMap<_, _> = named.chain(unknown).collect();
+    let mut lines = Vec::new();
+    for (line, (sku, units)) in (0..).zip(wanted) {
+        let item = items.find(sku).map(|item| item.id);
+        let left = item.and_then(|item| sold.get_mut(&item));
+        let left = left.unwrap_or_else(|| reported.entry(sku).or_default());
+        let quantity = units.saturating_sub(*left);
+        *left -= units - quantity;
+        if quantity > 0 {
+            let item =
+                item.ok_or_else(|| Rejection::UnknownSku { line, sku: sku.as_str().into() })?;
+            lines.push((line, PlaceOrderLine { item, quantity, ..PlaceOrderLine::default() }));
+        }
+    }
+    Ok(lines)
+}
+
+/// Makes a refusal name the lines of the request, and not those of the reservation.
+fn at_places(mut refusal: Rejection, places: &[u32]) -> Rejection {
+    let correct = |line: &mut u32| *line = places[*line as usize];
+    match &mut refusal {
+        Rejection::OutOfStock { line, .. }
+        | Rejection::NotForSale { line, .. }
+        | Rejection::CustomerLimit { line, .. } => correct(line),
+        Rejection::Lines { lines } => {
+            for RefusedLine::UnknownItem { line, .. }
+            | RefusedLine::OutOfStock { line, .. }
+            | RefusedLine::PriceChanged { line, .. }
+            | RefusedLine::NotForSale { line, .. }
+            | RefusedLine::CustomerLimit { line, .. } in lines
+            {
+                correct(line);
+            }
+        }
+        _ => {}
+    }
+    refusal
+}

@@ -1,0 +1,93 @@
+//! The state of an order that another system keeps, as it was last reported.
+//!
+//! It has counters in place of lists of shipments and returns, because each number may rise and
+//! fall any number of times, and no limit may refuse a report for that.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use super::{LogIndex, LogTimeMs, OrderLine};
+
+/// The numbers of one SKU in a report.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReportedUnits {
+    pub quantity: u64,
+    pub shipped: u64,
+    pub restocked: u64,
+}
+
+#[doc(hidden)]
+impl ReportedUnits {
+    pub fn new(quantity: u64, shipped: u64, restocked: u64) -> Self {
+        Self { quantity, shipped, restocked }
+    }
+
+    pub fn add(&mut self, other: Self) {
+        self.quantity = self.quantity.saturating_add(other.quantity);
+        self.shipped = self.shipped.saturating_add(other.shipped);
+        self.restocked = self.restocked.saturating_add(other.restocked);
+    }
+
+    pub fn is_consistent(self) -> bool {
+        self.restocked <= self.shipped && self.shipped <= self.quantity
+    }
+
+    /// The units that have left the shelf, and are not back.
+    pub(crate) fn gone(self) -> u64 {
+        self.shipped.saturating_sub(self.restocked)
+    }
+
+    /// Without the unshipped units.
+    pub(crate) fn finished(self) -> Self {
+        Self { quantity: self.shipped, ..self }
+    }
+}
+
+/// The newest report of a channel order.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Report {
+    pub revision: u64,
+    /// The hash of the lines in the request.
+    pub(crate) fingerprint: u64,
+    pub(crate) index: LogIndex,
+    /// One for each item.
+    pub lines: Vec<ReportedLine>,
+    pub(crate) unknown: BTreeMap<Arc<str>, UnknownUnits>,
+}
+
+#[doc(hidden)]
+impl Report {
+    /// The SKUs for which nothing was booked.
+    pub fn unknown_skus(&self) -> impl Iterator<Item = &str> {
+        self.unknown.keys().map(|sku| &**sku)
+    }
+}
+
+/// The booked units of an item.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReportedLine {
+    /// It has the highest quantity of any report, and the SKU of the last one.
+    pub sold: OrderLine,
+    pub units: ReportedUnits,
+    /// Log index of its first booking. An item that was created later only has its number.
+    pub(crate) index: LogIndex,
+    /// The gone units that had left before the store counted them.
+    pub(crate) baseline: u64,
+    /// When units have last left.
+    pub(crate) shipped_ms: LogTimeMs,
+}
+
+/// The units of a SKU that no item has.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnknownUnits {
+    pub(crate) units: ReportedUnits,
+    /// Those that were in the order's baseline.
+    pub(crate) baseline: ReportedUnits,
+}
