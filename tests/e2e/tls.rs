@@ -18,6 +18,11 @@ use pygmy_harness::{
     process::{pygmy, pygmy_ok, pygmy_with},
     until,
 };
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType,
+    ExtendedKeyUsagePurpose::{self, ClientAuth, ServerAuth},
+    IsCa, KeyPair, date_time_ymd,
+};
 use reqwest::{Certificate, Client, Identity, Version};
 use serde_json::json;
 use tokio::{
@@ -197,6 +202,56 @@ async fn peer_port_accepts_only_certificates_of_members() {
     // The certificate does not replace the secret.
     let member = ca.client().identity(ca.identity("node1")).build().unwrap();
     assert_eq!(member.get(&url).send().await.unwrap().status(), 401);
+}
+
+/// Writes a certificate that `pygmy certs` would not issue, followed by its issuer, which is valid
+/// until a year. Returns the issuer.
+fn issue_unusual(
+    ca: &Authority,
+    name: &str,
+    usages: &[ExtendedKeyUsagePurpose],
+    year: i32,
+) -> String {
+    let mut params = CertificateParams::default();
+    params.distinguished_name.push(DnType::CommonName, name);
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.not_after = date_time_ymd(year, 1, 1);
+    let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    let (mut params, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+    params.extended_key_usages = usages.to_vec();
+    let chain = params.signed_by(&key, &issuer).unwrap().pem() + &issuer.pem();
+    fs::write(ca.file(&format!("{name}.pem")), chain).unwrap();
+    fs::write(ca.file(&format!("{name}.key")), key.serialize_pem()).unwrap();
+    issuer.pem()
+}
+
+#[tokio::test]
+async fn peer_port_requires_both_usages() {
+    let mut cluster = Cluster::prepare(Spec::one());
+    let ca = secure(&cluster).await;
+    let authorities = [
+        fs::read_to_string(ca.file("ca.pem")).unwrap(),
+        issue_unusual(&ca, "client", &[ClientAuth], 3000),
+        issue_unusual(&ca, "both", &[ClientAuth, ServerAuth], 3000),
+    ];
+    let clients = ["client", "both"].map(|name| ca.client().identity(ca.identity(name)));
+    let [client, both] = clients.map(|client| client.build().unwrap());
+    fs::write(ca.file("ca.pem"), authorities.concat()).unwrap();
+    cluster.start_node("node1");
+    let url = format!("https://{}/peer", cluster.member("node1").peer);
+    until("the peer port answers", async || both.get(&url).send().await.ok()).await;
+    client.get(&url).send().await.unwrap_err();
+}
+
+#[tokio::test]
+async fn expired_intermediate_is_refused() {
+    let cluster = Cluster::prepare(Spec::one());
+    let (ca, config) = (secure(&cluster).await, cluster.config("facade"));
+    let check = ["facade", "--check", "--config", config.to_str().unwrap()];
+    issue_unusual(&ca, "facade", &[ServerAuth], 3000);
+    pygmy_ok(&check).await;
+    issue_unusual(&ca, "facade", &[ServerAuth], 2001);
+    fails(&check, 2, "its intermediate is invalid: the certificate expired at 2001").await;
 }
 
 #[tokio::test]

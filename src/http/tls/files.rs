@@ -149,7 +149,13 @@ pub fn load(files: &TlsFiles) -> Result<Loaded> {
     let server = ServerConfig::builder_with_provider(Arc::clone(&provider));
     match &files.kind {
         Kind::Listener { cert, key } => {
-            let identity = Arc::new(SingleCertAndKey::from(loaded.identity(cert, key)?));
+            let identity = loaded.identity(cert, key)?;
+            // Each client needs the issuer. Later certificates may be for old clients only.
+            if let Some(issuer) = identity.cert.get(1).and_then(|der| Validity::of(der)) {
+                let refuse = |reason| cert.refuse(format!("its intermediate is invalid: {reason}"));
+                issuer.check(Timestamp::now()).map_err(refuse)?;
+            }
+            let identity = Arc::new(SingleCertAndKey::from(identity));
             let server = server.with_safe_default_protocol_versions()?;
             let mut server = server.with_no_client_auth().with_cert_resolver(identity);
             server.alpn_protocols = vec![b"h2".into(), b"http/1.1".into(), b"http/1.0".into()];
@@ -157,7 +163,7 @@ pub fn load(files: &TlsFiles) -> Result<Loaded> {
         }
         Kind::Member { cert, key, ca, address } => {
             let identity = loaded.identity(cert, key)?;
-            let verifier = MemberVerifier::new(loaded.authorities(ca)?, provider)?;
+            let verifier = Arc::new(MemberVerifier::new(loaded.authorities(ca)?, provider)?);
             let name = address.as_deref().map(server_name).transpose();
             let name = name.map_err(|error| cert.refuse(error))?;
             let checked = verifier.check_own(&identity.cert, name.as_ref());
@@ -165,11 +171,11 @@ pub fn load(files: &TlsFiles) -> Result<Loaded> {
             let identity = Arc::new(SingleCertAndKey::from(identity));
             let mut server = server
                 .with_protocol_versions(&[&TLS13])?
-                .with_client_cert_verifier(verifier.of_clients())
+                .with_client_cert_verifier(verifier.clone())
                 .with_cert_resolver(identity.clone());
             let mut client = config_builder()
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(verifier))
+                .with_custom_certificate_verifier(verifier)
                 .with_client_cert_resolver(identity);
             // A resumed session would skip the check of the certificates.
             server.session_storage = Arc::new(NoServerSessionStorage {});

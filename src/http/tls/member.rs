@@ -6,14 +6,18 @@
 use std::sync::Arc;
 
 use rustls::{
-    DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+    DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
     client::{
         WebPkiServerVerifier,
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
+        verify_server_cert_signed_by_trust_anchor,
     },
-    crypto::CryptoProvider,
+    crypto::{CryptoProvider, WebPkiSupportedAlgorithms},
     pki_types::{CertificateDer, ServerName, UnixTime},
-    server::{WebPkiClientVerifier, danger::ClientCertVerifier},
+    server::{
+        ParsedCertificate, WebPkiClientVerifier,
+        danger::{ClientCertVerified, ClientCertVerifier},
+    },
 };
 
 /// Applies both standard verifiers of rustls.
@@ -21,6 +25,8 @@ use rustls::{
 pub(super) struct MemberVerifier {
     servers: Arc<WebPkiServerVerifier>,
     clients: Arc<dyn ClientCertVerifier>,
+    roots: Arc<RootCertStore>,
+    algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl MemberVerifier {
@@ -28,14 +34,10 @@ impl MemberVerifier {
         roots: Arc<RootCertStore>,
         provider: Arc<CryptoProvider>,
     ) -> anyhow::Result<Self> {
+        let algorithms = provider.signature_verification_algorithms;
         let servers = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider.clone());
-        let clients = WebPkiClientVerifier::builder_with_provider(roots, provider);
-        Ok(Self { servers: servers.build()?, clients: clients.build()? })
-    }
-
-    /// The verifier of the peer listener.
-    pub(super) fn of_clients(&self) -> Arc<dyn ClientCertVerifier> {
-        Arc::clone(&self.clients)
+        let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider);
+        Ok(Self { servers: servers.build()?, clients: clients.build()?, roots, algorithms })
     }
 
     /// Checks the certificate of this member as the others will.
@@ -49,7 +51,7 @@ impl MemberVerifier {
             Some(name) => {
                 self.verify_server_cert(own, issuers, name, &[], UnixTime::now()).map(drop)
             }
-            None => self.clients.verify_client_cert(own, issuers, UnixTime::now()).map(drop),
+            None => self.verify_client_cert(own, issuers, UnixTime::now()).map(drop),
         }
     }
 }
@@ -87,5 +89,45 @@ impl ServerCertVerifier for MemberVerifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.servers.supported_verify_schemes()
+    }
+}
+
+impl ClientCertVerifier for MemberVerifier {
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        self.clients.root_hint_subjects()
+    }
+
+    fn verify_client_cert(
+        &self,
+        cert: &CertificateDer<'_>,
+        issuers: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, Error> {
+        let verified = self.clients.verify_client_cert(cert, issuers, now)?;
+        let (parsed, algorithms) = (ParsedCertificate::try_from(cert)?, self.algorithms.all);
+        verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, issuers, now, algorithms)?;
+        Ok(verified)
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        self.clients.verify_tls12_signature(message, cert, signed)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        self.clients.verify_tls13_signature(message, cert, signed)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.clients.supported_verify_schemes()
     }
 }
