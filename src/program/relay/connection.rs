@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reqwest::{Client, Response, Url, redirect::Policy};
+use reqwest::{Client, ClientBuilder, Response, Url, redirect::Policy};
 use rustls::RootCertStore;
 
 use crate::client::{Failure, Trust, tls};
@@ -12,6 +12,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// A client that connects only to the URL of a request: it uses no proxy and follows no redirect.
 pub(super) fn client(urls: &[Url], trust: &Trust, timeout: Duration) -> anyhow::Result<Client> {
+    Ok(builder(urls, trust, timeout)?.build()?)
+}
+
+fn builder(urls: &[Url], trust: &Trust, timeout: Duration) -> anyhow::Result<ClientBuilder> {
     // Loading the authorities of the system fails if it has none.
     let tls = match urls.iter().any(|url| url.scheme() == "https") {
         true => trust.client_config().map_err(|why| anyhow::anyhow!(with_key(&why)))?,
@@ -24,9 +28,11 @@ pub(super) fn client(urls: &[Url], trust: &Trust, timeout: Duration) -> anyhow::
         .no_proxy()
         .redirect(Policy::none())
         .timeout(timeout)
+        // The addresses of a name share this time, so a silent one cannot take all of it.
+        .connect_timeout(timeout)
         .pool_idle_timeout(IDLE_TIMEOUT)
         .user_agent(concat!("pygmy-relay/", env!("CARGO_PKG_VERSION")));
-    Ok(builder.build()?)
+    Ok(builder)
 }
 
 /// The cause of an error, without the URL, which may have a secret.
@@ -48,4 +54,32 @@ pub(super) async fn read_body(mut response: Response, bytes_max: usize) -> Resul
         body.extend_from_slice(&chunk);
     }
     Ok(body)
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::{
+        net::{TcpListener, TcpSocket, TcpStream},
+        time,
+    };
+
+    use super::*;
+
+    #[tokio::test]
+    async fn silent_address_leaves_time_for_next() {
+        // A listener with a full queue does not answer.
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let silent = socket.listen(0).unwrap();
+        let working = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let addresses = [&silent, &working].map(|listener| listener.local_addr().unwrap());
+        let _queued = TcpStream::connect(addresses[0]).await.unwrap();
+        let builder = builder(&[], &Trust::default(), Duration::from_secs(600)).unwrap();
+        let client = builder.resolve_to_addrs("localhost", &addresses).build().unwrap();
+        time::pause();
+        tokio::spawn(client.get("http://localhost/").send());
+        time::sleep(Duration::from_millis(299_990)).await;
+        time::resume();
+        time::timeout(Duration::from_secs(60), working.accept()).await.unwrap().unwrap();
+    }
 }
