@@ -1,6 +1,7 @@
 //! `pygmy relay` between a store and receivers of webhooks.
 
 mod fixture;
+mod stock;
 
 use std::{fs, io, slice, time::Duration};
 
@@ -44,7 +45,8 @@ fn changes(attempts: &[Attempt]) -> Value {
 /// All metrics of a relay for a store.
 pub(super) async fn metrics(url: String) -> String {
     let relay = Relay::new(&[url], "").with("shop", &Receiver::dead(), "");
-    let _process = relay.start().await;
+    let relay = relay.with("stock", &Receiver::dead(), "mode = 'stock'");
+    let _process = relay.spawn();
     relay.await_gauge("lag_entries", "shop", |_| true).await;
     relay.metrics().await.unwrap()
 }
@@ -151,6 +153,44 @@ async fn only_status_of_success_confirms() {
     assert_eq!(ids(&slow.messages(4).await), ids(&all));
     assert_eq!(slow.attempts()[1].id, all[0].id);
     assert!(!relay.read("log").contains("hidden"));
+}
+
+#[tokio::test]
+async fn retry_after_may_be_date() {
+    let ((store, _node, relay), shop) = (single().await, Receiver::start().await);
+    shop.then((StatusCode::TOO_MANY_REQUESTS, [("retry-after", "Fri, 01 Jan 2100 00:00:00 GMT")]));
+    let relay = relay.with("shop", &shop, "timeout_ms = 600000");
+    let _process = relay.start().await;
+    buy(&store.url).await;
+    relay.await_log(&["status 429", "retry_in_ms", "600000"]).await;
+}
+
+#[tokio::test]
+async fn skip_keeps_other_messages_of_index() {
+    let ((store, _node, relay), shop) = (single().await, Receiver::start().await);
+    shop.refuse(Some("\"id\":2,"));
+    let relay = relay.with("shop", &shop, "kinds = ['item']");
+    let process = relay.start().await;
+    let lines = [1, 2, 3].map(|item| json!({ "item": item, "quantity": 1 }));
+    Http::new().post(&format!("{}/v1/orders", store.url), &json!({ "lines": lines }), None).await;
+    let refused = shop.messages(2).await.remove(1);
+    assert!(refused.is_refused);
+    process.kill();
+    let config = format!("{}skip = ['{}']", relay.read("relay.toml"), refused.id);
+    fs::write(relay.file("relay.toml"), config).unwrap();
+    let _process = relay.start().await;
+    assert_eq!(shop.messages(3).await[2].body["item"]["id"], 3);
+    relay.await_log(&["is skipped", &refused.id]).await;
+}
+
+#[tokio::test]
+async fn start_without_position_is_reported() {
+    let (_store, _node, relay) = single().await;
+    let relay = relay.with("set", &Receiver::dead(), "").with("lost", &Receiver::dead(), "");
+    relay.expect(&["--set-position", "set=now"], 0, "").await;
+    let _process = relay.start().await;
+    relay.await_gauge("began_without_position", "lost", |value| value == 1.0).await;
+    relay.await_gauge("began_without_position", "set", |value| value == 0.0).await;
 }
 
 #[tokio::test]
@@ -305,11 +345,12 @@ async fn relay_uses_tls_and_current_token() {
 
 #[tokio::test]
 async fn configuration_is_checked_without_showing_secrets() {
-    let relay = Relay::new(&[], "").with_url("shop", "ftp://ada:hidden@127.0.0.1", "").with(
-        "shop",
-        &Receiver::dead(),
-        "secret = 'hidden'\nca_file = 'ca.pem'",
-    );
+    let relay =
+        Relay::new(&[], "").with_url("shop", "ftp://ada:hidden@127.0.0.1", "mode = 'stok'").with(
+            "shop",
+            &Receiver::dead(),
+            "secret = 'hidden'\nca_file = 'ca.pem'\nmode = 'stock'\nskip = ['19']",
+        );
     fs::write(relay.file("secret"), "whsec_hiddenAA").unwrap();
     let text = relay.expect(&["--check", "--set", "relay.listen=0.0.0.0:8090"], 2, "").await;
     let problems = [
@@ -319,6 +360,9 @@ async fn configuration_is_checked_without_showing_secrets() {
         "24 to 64 bytes",
         "the name of another receiver",
         "[1].secret: unknown key",
+        "[0].mode: must be changes or stock",
+        "[1].skip: has no effect",
+        "[1].skip: must have ids",
         "http:// is not encrypted",
     ];
     assert!(problems.iter().all(|part| text.contains(part)) && !text.contains("hidden"), "{text}");

@@ -29,6 +29,7 @@ const SECRETS_MAX: usize = 2;
 const SECRET_PREFIX: &str = "whsec_";
 const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
 const TIMEOUT: Duration = Duration::from_secs(15);
+const BATCH_ITEMS: usize = 100;
 
 /// Checked configuration of a relay.
 pub(crate) struct RelayConfig {
@@ -53,6 +54,30 @@ pub(crate) struct ReceiverConfig {
     /// Empty for all kinds. The store checks them, because it may know more than the relay.
     pub(crate) kinds: Vec<String>,
     pub(crate) timeout: Duration,
+    pub(crate) mode: Mode,
+    /// The ids of the messages that are not sent.
+    pub(crate) skip: BTreeSet<String>,
+}
+
+/// What a receiver gets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Changes,
+    Stock { batch_items: usize },
+}
+
+impl Mode {
+    fn read(reader: &mut Reader<'_>) -> Self {
+        let Setting { value, origin } = reader.text("mode", Some("changes"));
+        let batch_items = reader.size("batch_items", BATCH_ITEMS, 1..=1_000);
+        if value == "stock" {
+            return Self::Stock { batch_items };
+        }
+        if value != "changes" {
+            reader.refuse(&origin, "mode", format!("must be changes or stock, not {value:?}"));
+        }
+        Self::Changes
+    }
 }
 
 impl RelayConfig {
@@ -106,11 +131,22 @@ impl ReceiverConfig {
                 |why| reader.refuse(&file.origin, "secret_file", format!("the file {why}"));
             read_keys(file.value.as_ref()).map_err(refuse).ok()
         });
-        let kinds = reader.texts_if_given("kinds").into_iter().flat_map(|kinds| kinds.value);
-        let kinds = kinds.map(|kind| kind.value).collect();
+        let mode = Mode::read(reader);
+        let [kinds, skip] = ["kinds", "skip"].map(|key| {
+            let texts = reader.texts_if_given(key).map(|texts| texts.value).unwrap_or_default();
+            if let Some(first) = texts.first().filter(|_| mode != Mode::Changes) {
+                reader.refuse(&first.origin, key, "has no effect in the stock mode; remove it");
+            }
+            texts
+        });
+        for id in skip.iter().filter(|id| !id.value.starts_with("msg_")) {
+            reader.refuse(&id.origin, "skip", "must have ids of messages, which begin with msg_");
+        }
+        let kinds = kinds.into_iter().map(|kind| kind.value).collect();
+        let skip = skip.into_iter().map(|id| id.value).collect();
         let timeout =
             Duration::from_millis(reader.millis("timeout_ms", TIMEOUT, 1..=600_000).value);
-        Some(Self { name, url: url?, trust, keys: keys?, kinds, timeout })
+        Some(Self { name, url: url?, trust, keys: keys?, kinds, timeout, mode, skip })
     }
 }
 

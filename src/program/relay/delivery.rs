@@ -16,18 +16,10 @@ use super::{
     positions::{Position, Positions},
     progress::Progress,
     receiver::{Receiver, Undelivered},
-    store::{Place, Store, StoreError},
+    retry::{PAUSE_MAX, SHORT_PAUSE_MAX, back_off},
+    store::{PAGE_INTERVAL, Place, Store, StoreError},
 };
 
-/// The first pause after a failure; it doubles up to [`PAUSE_MAX`].
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// The longest pause while the store is unavailable.
-const STORE_PAUSE_MAX: Duration = Duration::from_secs(5);
-/// The longest pause that a receiver can ask for.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(600);
-/// Between two pages, so that a busy store does not get a read for each write.
-const PAGE_INTERVAL: Duration = Duration::from_millis(20);
 /// The changes that are decoded together, and whose items are read with one request.
 const GROUP_CHANGES: usize = 100;
 /// Items are read again after this time, so that a slow receiver gets no old stock.
@@ -114,7 +106,12 @@ impl<'a> Delivery<'a> {
                 }
                 let item = items.iter().find(|item| Some(item.id) == change.item());
                 let message = Message::new(cluster_id, change, counts[&change.kind], item);
-                self.receiver.post(message).await?;
+                if self.receiver.skips(&message.id) {
+                    let receiver = self.receiver.name();
+                    tracing::warn!(receiver, id = message.id, "a message is skipped");
+                } else {
+                    self.receiver.post(message).await?;
+                }
                 self.confirmed = place;
                 self.advance(cluster_id, index.saturating_sub(1));
             }
@@ -138,10 +135,10 @@ impl<'a> Delivery<'a> {
         let (receiver, failures) = (self.receiver.name(), self.progress.fail());
         let pause = match &error {
             Interruption::Store(StoreError::Unavailable { .. }) => {
-                back_off(failures, STORE_PAUSE_MAX)
+                back_off(failures, SHORT_PAUSE_MAX)
             }
             Interruption::Receiver(Undelivered { retry_after: Some(asked), .. }) => {
-                back_off(failures, PAUSE_MAX).max(RETRY_AFTER_MAX.min(*asked))
+                back_off(failures, PAUSE_MAX).max(*asked)
             }
             _ => back_off(failures, PAUSE_MAX),
         };
@@ -162,23 +159,5 @@ impl<'a> Delivery<'a> {
             tracing::warn!(receiver, failures, retry_in_ms, %error, "a delivery failed");
         }
         sleep(pause).await;
-    }
-}
-
-/// The pause after a number of failures in a row, with jitter.
-fn back_off(failures: u32, longest: Duration) -> Duration {
-    let doubled = PAUSE_MIN.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
-    doubled.min(longest).mul_f64(rand::random_range(0.5..1.0))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pause_doubles_up_to_its_limit() {
-        for (failures, longest) in [(1, PAUSE_MIN), (4, PAUSE_MIN * 8), (u32::MAX, PAUSE_MAX)] {
-            assert!((longest / 2..=longest).contains(&back_off(failures, PAUSE_MAX)), "{failures}");
-        }
     }
 }

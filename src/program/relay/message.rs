@@ -1,4 +1,4 @@
-//! The message for a change. Fields that this version does not know are passed on.
+//! The messages. Fields of a change that this version does not know are passed on.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -47,5 +47,16 @@ impl Message {
             body["item"] = json!(item);
         }
         Self { id: format!("msg_{cluster_id}_{index}_{kind}_{number}"), body: body.to_string() }
+    }
+
+    /// Each call has a new id, because a retry has the stock of its own time.
+    pub(super) fn of_stock(cluster_id: &str, items: &[impl Serialize]) -> Self {
+        let body = json!({
+            "type": "stock",
+            "timestamp": format!("{:.3}", Timestamp::now()),
+            "cluster_id": cluster_id,
+            "items": items,
+        });
+        Self { id: format!("msg_stock_{:032x}", rand::random::<u128>()), body: body.to_string() }
     }
 }

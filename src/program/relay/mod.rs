@@ -2,7 +2,7 @@
 //!
 //! The change history of the store is the only queue. Each receiver has a task and a position of
 //! its own, and reads the next page when it has delivered the last one. So no receiver waits for
-//! another, and nothing piles up in memory.
+//! another, and nothing piles up in memory. A receiver of [`stock`] gets no single changes.
 
 mod connection;
 mod delivery;
@@ -10,6 +10,8 @@ mod message;
 mod positions;
 mod progress;
 mod receiver;
+mod retry;
+mod stock;
 mod store;
 
 use std::{sync::Arc, time::Duration};
@@ -20,12 +22,13 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use self::{delivery::Delivery, progress::Progress, receiver::Receiver};
+use self::{delivery::Delivery, progress::Progress, receiver::Receiver, stock::StockDelivery};
 pub(crate) use self::{
     positions::Positions,
+    stock::ConfirmedFile,
     store::{Place, Store, StoreError},
 };
-use crate::config::relay::RelayConfig;
+use crate::config::relay::{Mode, RelayConfig};
 
 /// The deliveries of this time may be repeated after a kill.
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
@@ -36,15 +39,37 @@ const HEAD_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct Relay {
     store: Store,
     positions: Arc<Positions>,
-    receivers: Vec<(Receiver, Progress)>,
+    receivers: Vec<Target>,
+}
+
+/// A receiver, and the state of its deliveries.
+struct Target {
+    receiver: Receiver,
+    progress: Progress,
+    stock: Option<StockDelivery>,
+    /// A new receiver of changes cannot be told from one whose position was lost with its disk.
+    began_without_position: bool,
 }
 
 impl Relay {
     pub(crate) fn open(config: RelayConfig) -> anyhow::Result<Self> {
         let (store, positions) = (Store::new(&config)?, Positions::open(&config.data_dir)?);
-        let receiver = |config| Ok((Receiver::new(config)?, Progress::new(Instant::now())));
-        let receivers =
-            config.receivers.into_iter().map(receiver).collect::<anyhow::Result<_>>()?;
+        let mut receivers = Vec::new();
+        for each in config.receivers {
+            let stock = match each.mode {
+                Mode::Stock { batch_items } => {
+                    Some(StockDelivery::new(&config.data_dir, batch_items))
+                }
+                Mode::Changes => {
+                    // The changes replace any stock that it has confirmed in the other mode.
+                    ConfirmedFile::new(&config.data_dir, &each.name).reset()?;
+                    None
+                }
+            };
+            let began_without_position = stock.is_none() && positions.get(&each.name).is_none();
+            let (receiver, progress) = (Receiver::new(each)?, Progress::new(Instant::now()));
+            receivers.push(Target { receiver, progress, stock, began_without_position });
+        }
         Ok(Self { store, positions, receivers })
     }
 
@@ -56,7 +81,10 @@ impl Relay {
         for place in 0..self.receivers.len() {
             let relay = self.clone();
             tasks.spawn(async move {
-                let (receiver, progress) = &relay.receivers[place];
+                let Target { receiver, progress, stock, .. } = &relay.receivers[place];
+                if let Some(stock) = stock {
+                    return stock.run(&relay.store, receiver, progress).await;
+                }
                 Delivery::new(&relay.store, &relay.positions, receiver, progress).run().await
             });
         }
@@ -85,7 +113,7 @@ impl Relay {
             let asked = Instant::now();
             let head = self.store.head().await;
             match &head {
-                Ok(head) => self.receivers.iter().for_each(|(_, each)| each.mark(*head, asked)),
+                Ok(head) => self.receivers.iter().for_each(|to| to.progress.mark(*head, asked)),
                 Err(_) if is_failing => {}
                 Err(error) => tracing::warn!(%error, "the newest log index is unknown"),
             }
@@ -96,25 +124,40 @@ impl Relay {
 
     /// Adds the metrics of the receivers.
     pub(crate) fn collect(&self, scrape: &Scrape) {
-        let gauge = |metric: &str, help: &str, value: &dyn Fn(&str, &Progress) -> Option<f64>| {
-            let values = self.receivers.iter().filter_map(|(receiver, progress)| {
-                Some(([receiver.name()], value(receiver.name(), progress)?))
-            });
+        let gauge = |metric: &str, help: &str, value: &dyn Fn(&Target) -> Option<f64>| {
+            let values =
+                self.receivers.iter().filter_map(|to| Some(([to.receiver.name()], value(to)?)));
             scrape.gauges(metric, help, ["receiver"], values);
         };
-        let after = |name: &str| Some(self.positions.get(name)?.after);
+        let after = |to: &Target| {
+            Some(self.positions.get(to.receiver.name()).filter(|_| to.stock.is_none())?.after)
+        };
         let help = "The time for which changes may be undelivered.";
-        gauge("pygmy_relay_lag_seconds", help, &|_, progress| {
-            Some(progress.complete_at().elapsed().as_secs_f64())
+        gauge("pygmy_relay_lag_seconds", help, &|to| {
+            let waiting = to.stock.as_ref().and_then(StockDelivery::waiting_since);
+            let since = waiting.into_iter().fold(to.progress.complete_at(), Instant::min);
+            Some(since.elapsed().as_secs_f64())
         });
-        gauge("pygmy_relay_lag_entries", "Log entries after the position.", &|name, progress| {
-            Some(progress.head()?.saturating_sub(after(name)?) as f64)
+        gauge("pygmy_relay_lag_entries", "Log entries after the position.", &|to| {
+            Some(to.progress.head()?.saturating_sub(after(to)?) as f64)
         });
         let help = "The log index up to which all changes are delivered.";
-        gauge("pygmy_relay_position", help, &|name, _| Some(after(name)? as f64));
+        gauge("pygmy_relay_position", help, &|to| Some(after(to)? as f64));
         let help = "1 if the store cannot continue from the position.";
-        gauge("pygmy_relay_position_lost", help, &|_, progress| Some(progress.is_lost().into()));
-        let help = "Failed attempts since the last success.";
-        gauge("pygmy_relay_failed_attempts", help, &|_, progress| Some(progress.failures().into()));
+        gauge("pygmy_relay_position_lost", help, &|to| Some(to.progress.is_lost().into()));
+        let help = "1 if this process found no position, and skipped all earlier changes.";
+        gauge("pygmy_relay_began_without_position", help, &|to| {
+            Some(to.began_without_position.into())
+        });
+        gauge("pygmy_relay_failed_attempts", "Failed attempts since the last success.", &|to| {
+            let calls = to.stock.as_ref().map_or(0, StockDelivery::failures);
+            Some(to.progress.failures().saturating_add(calls).into())
+        });
+        gauge("pygmy_relay_waiting_items", "Items whose present stock is unconfirmed.", &|to| {
+            Some(to.stock.as_ref()?.waiting_items() as f64)
+        });
+        gauge("pygmy_relay_refused_items", "Items whose stock the receiver refuses.", &|to| {
+            Some(to.stock.as_ref()?.refused_items() as f64)
+        });
     }
 }

@@ -1,6 +1,9 @@
 //! Signs a message and posts it to a receiver, as the Standard Webhooks specification says.
 
-use std::{slice, time::Duration};
+use std::{
+    slice,
+    time::{Duration, SystemTime},
+};
 
 use anyhow::Context;
 use aws_lc_rs::hmac;
@@ -17,6 +20,8 @@ use crate::config::relay::ReceiverConfig;
 /// The body of a reply is read only to keep its connection, which is closed beyond these limits.
 const BODY_BYTES_MAX: usize = 64 << 10;
 const BODY_TIMEOUT: Duration = Duration::from_millis(100);
+/// The longest pause that a receiver can ask for.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(600);
 
 /// A receiver has not confirmed a message.
 #[derive(Debug, thiserror::Error)]
@@ -24,8 +29,16 @@ const BODY_TIMEOUT: Duration = Duration::from_millis(100);
 pub(super) struct Undelivered {
     id: String,
     cause: String,
+    status: Option<u16>,
     /// The pause that the receiver asks for.
     pub(super) retry_after: Option<Duration>,
+}
+
+impl Undelivered {
+    /// Whether another message may succeed now. An uncaught exception makes a 500.
+    pub(super) fn may_be_about_content(&self) -> bool {
+        self.retry_after.is_none() && matches!(self.status, Some(400 | 404 | 409 | 413 | 422 | 500))
+    }
 }
 
 pub(super) struct Receiver {
@@ -47,9 +60,13 @@ impl Receiver {
         &self.config.kinds
     }
 
+    pub(super) fn skips(&self, id: &str) -> bool {
+        self.config.skip.contains(id)
+    }
+
     /// Makes one attempt. The status alone decides it.
     pub(super) async fn post(&self, Message { id, body }: Message) -> Result<(), Undelivered> {
-        let failed = |cause, retry_after| Undelivered { id: id.clone(), cause, retry_after };
+        let failed = |cause| Undelivered { id: id.clone(), cause, status: None, retry_after: None };
         let timestamp = Timestamp::now().as_second();
         let request = self
             .http
@@ -59,9 +76,9 @@ impl Receiver {
             .header("webhook-timestamp", timestamp)
             .header("webhook-signature", self.sign(&format!("{id}.{timestamp}.{body}")))
             .body(body);
-        let reply = request.send().await.map_err(|error| failed(connection::cause(error), None))?;
+        let reply = request.send().await.map_err(|error| failed(connection::cause(error)))?;
         let status = reply.status().as_u16();
-        let seconds = reply.headers().get(RETRY_AFTER).and_then(|s| s.to_str().ok()?.parse().ok());
+        let retry_after = reply.headers().get(RETRY_AFTER).and_then(|s| pause(s.to_str().ok()?));
         let _ =
             tokio::time::timeout(BODY_TIMEOUT, connection::read_body(reply, BODY_BYTES_MAX)).await;
         let advice = match status {
@@ -69,11 +86,21 @@ impl Receiver {
             300..400 => "; redirects are not followed, so configure the final URL",
             _ => "",
         };
-        Err(failed(format!("status {status}{advice}"), seconds.map(Duration::from_secs)))
+        let cause = format!("status {status}{advice}");
+        Err(Undelivered { id, cause, status: Some(status), retry_after })
     }
 
     fn sign(&self, content: &str) -> String {
         let tags = self.config.keys.iter().map(|key| hmac::sign(key, content.as_bytes()));
         tags.map(|tag| format!("v1,{}", BASE64_STANDARD.encode(tag))).collect::<Vec<_>>().join(" ")
     }
+}
+
+/// The pause in `Retry-After`, which has seconds or a date.
+fn pause(text: &str) -> Option<Duration> {
+    let pause = match text.parse() {
+        Ok(seconds) => Duration::from_secs(seconds),
+        Err(_) => httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok()?,
+    };
+    Some(pause.min(RETRY_AFTER_MAX))
 }

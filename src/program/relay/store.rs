@@ -17,13 +17,15 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::{connection, message::Item, positions::Position};
+use super::{connection, positions::Position};
 use crate::{
-    api::{PAGE_LIMIT_MAX, Problem, header},
+    api::{ChangeDetailsPage, ItemDetailsPage, PAGE_LIMIT_MAX, Problem, header},
     client::Bearer,
     config::relay::RelayConfig,
 };
 
+/// Between two pages, so that a busy store does not get a read for each write.
+pub(super) const PAGE_INTERVAL: Duration = Duration::from_millis(20);
 /// How long the store waits for a change before it sends an empty page.
 const WAIT_MS: u64 = 1_000;
 /// Longer than the deadline of a facade.
@@ -109,10 +111,28 @@ impl Store {
 
     /// The next changes. Waits a moment if there are none.
     pub(super) async fn page(&self, from: &Position, kinds: &[String]) -> Result<Page, StoreError> {
+        self.changes(from, kinds, WAIT_MS).await
+    }
+
+    /// The next changes of items.
+    pub(super) async fn item_changes(
+        &self,
+        from: &Position,
+        may_wait: bool,
+    ) -> Result<ChangeDetailsPage, StoreError> {
+        self.changes(from, &["item".to_owned()], if may_wait { WAIT_MS } else { 0 }).await
+    }
+
+    async fn changes<T: DeserializeOwned>(
+        &self,
+        from: &Position,
+        kinds: &[String],
+        wait_ms: u64,
+    ) -> Result<T, StoreError> {
         let mut query = vec![
             ("after", from.after.to_string()),
             ("limit", PAGE_LIMIT_MAX.to_string()),
-            ("wait_ms", WAIT_MS.to_string()),
+            ("wait_ms", wait_ms.to_string()),
         ];
         query.extend((!kinds.is_empty()).then(|| ("kinds", kinds.join(","))));
         Ok(self.get("changes", &query, Some(&from.cluster_id)).await?.body)
@@ -120,17 +140,28 @@ impl Store {
 
     /// The present state of some items, without deleted ones. The read is linearizable, so it is
     /// never older than a change, or than an earlier read.
-    pub(super) async fn items(
+    pub(super) async fn items<T: DeserializeOwned>(
         &self,
         cluster_id: &str,
         ids: impl Iterator<Item = &u64>,
-    ) -> Result<Vec<Item>, StoreError> {
+    ) -> Result<Vec<T>, StoreError> {
         #[derive(Deserialize)]
-        struct Items {
-            items: Vec<Item>,
+        struct Items<T> {
+            items: Vec<T>,
         }
         let query = [("ids", ids.map(u64::to_string).collect::<Vec<_>>().join(","))];
-        Ok(self.get::<Items>("items", &query, Some(cluster_id)).await?.body.items)
+        Ok(self.get::<Items<T>>("items", &query, Some(cluster_id)).await?.body.items)
+    }
+
+    /// A page of all items, from a linearizable read.
+    pub(super) async fn catalog(
+        &self,
+        cluster_id: &str,
+        cursor: Option<String>,
+    ) -> Result<ItemDetailsPage, StoreError> {
+        let mut query = vec![("limit", PAGE_LIMIT_MAX.to_string())];
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        Ok(self.get("items", &query, Some(cluster_id)).await?.body)
     }
 
     /// Tries each address at most once. With `cluster_id`, only that cluster may answer.

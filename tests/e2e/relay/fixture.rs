@@ -13,7 +13,7 @@ use axum::{
     Router,
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, Uri};
+use http::{HeaderMap, StatusCode, Uri};
 use pygmy_harness::{
     http::Http,
     ports::free_port,
@@ -23,7 +23,10 @@ use pygmy_harness::{
 use serde_json::Value;
 use standardwebhooks::Webhook;
 use tempfile::TempDir;
-use tokio::net::TcpListener;
+use tokio::{
+    net::TcpListener,
+    sync::{RwLock, RwLockWriteGuard},
+};
 
 pub(super) const SECRETS: [&str; 2] =
     ["whsec_dGhlIGZpcnN0IHNlY3JldCBvZiB0ZXN0cw==", "whsec_dGhlIHNlY29uZCBzZWNyZXQgb2YgdGVzdHM="];
@@ -41,6 +44,7 @@ pub(super) struct Attempt {
     pub(super) body: Value,
     pub(super) uri: Uri,
     pub(super) time: Instant,
+    pub(super) is_refused: bool,
     is_signed: bool,
 }
 
@@ -49,12 +53,15 @@ pub(super) struct Receiver {
     attempts: Arc<Mutex<Vec<Attempt>>>,
     /// The next replies; `None` never answers. After them, each message is confirmed.
     script: Arc<Mutex<VecDeque<Option<Response>>>>,
+    refused_text: Arc<Mutex<Option<&'static str>>>,
+    gate: Arc<RwLock<()>>,
 }
 
 impl Receiver {
     /// A receiver that refuses connections until it listens.
     pub(super) fn dead() -> Self {
-        Self { port: free_port(), attempts: Arc::default(), script: Arc::default() }
+        let (attempts, script, refused_text, gate) = Default::default();
+        Self { port: free_port(), attempts, script, refused_text, gate }
     }
 
     pub(super) async fn start() -> Self {
@@ -63,17 +70,22 @@ impl Receiver {
 
     pub(super) async fn listen(self) -> Self {
         let (attempts, script) = (self.attempts.clone(), self.script.clone());
+        let (refused_text, gate) = (self.refused_text.clone(), self.gate.clone());
         let receive = move |uri: Uri, headers: HeaderMap, body: String| async move {
             let verify = |secret| Webhook::new(secret).unwrap().verify(body.as_bytes(), &headers);
+            let is_refused = refused_text.lock().unwrap().is_some_and(|text| body.contains(text));
             attempts.lock().unwrap().push(Attempt {
                 id: headers["webhook-id"].to_str().unwrap().to_owned(),
                 is_signed: SECRETS.into_iter().all(|secret| verify(secret).is_ok()),
                 body: serde_json::from_str(&body).unwrap_or_default(),
                 uri,
                 time: Instant::now(),
+                is_refused,
             });
             let next = script.lock().unwrap().pop_front();
+            drop(gate.read().await);
             match next {
+                None if is_refused => StatusCode::UNPROCESSABLE_ENTITY.into_response(),
                 None => ().into_response(),
                 Some(Some(reply)) => reply,
                 Some(None) => pending().await,
@@ -91,6 +103,16 @@ impl Receiver {
     pub(super) fn then_hang(&self) -> &Self {
         self.script.lock().unwrap().push_back(None);
         self
+    }
+
+    /// Refuses each message that has this text.
+    pub(super) fn refuse(&self, text: Option<&'static str>) {
+        *self.refused_text.lock().unwrap() = text;
+    }
+
+    /// Delays all replies until the guard is dropped.
+    pub(super) async fn hold(&self) -> RwLockWriteGuard<'_, ()> {
+        self.gate.write().await
     }
 
     pub(super) fn attempts(&self) -> Vec<Attempt> {

@@ -22,6 +22,9 @@ pub(in crate::cli) struct Relay {
     /// exit; can be repeated
     #[arg(long, value_name = "RECEIVER=POSITION", value_parser = parse_position)]
     pub(in crate::cli) set_position: Vec<(String, Place)>,
+    /// Let a stopped relay send all items to a receiver of stock at its next start, and exit
+    #[arg(long, value_name = "RECEIVER", conflicts_with_all = ["check", "set_position"])]
+    pub(in crate::cli) resend: Option<String>,
 }
 
 fn parse_position(text: &str) -> Result<(String, Place), &'static str> {

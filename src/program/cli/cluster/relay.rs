@@ -1,10 +1,13 @@
-//! `pygmy relay`: run a relay, or set the positions of its receivers.
+//! `pygmy relay`: run a relay, or set what its receivers get next.
 
 use super::serve;
 use crate::{
     cli::{CommandError, CommandOutput, Exit, NOTHING_CHANGED, args::Relay, no},
-    config::{Sources, relay::RelayConfig},
-    relay::{Place, Positions, Store, StoreError},
+    config::{
+        Sources,
+        relay::{Mode, RelayConfig},
+    },
+    relay::{ConfirmedFile, Place, Positions, Store, StoreError},
     server,
 };
 
@@ -17,6 +20,9 @@ pub(in crate::cli) async fn run(args: Relay) -> Result<CommandOutput, CommandErr
     if !args.set_position.is_empty() {
         return set_positions(&config, &args.set_position).await;
     }
+    if let Some(name) = &args.resend {
+        return resend(&config, name);
+    }
     serve::log_to(&config.log)?;
     server::relay::run(config).await.map_err(failed)?;
     Ok(CommandOutput::ok(""))
@@ -27,10 +33,11 @@ async fn set_positions(
     config: &RelayConfig,
     places: &[(String, Place)],
 ) -> Result<CommandOutput, CommandError> {
-    let names: Vec<&str> = config.receivers.iter().map(|receiver| receiver.name.as_str()).collect();
-    if let Some((name, _)) = places.iter().find(|(name, _)| !names.contains(&name.as_str())) {
-        let message = format!("{name:?} is no receiver; the receivers are {}", names.join(", "));
-        return Err(CommandError::usage(message));
+    for (name, _) in places {
+        if mode_of(config, name)? != Mode::Changes {
+            let message = format!("{name} gets stock, so it has no position; use --resend {name}");
+            return Err(CommandError::usage(message));
+        }
     }
     let store = Store::new(config).map_err(failed)?;
     let positions = Positions::open(&config.data_dir).map_err(failed)?;
@@ -52,6 +59,25 @@ async fn set_positions(
     }
     positions.save().await.map_err(failed)?;
     Ok(CommandOutput::ok(lines.join("\n")))
+}
+
+fn resend(config: &RelayConfig, name: &str) -> Result<CommandOutput, CommandError> {
+    if mode_of(config, name)? == Mode::Changes {
+        let message = format!("{name} gets changes, not stock; replay them with --set-position");
+        return Err(CommandError::usage(message));
+    }
+    let _lock = Positions::open(&config.data_dir).map_err(failed)?;
+    ConfirmedFile::new(&config.data_dir, name).reset().map_err(failed)?;
+    Ok(CommandOutput::ok(format!("{name} gets all items at the next start")))
+}
+
+fn mode_of(config: &RelayConfig, name: &str) -> Result<Mode, CommandError> {
+    let found = config.receivers.iter().find(|receiver| receiver.name == name);
+    found.map(|receiver| receiver.mode).ok_or_else(|| {
+        let names: Vec<&str> = config.receivers.iter().map(|each| each.name.as_str()).collect();
+        let names = names.join(", ");
+        CommandError::usage(format!("{name:?} is no receiver; the receivers are {names}"))
+    })
 }
 
 fn failed(error: anyhow::Error) -> CommandError {

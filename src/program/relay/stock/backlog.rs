@@ -1,0 +1,146 @@
+//! Compares the offers of the store with those that a receiver has, and queues the differences.
+
+use std::collections::BTreeMap;
+
+use tokio::time::Instant;
+
+use super::{
+    confirmed::Offers,
+    offer::{Key, Line, Offer},
+    queues::{Queues, Reason},
+};
+use crate::{
+    api::ItemDetails,
+    relay::retry::{PAUSE_MAX, back_off},
+};
+
+#[derive(Default)]
+struct Entry {
+    /// The number of the item that had the key last.
+    owner: u64,
+    /// `None` until the current pass has read it. A queued entry has one.
+    present: Option<Offer>,
+    confirmed: Option<Offer>,
+    refusals: u32,
+}
+
+pub(super) struct Backlog {
+    pub(super) cluster_id: String,
+    pub(super) queues: Queues,
+    keys: BTreeMap<u64, Key>,
+    entries: BTreeMap<Key, Entry>,
+}
+
+impl Backlog {
+    pub(super) fn new(batch_items: usize) -> Self {
+        let (cluster_id, keys, entries) = Default::default();
+        Self { cluster_id, queues: Queues::new(batch_items), keys, entries }
+    }
+
+    pub(super) fn load(&mut self, offers: Offers) {
+        let entry = |(key, confirmed)| (key, Entry { confirmed, ..Entry::default() });
+        self.entries = offers.into_iter().map(entry).collect();
+    }
+
+    /// Forgets what was read, because the store may have changed in any way.
+    pub(super) fn begin_pass(&mut self, cluster_id: &str) {
+        cluster_id.clone_into(&mut self.cluster_id);
+        self.keys.clear();
+        self.queues.clear();
+        self.entries.values_mut().for_each(|entry| entry.present = None);
+    }
+
+    /// Withdraws the keys that the pass has not found.
+    pub(super) fn end_pass(&mut self) {
+        let missing = self.entries.iter().filter(|(_, entry)| entry.present.is_none());
+        for key in missing.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            self.set(&key, Offer::DELETED, true);
+        }
+    }
+
+    /// Notes an item, or that it is deleted. `has_moved` if the feed names a change of its stock.
+    pub(super) fn observe(&mut self, id: u64, item: Option<&ItemDetails>, has_moved: bool) {
+        let key = item.map(Key::of);
+        if let Some(former) = self.keys.remove(&id)
+            && Some(&former) != key.as_ref()
+            && self.entries.get(&former).is_some_and(|entry| entry.owner == id)
+        {
+            self.set(&former, Offer::DELETED, true);
+        }
+        if let Some((key, item)) = key.zip(item) {
+            self.entries.entry(key.clone()).or_default().owner = id;
+            self.set(&key, Offer::of(item), has_moved);
+            self.keys.insert(id, key);
+        }
+    }
+
+    fn set(&mut self, key: &Key, offer: Offer, has_moved: bool) {
+        let (entry, now) = (self.entries.entry(key.clone()).or_default(), Instant::now());
+        let before = entry.present.replace(offer).or(entry.confirmed);
+        if entry.confirmed == Some(offer) {
+            self.queues.remove(key);
+            if offer == Offer::DELETED {
+                self.entries.remove(key);
+            }
+            return;
+        }
+        let has_changed = has_moved || before.is_some_and(|before| before != offer);
+        let reason = match (has_changed, offer.orderable) {
+            (true, false) => Reason::SoldOut,
+            (true, true) => Reason::Changed,
+            (false, false) => Reason::UnknownSoldOut,
+            (false, true) => Reason::Unknown,
+        };
+        match self.queues.place(key) {
+            None => self.queues.put(key, reason, now),
+            // Among the other items, it could have their batch refused.
+            Some((retry @ (Reason::Suspect | Reason::Refused), _)) => {
+                if !offer.orderable && before != Some(offer) {
+                    self.queues.put_first(key, retry, now);
+                }
+            }
+            Some((former, since)) => self.queues.put(key, reason.min(former), since),
+        }
+    }
+
+    /// The lines of the next call. A receiver may apply them even if the call fails.
+    pub(super) fn next_batch(&mut self) -> Vec<Line> {
+        let keys = self.queues.next_batch(Instant::now());
+        let line = |key| {
+            let entry = self.entries.get_mut(&key)?;
+            entry.confirmed = None;
+            Some(Line { key, offer: entry.present? })
+        };
+        keys.into_iter().filter_map(line).collect()
+    }
+
+    pub(super) fn confirm(&mut self, batch: &[Line]) {
+        self.queues.grow_retries();
+        for Line { key, offer } in batch {
+            self.queues.remove(key);
+            let entry = self.entries.entry(key.clone()).or_default();
+            (entry.confirmed, entry.refusals) = (Some(*offer), 0);
+            // The item may have changed during the call.
+            if let Some(present) = entry.present {
+                self.set(key, present, true);
+            }
+        }
+    }
+
+    pub(super) fn refuse(&mut self, batch: &[Line]) {
+        let now = Instant::now();
+        self.queues.shrink_retries(batch.len());
+        for Line { key, .. } in batch {
+            match self.queues.place(key).zip(self.entries.get_mut(key)) {
+                Some((_, entry)) if batch.len() == 1 => {
+                    entry.refusals = entry.refusals.saturating_add(1);
+                    let due = now + back_off(entry.refusals, PAUSE_MAX);
+                    self.queues.put(key, Reason::Refused, due);
+                }
+                None | Some(((Reason::Suspect | Reason::Refused, _), _)) => {}
+                Some(((Reason::SoldOut, _), _)) => self.queues.put_first(key, Reason::Suspect, now),
+                Some(_) => self.queues.put(key, Reason::Suspect, Instant::now()),
+            }
+        }
+    }
+}
