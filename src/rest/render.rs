@@ -143,6 +143,7 @@ pub(super) fn change(change: &ChangeRow) -> api::ChangeDetails {
     details.kind = change.kind.as_str().to_owned();
     details.what = change.action.as_str().to_owned();
     [details.actor, details.channel, _] = change.source.as_deref().map(source).unwrap_or_default();
+    details.former_sku = change.former_sku.as_deref().cloned();
     details.event = change.event.map(|event| event.as_str().to_owned());
     details
 }

@@ -6,7 +6,7 @@ mod stock;
 use std::{fs, io, slice, time::Duration};
 
 use axum::{Json, Router, body::Body};
-use http::{StatusCode, Uri};
+use http::{Method, StatusCode, Uri};
 use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
     http::Http,
@@ -181,6 +181,23 @@ async fn skip_keeps_other_messages_of_index() {
     let _process = relay.start().await;
     assert_eq!(shop.messages(3).await[2].body["item"]["id"], 3);
     relay.await_log(&["is skipped", &refused.id]).await;
+}
+
+#[tokio::test]
+async fn renamed_and_deleted_items_name_former_sku() {
+    let ((store, node, relay), shop) = (single().await, Receiver::start().await);
+    let relay = relay.with("shop", &shop, "");
+    relay.expect(&["--set-position", "shop=now"], 0, "").await;
+    let url = format!("{}/v1/items/1", store.url);
+    for patch in [json!({ "sku": "A" }), json!({ "title": "Lamp" }), json!({ "sku": "B" })] {
+        Http::new().send(Method::PATCH, &url, Some(&patch), None).await.unwrap();
+    }
+    pygmy_ok(&["delete-item", "1", "--url", &store.url]).await;
+    assert!(node.stop().await.success());
+    let _processes = (store.start().await, relay.start().await);
+    let all = shop.messages(4).await;
+    let skus: Value = all.iter().map(|each| each.body["data"]["former_sku"].clone()).collect();
+    assert_eq!(skus, json!([null, null, "A", "B"]));
 }
 
 #[tokio::test]

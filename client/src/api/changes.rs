@@ -25,6 +25,9 @@ pub struct ChangeDetails {
     /// The sales channel.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
+    /// The SKU that the item has lost, if this change has deleted it or replaced its SKU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_sku: Option<String>,
 }
 
 /// `GET /v1/changes`.

@@ -1007,6 +1007,8 @@ export interface components {
             channel?: string | null;
             /** @description What has happened, such as `sold`, `shipped` or `returned`. Later versions may add names. Missing for changes from before feature level 8. */
             event?: string | null;
+            /** @description The SKU that the item has lost, if this change has deleted it or replaced its SKU. */
+            former_sku?: string | null;
             /**
              * Format: int64
              * @description The item, order or reservation number; 0 for the policy.

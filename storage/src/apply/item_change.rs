@@ -60,14 +60,24 @@ pub(super) fn update_counts(
 }
 
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
-pub(super) fn update_item(state: &mut State, mut item: Item, event: Event) -> Arc<Item> {
+pub(super) fn update_item(state: &mut State, item: Item, event: Event) -> Arc<Item> {
+    update_renamed_item(state, item, event, None)
+}
+
+/// The same for an item that may have lost a SKU.
+pub(super) fn update_renamed_item(
+    state: &mut State,
+    mut item: Item,
+    event: Event,
+    former_sku: Option<&str>,
+) -> Arc<Item> {
     serve_waiting(state, &mut item);
     item.limit_unbooked(item.owed - item.waiting);
     hold_allocation::mark(state, &item);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();
     item.updated_ms = state.log_time_ms();
-    state.push_change(ChangeKind::Item, item.id, event);
+    state.push_item_change(item.id, event, former_sku);
     let item = Arc::new(item);
     state.catalog.update(&item, state.policy().price_history);
     item

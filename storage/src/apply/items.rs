@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use super::{
     customer_limits,
-    item_change::{check, existing, update_item},
+    item_change::{check, existing, update_renamed_item},
     stock::{Shortage, StockMove},
 };
 use crate::{
     disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
-        ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
-        ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch, NewAttributes,
-        Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason, WrongState,
+        CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item, ItemId,
+        METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch, NewAttributes, Outcome,
+        PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason, WrongState,
     },
     state::State,
 };
@@ -69,7 +69,9 @@ fn replace(
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
         customer_limits::remove_of_item(state, item.id);
     }
-    let item = update_item(state, item, event);
+    let renamed = before.filter(|before| before.sku != item.sku);
+    let former_sku = renamed.and_then(|before| before.sku.as_deref());
+    let item = update_renamed_item(state, item, event, former_sku);
     if before.is_none() {
         skip_used_ids(state);
     }
@@ -154,7 +156,7 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     skip_used_ids(state);
     customer_limits::remove_of_item(state, before.id);
     state.catalog.remove(before.id, state.level());
-    state.push_change(ChangeKind::Item, before.id, Event::Deleted);
+    state.push_item_change(before.id, Event::Deleted, before.sku.as_deref());
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
 

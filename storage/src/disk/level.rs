@@ -81,6 +81,8 @@ pub(crate) const ONE_QUEUE: Level = Level(15);
 pub(crate) const KEPT_REFUNDS: Level = Level(15);
 /// The present SKU of an item names the lines that were sold with an earlier one.
 pub(crate) const RENAMED_SKUS: Level = Level(15);
+/// The change that deletes an item, or replaces its SKU, has the former SKU.
+pub(crate) const FORMER_SKUS: Level = Level(15);
 /// A sale hashes only the counters of its items.
 pub(crate) const SPLIT_HASHES: Level = Level(15);
 

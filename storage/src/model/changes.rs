@@ -33,6 +33,9 @@ pub struct ChangeRow {
     /// entry and their chunk.
     #[serde(with = "Since::<15>")]
     pub source: Option<Arc<Source>>,
+    /// The SKU that the item has lost by this change. A thin pointer, because few rows have one.
+    #[serde(with = "Since::<15>")]
+    pub former_sku: Option<Arc<String>>,
 }
 
 impl Deref for ChangeRow {
@@ -51,7 +54,8 @@ impl ChangeRow {
         let mut last: Option<&Self> = None;
         rows.into_iter().map(move |row| {
             let origin = last.filter(|last| last.index == row.index && row.source.is_none());
-            Self { change: row.change, source: last.insert(origin.unwrap_or(row)).source.clone() }
+            let source = last.insert(origin.unwrap_or(row)).source.clone();
+            Self { change: row.change, source, former_sku: row.former_sku.clone() }
         })
     }
 
@@ -64,7 +68,9 @@ impl ChangeRow {
         bytes[16..].copy_from_slice(&[self.kind as u8, self.action as u8, event as u8]);
         let names =
             self.source.as_ref().map_or(0, |source| source.keys().fold(0, u64::wrapping_add));
-        codec::hash128(RecordKind::Event as u8, &bytes) ^ u128::from(names)
+        let hash = |bytes: &[u8]| codec::hash128(RecordKind::Event as u8, bytes);
+        let sku = self.former_sku.as_ref().map_or(0, |sku| hash(sku.as_bytes()));
+        hash(&bytes) ^ u128::from(names) ^ sku
     }
 }
 

@@ -4,7 +4,7 @@ use std::{num::Wrapping, sync::Arc};
 
 use super::State;
 use crate::{
-    disk::level::CHANGE_EVENTS,
+    disk::level::{CHANGE_EVENTS, FORMER_SKUS},
     model::{Change, ChangeKind, ChangeRow, Event, LogIndex, Source},
     packed::{CHUNK_ROWS, Sequence},
 };
@@ -145,7 +145,7 @@ impl State {
     /// Adds an event of the current entry to the change history.
     pub(crate) fn push_change(&mut self, kind: ChangeKind, id: u64, event: Event) {
         let source = self.source_of_change(None);
-        self.push_row((kind, id), event, source);
+        self.push_row((kind, id), event, source, None);
     }
 
     /// The same for a reservation or an order that may be of another channel than the entry.
@@ -156,7 +156,15 @@ impl State {
         event: Event,
     ) {
         let source = self.source_of_change(Some(channel));
-        self.push_row(of, event, source);
+        self.push_row(of, event, source, None);
+    }
+
+    /// Adds an event by which an item may have lost a SKU.
+    pub(crate) fn push_item_change(&mut self, id: u64, event: Event, former_sku: Option<&str>) {
+        let former_sku =
+            former_sku.filter(|_| self.level() >= FORMER_SKUS).map(|sku| Arc::new(sku.to_owned()));
+        let source = self.source_of_change(None);
+        self.push_row((ChangeKind::Item, id), event, source, former_sku);
     }
 
     fn push_row(
@@ -164,9 +172,11 @@ impl State {
         (kind, id): (ChangeKind, u64),
         event: Event,
         source: Option<Arc<Source>>,
+        former_sku: Option<Arc<String>>,
     ) {
         let (index, action) = (self.index(), event.action(kind));
         let event = (self.level() >= CHANGE_EVENTS).then_some(event);
-        self.changes.push(ChangeRow { change: Change { index, kind, id, action, event }, source });
+        let change = Change { index, kind, id, action, event };
+        self.changes.push(ChangeRow { change, source, former_sku });
     }
 }

@@ -40,6 +40,8 @@ class Change(TypedDict):
     """The sales channel."""
     event: NotRequired[str | None]
     """What has happened, such as `sold`, `shipped` or `returned`. Later versions may add names. Missing for changes from before feature level 8."""
+    former_sku: NotRequired[str | None]
+    """The SKU that the item has lost, if this change has deleted it or replaced its SKU."""
     id: int
     """The item, order or reservation number; 0 for the policy."""
     index: int
