@@ -34,6 +34,8 @@ pub(super) fn edit(changing: &mut Changing<'_>, request: &EditOrder) -> Result<E
     let order = changing.sale.order.clone().filter(|order| can_grow(changing.state, order));
     let order = order.ok_or(WrongState::CannotGrow { order: id })?;
     let hold = request.reservation.and_then(|id| still_held(changing.state, id));
+    // If that has expired the reservation, its units may have served this order.
+    changing.amendment = changing.state.orders.amendment_of(id);
     let plan = plan_addition(changing, request, &order, hold.as_deref())?;
     if !request.remove.is_empty() {
         let event = remove(changing)?;

@@ -4,9 +4,9 @@
 use pygmy_storage::{
     disk::{Level, codec},
     model::{
-        ChangeOrder, ChangeStock, Command, ConfirmCharged, DeleteItem, LineCharge, LineName,
-        OrderChange, Outcome, PatchItem, PlaceOrder, Precondition, RecordedSale, RefundAmounts,
-        RefusedLine, Rejection, SHIPMENTS_MAX, StockChange, StockReason, WrongState,
+        ChangeOrder, ChangeStock, Command, ConfirmCharged, DeleteItem, EditOrder, LineCharge,
+        LineName, OrderChange, Outcome, PatchItem, PlaceOrder, Precondition, RecordedSale,
+        RefundAmounts, RefusedLine, Rejection, SHIPMENTS_MAX, StockChange, StockReason, WrongState,
     },
 };
 
@@ -243,4 +243,27 @@ fn commands_and_records_have_golden_bytes() {
     ]);
     let rows: Vec<String> = rows.into_iter().map(hex).collect();
     assert_eq!(rows, include_str!("channels.txt").lines().collect::<Vec<_>>());
+}
+
+#[test]
+fn edit_expires_its_reservation_in_a_backlog() {
+    let mut m = stocked(1);
+    m.run(Command::PatchItem(PatchItem {
+        id: 1,
+        backorder_limit: Some(1),
+        ..PatchItem::default()
+    }));
+    m.run(put(2, 100, 30));
+    m.run(reserve(&[(1, 1)], 500));
+    m.run(order(&[(1, 1), (2, 1)]));
+    for _ in 0..20 {
+        m.run(reserve(&[(2, 1)], 500));
+    }
+    let mut edit = Box::<EditOrder>::default();
+    (edit.add, edit.remove, edit.reservation) =
+        (plain_order(&[(2, 2)]).lines, vec![(LineName::Item(2), 1)], Some(1));
+    let edited = m.apply(&at(2000, change(OrderChange::Edit(edit)))).outcome;
+    assert!(matches!(edited, Outcome::OrderChanged(_)), "{edited:?}");
+    assert_eq!(m.state().amendment(1).unwrap().open[0].allocated, 1);
+    m.assert_consistent();
 }
