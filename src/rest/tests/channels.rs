@@ -193,3 +193,17 @@ async fn line_can_give_its_total() {
         .await
         .problem(Code::Invalid, NOT_APPLIED);
 }
+
+#[tokio::test]
+async fn exported_ledger_has_sku_of_deleted_item() {
+    let store = Store::start().await;
+    for sku in ["OLD", "NEW"] {
+        let item = json!({ "title": "T", "topic": "A", "sku": sku, "price_cents": 5, "stock": 1 });
+        ok(&store, request("PUT", "/v1/items/99").json(&item.to_string())).await;
+        ok(&store, post("/v1/orders", &json!({ "lines": [{ "sku": sku, "quantity": 1 }] }))).await;
+        assert!(store.send(request("DELETE", "/v1/items/99")).await.status.is_success());
+    }
+    let file = store.get("/v1/export?what=ledger&format=csv").await;
+    let rows = |sku: &str| file.text().matches(&format!(",99,{sku},")).count();
+    assert_eq!(["OLD", "NEW", ""].map(rows), [2, 2, 0], "{}", file.text());
+}

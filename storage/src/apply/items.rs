@@ -8,11 +8,12 @@ use super::{
     stock::{Shortage, StockMove},
 };
 use crate::{
-    disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
+    disk::level::{FORMER_SKUS, RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item, ItemId,
-        METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch, NewAttributes, Outcome,
-        PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason, WrongState,
+        LedgerRow, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
+        NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
+        WrongState,
     },
     state::State,
 };
@@ -153,6 +154,11 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     // number over time.
     StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
         .apply(state, &mut last)?;
+    if before.sku.is_some() && state.level() >= FORMER_SKUS {
+        // Readers do not see a row without units. Exports take the SKU of earlier rows from it.
+        let row = state.ledger_row(before.id, 0, StockReason::Deleted);
+        state.catalog.push_ledger(LedgerRow { reference: before.sku.clone(), ..row });
+    }
     skip_used_ids(state);
     customer_limits::remove_of_item(state, before.id);
     state.catalog.remove(before.id, state.level());

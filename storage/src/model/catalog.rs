@@ -444,7 +444,8 @@ pub struct LedgerRow {
 }
 
 impl LedgerRow {
-    /// Whether readers see it. The other rows only date a movement of units that stay sold.
+    /// Whether readers see it. The other rows date a movement of units that stay sold, or keep the
+    /// SKU of a deleted item.
     pub(crate) fn is_listed(&self) -> bool {
         self.delta != 0 || self.counted.is_some()
     }

@@ -1,6 +1,6 @@
 //! The movements of the stock: ledger rows and sales in one list.
 
-use std::{ops::Range, sync::Arc};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use super::{View, rows::Rows};
 use crate::{
@@ -71,6 +71,7 @@ pub struct LedgerPage<T = Movement> {
 
 /// Movements, each with its item.
 type Movements = Vec<(ItemId, Movement)>;
+type DeletedSkus = BTreeMap<(ItemId, LogIndex), Option<Arc<str>>>;
 
 /// A [`Movement`] with the fields that this closed type lacks.
 #[doc(hidden)]
@@ -176,7 +177,24 @@ impl View {
         Ok((rows.into_iter().map(|(item, row)| (item, row.movement)).collect(), next))
     }
 
-    /// The same with their sources.
+    /// The SKUs of the items that were deleted since a time, by item and log index of the deletion.
+    #[doc(hidden)]
+    pub fn deleted_skus(&self, since_ms: LogTimeMs) -> Result<DeletedSkus> {
+        let mut found = BTreeMap::new();
+        self.state.walk_ledger(
+            Some(&self.history),
+            (0, &|summary| summary.last_ms >= since_ms),
+            &mut |row| {
+                if row.reason == StockReason::Deleted {
+                    found.insert((row.item, row.index), row.reference.clone());
+                }
+                Ok(())
+            },
+        )?;
+        Ok(found)
+    }
+
+    /// Like [`movements`](Self::movements), with their sources.
     #[doc(hidden)]
     pub fn movement_rows(
         &self,

@@ -1,10 +1,10 @@
 //! The export of the stock ledger of all items.
 
-use std::ops::Range;
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use jiff::tz::TimeZone;
 use pygmy_storage::{
-    model::{LogTimeMs, SourceFilter},
+    model::{ItemId, LogIndex, LogTimeMs, SourceFilter},
     query::{LedgerCursor, LedgerPage, MovementRow, View},
 };
 use serde::Serialize;
@@ -49,11 +49,15 @@ pub(super) struct Ledger {
     zone: TimeZone,
     source: SourceFilter,
     next: Option<LedgerCursor>,
+    /// Read when a row needs them.
+    deleted: Option<DeletedSkus>,
 }
+
+type DeletedSkus = BTreeMap<(ItemId, LogIndex), Option<Arc<str>>>;
 
 impl Ledger {
     pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone, source: SourceFilter) -> Self {
-        Self { period_ms, zone, source, next: None }
+        Self { period_ms, zone, source, next: None, deleted: None }
     }
 }
 
@@ -76,11 +80,22 @@ impl Source for Ledger {
             let [actor, channel, happened_at] = std::array::from_fn(|_| cells.next().flatten());
             // A deleted item may have had the same number.
             let current = view.item(item).filter(|item| item.created_index <= row.index);
+            if current.is_none() && self.deleted.is_none() {
+                self.deleted = Some(view.deleted_skus(row.at_ms)?);
+            }
+            let former = || {
+                self.deleted
+                    .as_ref()?
+                    .range((item, row.index)..=(item, LogIndex::MAX))
+                    .next()?
+                    .1
+                    .as_deref()
+            };
             out.row(&Row {
                 date: date(row.at_ms, &self.zone).to_string(),
                 at: time(row.at_ms),
                 item,
-                sku: current.and_then(|item| item.sku.as_deref()),
+                sku: current.map_or_else(former, |item| item.sku.as_deref()),
                 delta: row.delta,
                 reason: row.reason.as_str(),
                 reference: row.reference.as_deref(),
