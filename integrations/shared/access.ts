@@ -1,0 +1,48 @@
+// Checks at the start of a shop that its address and its token will serve.
+
+import { type Client, isRefused, PygmyError, type Scope, Unavailable } from "pygmy-client";
+
+import type { Log } from "./settings.js";
+
+/** The feature level with channel orders and with orders that grow. */
+const LEVEL = 15;
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
+
+/**
+ * Throws if the settings cannot work. A store that is out of reach is only logged, because a shop
+ * must be able to start during an outage. Returns the token's scopes, if the store has answered.
+ */
+export async function checkAccess(
+  client: Client,
+  log: Log,
+  { scopes = ["order", "stock"], level = LEVEL }: { scopes?: Scope[]; level?: number } = {},
+): Promise<Scope[] | undefined> {
+  const failure = (reason: string): Error => new Error(`cannot use Pygmy: ${reason}`);
+  const advice = `set \`token\` to the output of \`pygmy token create NAME --scope order,stock\``;
+  try {
+    const identity = await client.request("GET", "/v1/identity", {});
+    const missing = scopes.filter((scope) => !identity.scopes.includes(scope));
+    if (missing.length > 0) {
+      throw failure(`the token lacks the scope ${missing.join(" and ")}; ${advice}`);
+    }
+    const found = (await client.request("GET", "/v1/cluster", {})).level ?? 0;
+    if (found < level) {
+      throw failure(`the store is at feature level ${found}; upgrade it to level ${level}`);
+    }
+    if (identity.expires_at && Date.parse(identity.expires_at) < Date.now() + EXPIRY_WARNING_MS) {
+      log.warn(`the token for Pygmy expires at ${identity.expires_at}; ${advice}`);
+    }
+    return identity.scopes;
+  } catch (error) {
+    if (!(error instanceof PygmyError)) throw error;
+    if (isRefused(error, "unauthenticated")) {
+      throw failure(`the token is missing, unknown or expired; ${advice}`);
+    }
+    if (!(error instanceof Unavailable)) throw failure(`${error.message}; check \`url\``);
+    if (/certificate/i.test(error.message)) {
+      throw failure(`${error.message}; check \`url\`, and set \`ca\` to the content of ca.pem`);
+    }
+    log.error(`no customer can pay until Pygmy answers: ${error.message}; check it, and \`url\``);
+    return undefined;
+  }
+}

@@ -1,0 +1,89 @@
+// Copies the catalog and the stock of a shop that already sells.
+
+import { type Client, isRefused } from "pygmy-client";
+
+import { chunks, ensureItem, itemsBySku, type Variant } from "./items.js";
+
+const CONCURRENT_WRITES = 25;
+const PROGRESS_STEP = 1000;
+
+type Named = Variant & { sku: string };
+
+/** What a copy has done with each variant, or would do. */
+export interface CatalogCopy {
+  isDryRun: boolean;
+  created: Named[];
+  /** Variants whose item existed, with the units that Pygmy has on hand. */
+  kept: { variant: Named; onHand: number }[];
+  withoutSku: Variant[];
+  /** Variants that share a SKU. None is copied, because they would share one stock. */
+  duplicates: Named[];
+  refused: { variant: Named; reason: string }[];
+}
+
+/** Only creates items, so it can be repeated, and keeps the stock that another shop has brought. */
+export async function copyCatalog(
+  client: Client,
+  variants: readonly Variant[],
+  { isDryRun = false, progress }: { isDryRun?: boolean; progress?: (line: string) => void } = {},
+): Promise<CatalogCopy> {
+  const hasSku = (variant: Variant): variant is Named => Boolean(variant.sku?.trim());
+  const named = variants.filter(hasSku);
+  const uses = new Map<string, number>();
+  for (const { sku } of named) uses.set(sku, (uses.get(sku) ?? 0) + 1);
+  const unique = named.filter(({ sku }) => uses.get(sku) === 1);
+  const duplicates = named.filter(({ sku }) => uses.get(sku) !== 1);
+  const withoutSku = variants.filter((variant) => !hasSku(variant));
+  const result: CatalogCopy = {
+    isDryRun, created: [], kept: [], withoutSku, duplicates, refused: [],
+  };
+  let done = 0;
+  for (const chunk of chunks(unique, CONCURRENT_WRITES)) {
+    await copyChunk(client, chunk, result);
+    done += chunk.length;
+    if (done % PROGRESS_STEP === 0) progress?.(`${done} of ${unique.length} SKUs`);
+  }
+  return result;
+}
+
+async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): Promise<void> {
+  const items = await itemsBySku(client, chunk.map(({ sku }) => sku));
+  const copy = async (variant: Named): Promise<void> => {
+    try {
+      let existing = items.get(variant.sku);
+      if (!existing && !result.isDryRun) {
+        const { item, isNew } = await ensureItem(client, variant);
+        if (!isNew) existing = item;
+      }
+      if (existing) result.kept.push({ variant, onHand: existing.stock });
+      else result.created.push(variant);
+    } catch (error) {
+      if (!isRefused(error, "invalid", "malformed")) throw error;
+      result.refused.push({ variant, reason: error.message });
+    }
+  };
+  await Promise.all(chunk.map(copy));
+}
+
+/** The result for the operator: the sums, and a line for each variant that needs a look. */
+export function describeCopy(copy: CatalogCopy): string[] {
+  const name = ({ title, id }: Variant): string => `"${title}" (${id})`;
+  const units = copy.created.reduce((sum, { onHand }) => sum + Math.max(onHand, 0), 0);
+  const different = copy.kept.filter(
+    ({ variant, onHand }) => variant.isTracked !== false && variant.onHand !== onHand,
+  );
+  return [
+    `items ${copy.isDryRun ? "to create" : "created"}: ${copy.created.length}, with ${units} units`,
+    `items that exist and keep their stock: ${copy.kept.length}`,
+    ...different.map(
+      ({ variant, onHand }) =>
+        `other stock: ${variant.sku} has ${onHand} units in Pygmy and ${variant.onHand} in this ` +
+        "shop; if Pygmy's number is wrong, count the item",
+    ),
+    ...copy.withoutSku.map((one) => `empty SKU: ${name(one)} is left out; give it a SKU`),
+    ...copy.duplicates.map(
+      (one) => `duplicate SKU ${one.sku}: ${name(one)} is left out; give it a SKU of its own`,
+    ),
+    ...copy.refused.map(({ variant, reason }) => `refused: ${name(variant)}: ${reason}`),
+  ];
+}

@@ -1,0 +1,64 @@
+// Finds and creates the items for a shop's variants.
+
+import { type Client, isRefused, type Item } from "pygmy-client";
+
+/** Keeps the URL short enough for proxies. */
+const SKUS_PER_REQUEST = 25;
+
+/** One thing with a stock in a shop. */
+export interface Variant {
+  /** The shop's own id, for messages. */
+  id: string;
+  sku: string | null | undefined;
+  title: string;
+  topic: string;
+  /** In the store's currency; 0 if the shop has no such price. */
+  priceCents: number;
+  /** The units on the shelf, with those of open orders. */
+  onHand: number;
+  isTracked?: boolean;
+  requiresShipping?: boolean;
+  backorderLimit?: number;
+}
+
+export function* chunks<T>(values: readonly T[], size: number): Generator<T[]> {
+  for (let at = 0; at < values.length; at += size) yield values.slice(at, at + size);
+}
+
+/** The items that exist for any number of SKUs. */
+export async function itemsBySku(client: Client, skus: string[]): Promise<Map<string, Item>> {
+  const items = new Map<string, Item>();
+  for (const chunk of chunks([...new Set(skus)], SKUS_PER_REQUEST)) {
+    for (const item of await client.getItemsBySku(chunk)) items.set(item.sku ?? "", item);
+  }
+  return items;
+}
+
+/** Creates an item with its stock in one write. An item that has the SKU stays as it is. */
+export async function ensureItem(
+  client: Client,
+  variant: Variant & { sku: string },
+): Promise<{ item: Item; isNew: boolean }> {
+  try {
+    const item = await client.createItem({
+      sku: variant.sku,
+      title: cut(variant.title, 250) || variant.sku,
+      topic: cut(variant.topic, 50) || "Other",
+      price_cents: variant.priceCents,
+      stock: Math.max(variant.onHand, 0),
+      track_stock: variant.isTracked,
+      requires_shipping: variant.requiresShipping,
+      backorder_limit: variant.backorderLimit,
+    });
+    return { item, isNew: true };
+  } catch (error) {
+    const [item] = isRefused(error, "sku_taken") ? await client.getItemsBySku([variant.sku]) : [];
+    if (!item) throw error;
+    return { item, isNew: false };
+  }
+}
+
+/** The store's limits are in bytes, and a character has up to four. */
+function cut(text: string, characters: number): string {
+  return [...text.replace(/[\p{Cc}\s]+/gu, " ").trim()].slice(0, characters).join("").trim();
+}

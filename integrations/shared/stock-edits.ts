@@ -1,0 +1,38 @@
+// Books in Pygmy what a clerk enters as stock in a shop.
+
+import { type Client, isRefused, PygmyError } from "pygmy-client";
+
+/** A count (`set`), or units that are added or removed (`delta`). */
+export type StockEdit = ({ set: number } | { delta: number }) & {
+  sku: string;
+  /** Names this edit, so that it is booked once, however often it is sent. */
+  reference: string;
+  /** For an edit that is sent later than it was made. */
+  happened_at?: string;
+};
+
+/** Its message is meant for the clerk. */
+export class StockEditFailed extends Error {}
+
+export async function forwardStockEdit(client: Client, edit: StockEdit): Promise<void> {
+  const { sku, ...change } = edit;
+  const reason = "set" in change ? "count" : "correction";
+  try {
+    const body = { ...change, reason, unique_reference: true };
+    await client.request("POST", "/v1/skus/{sku}/stock", { path: { sku }, body });
+  } catch (error) {
+    if (!(error instanceof PygmyError)) throw error;
+    if (isRefused(error, "reference_taken") || error.outcome === "applied") return;
+    throw new StockEditFailed(`The stock of ${sku} ${explain(error)}`, { cause: error });
+  }
+}
+
+function explain(error: PygmyError): string {
+  if (isRefused(error, "forbidden")) {
+    return "was not changed, because this shop's token lacks the scope stock. Change it in Pygmy.";
+  }
+  if (isRefused(error)) return `was not changed, because Pygmy refuses it: ${error.message}`;
+  return error.outcome === "unknown"
+    ? "may have been changed, but Pygmy has not answered. Check the stock before you try again."
+    : "was not changed, because Pygmy does not answer. Try again in a moment.";
+}
