@@ -196,6 +196,11 @@ export class Client {
     return this.request("POST", "/v1/orders", { ...options, body });
   }
 
+  /** Adds units to an order and removes unshipped ones, all or nothing. */
+  editOrder(id: number, body: t.EditOrder, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/edit", { ...options, path: { id }, body });
+  }
+
   /** Ships the given lines of an order, or all that are left. */
   ship(id: number, body: t.ShipOrder = {}, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/ship", { ...options, path: { id }, body });
@@ -242,6 +247,31 @@ export class Client {
     options?: ReadOptions,
   ): Rows<t.Order> {
     yield* this.listOrders({ ...query, customer: required("the customer", customer) }, options);
+  }
+
+  /** Holds what another system's order lacks of these totals. Empty lines release the hold. */
+  holdChannelOrder(
+    reference: string,
+    body: t.ChannelHold,
+    options?: Omit<WriteOptions, "ifVersion">,
+  ): Promise<t.ChannelHoldResult> {
+    const input = { ...options, path: { reference }, body };
+    return this.request("PUT", "/v1/channel-orders/{reference}/hold", input);
+  }
+
+  /** Books the present state of another system's order. An older revision changes nothing. */
+  reportChannelOrder(
+    reference: string,
+    body: t.ChannelReport,
+    options?: Omit<WriteOptions, "ifVersion">,
+  ): Promise<t.ChannelOrder> {
+    const input = { ...options, path: { reference }, body };
+    return this.request("PUT", "/v1/channel-orders/{reference}", input);
+  }
+
+  getChannelOrder(reference: string, options?: ReadOptions): Promise<t.ChannelOrder> {
+    const input = { ...options, path: { reference } };
+    return this.request("GET", "/v1/channel-orders/{reference}", input);
   }
 
   /** Iterates over sales and refunds. */

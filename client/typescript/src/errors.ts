@@ -32,6 +32,7 @@ export type RefusalCode =
   | "price_changed"
   | "reference_taken"
   | "refund_required"
+  | "revision_conflict"
   | "sku_taken"
   | "unauthenticated"
   | "version_mismatch"

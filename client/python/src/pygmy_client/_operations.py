@@ -241,6 +241,19 @@ class Operations:
         return self._write("POST", "/v1/orders", body, key)
 
     @Operation
+    def edit_order(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.EditOrder],
+    ) -> Steps[t.Order]:
+        """Adds units to an order and removes unshipped ones, all or nothing."""
+        return self._write("POST", _path("orders", order, "edit"), body, key, if_version)
+
+    @Operation
     def ship(
         self,
         order: int,
@@ -336,6 +349,25 @@ class Operations:
         """Iterates over the orders of the customer with this name. A missing name is an error."""
         customer = _required("the customer", name)
         return self._pages("/v1/orders", "orders", {"from": from_, **query, "customer": customer})
+
+    @Operation
+    def hold_channel_order(
+        self, reference: str, /, *, key: str | None = None, **body: Unpack[t.ChannelHold]
+    ) -> Steps[t.ChannelHoldResult]:
+        """Holds what another system's order lacks of these totals. Empty lines release the hold."""
+        return self._write("PUT", _path("channel-orders", reference, "hold"), body, key)
+
+    @Operation
+    def report_channel_order(
+        self, reference: str, /, *, key: str | None = None, **body: Unpack[t.ChannelReport]
+    ) -> Steps[t.ChannelOrder]:
+        """Books the present state of another system's order. An older revision changes nothing."""
+        return self._write("PUT", _path("channel-orders", reference), body, key)
+
+    @Operation
+    def get_channel_order(self, reference: str, /) -> Steps[t.ChannelOrder]:
+        """Reads the booked state of another system's order."""
+        return self._read(_path("channel-orders", reference), {})
 
     @Listing
     def list_journal(
