@@ -39,6 +39,41 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/channel-orders/{reference}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Shows what is booked for an order of another system */
+        get: operations["get_channel_order"];
+        /** Reports the present state of an order of another system */
+        put: operations["report_channel_order"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/channel-orders/{reference}/hold": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Reserves the units that an order of another system lacks */
+        put: operations["hold_channel_order"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster": {
         parameters: {
             query?: never;
@@ -557,6 +592,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/orders/{id}/edit": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Adds units to an order and removes unshipped ones: all, or nothing */
+        post: operations["edit_order"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/orders/{id}/erase": {
         parameters: {
             query?: never;
@@ -1058,6 +1110,122 @@ export interface components {
             /** @description `true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`. */
             unique_reference?: boolean;
         };
+        /** @description `PUT /v1/channel-orders/{reference}/hold`. */
+        ChannelHold: {
+            /** @description The customer, for the limits of items. At most 200 bytes in UTF-8. */
+            customer?: string | null;
+            /** @description All units that the order is to have, including reported ones. Empty to release the hold. */
+            lines: components["schemas"]["ChannelHoldLine"][];
+            /**
+             * Format: int64
+             * @description Seconds until it expires; 900 if left out. The policy sets the maximum.
+             */
+            ttl_seconds?: number | null;
+        };
+        /** @description The wanted units of a SKU. Lines of one SKU add up. */
+        ChannelHoldLine: {
+            /**
+             * Format: int64
+             * @description Units.
+             */
+            quantity: number;
+            /** @description The SKU. At most 200 bytes in UTF-8. */
+            sku: string;
+        };
+        /** @description The reply to a hold. */
+        ChannelHoldResult: {
+            /** @description The order's reference. */
+            reference: string;
+            reservation?: components["schemas"]["Reservation"] | null;
+        };
+        /** @description A channel order, as its newest report has left it. */
+        ChannelOrder: {
+            /** @description One line for each booked item. That of a removed item has 0 units. */
+            lines: components["schemas"]["ChannelOrderLine"][];
+            /**
+             * Format: int64
+             * @description Its number among all orders.
+             */
+            order: number;
+            /** @description The order's reference. */
+            reference: string;
+            /**
+             * Format: int64
+             * @description The highest reported revision.
+             */
+            revision: number;
+            /** @description The reported SKUs that no item has. Nothing is booked for them. */
+            unknown_skus: string[];
+        };
+        /** @description The booked units of an item. */
+        ChannelOrderLine: {
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /**
+             * Format: int64
+             * @description Sold units.
+             */
+            quantity: number;
+            /**
+             * Format: int64
+             * @description Shipped units that are on the shelf again.
+             */
+            restocked: number;
+            /**
+             * Format: int64
+             * @description Units that have left the shelf.
+             */
+            shipped: number;
+            /** @description The reported SKU. */
+            sku: string;
+            /**
+             * Format: int64
+             * @description Unshipped units that wait for stock.
+             */
+            waiting: number;
+        };
+        /** @description `PUT /v1/channel-orders/{reference}`: the present state of an order. */
+        ChannelReport: {
+            /** @description `true`: if this is the first report, its shipped and restocked units move no stock. */
+            baseline?: boolean;
+            /** @description The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8. */
+            customer?: string | null;
+            /**
+             * Format: date-time
+             * @description When the units have moved, RFC 3339 with an offset; without it, now.
+             */
+            happened_at?: string | null;
+            /** @description All lines. A missing SKU has 0 units, also shipped ones. */
+            lines: components["schemas"]["ChannelReportLine"][];
+            /**
+             * Format: int64
+             * @description A number that rises with each change of the order. An older report changes nothing.
+             */
+            revision: number;
+        };
+        /** @description The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`. */
+        ChannelReportLine: {
+            /**
+             * Format: int64
+             * @description Sold units, with the shipped and returned ones, and without the cancelled ones.
+             */
+            quantity: number;
+            /**
+             * Format: int64
+             * @description Shipped units that are on the shelf again.
+             */
+            restocked?: number;
+            /**
+             * Format: int64
+             * @description Units that have left the shelf, even if they have come back.
+             */
+            shipped?: number;
+            /** @description The SKU. At most 200 bytes in UTF-8. */
+            sku: string;
+        };
         /** @description One check of a `Verification`. */
         Check: {
             /** @description The checked number of records, or the differences. */
@@ -1269,6 +1437,55 @@ export interface components {
             name: string;
             /** @description The value for `Authorization: Bearer`. The store cannot show it again. */
             secret: string;
+        };
+        /**
+         * @description `POST /v1/orders/{id}/edit`.
+         *
+         *     Without a price or a discount, added units cost what the removed ones did, as far as they are worth the same in the catalog. The rest has the prices of the catalog. Without any tax, they have the rate of the removed units, or else that of the order.
+         */
+        EditOrder: {
+            /** @description Each becomes a further line of the order. */
+            add?: components["schemas"]["NewOrderLine"][];
+            /** @description `true`: the added units are sold already, so they are never refused for stock. */
+            already_sold?: boolean;
+            /**
+             * Format: int64
+             * @description Discount on the addition, in cents.
+             */
+            discount_cents?: number | null;
+            /** @description Why the units are removed. At most 200 bytes in UTF-8. */
+            reason?: string | null;
+            /** @description The caller's own reference of this edit. At most 200 bytes in UTF-8. */
+            reference?: string | null;
+            /**
+             * Format: int64
+             * @description The refund for the removed units, in cents. Without it, their share of the payment.
+             */
+            refund_cents?: number | null;
+            /**
+             * Format: int64
+             * @description The tax in that refund, in cents.
+             */
+            refund_tax_cents?: number | null;
+            /** @description Unshipped units, which are cancelled and refunded. */
+            remove?: components["schemas"]["ReturnedLine"][];
+            /**
+             * Format: int64
+             * @description A reservation whose units the added lines take first, if it is still held.
+             */
+            reservation?: number | null;
+            /**
+             * Format: int64
+             * @description Further shipping, in cents. It needs no added lines.
+             */
+            shipping_cents?: number | null;
+            /**
+             * Format: int64
+             * @description Tax on the addition, in cents. The order's `tax_included` applies to it.
+             */
+            tax_cents?: number | null;
+            /** @description `true`: refused with `reference_taken` if an edit of this order has this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description `POST /v1/customers/erase`: the personal data to remove from orders and reservations. */
         EraseCustomer: {
@@ -2217,6 +2434,8 @@ export interface components {
         Order: {
             /** @description The name of the token that has written it. */
             actor?: string | null;
+            /** @description What edits have added, oldest first. Missing without any. */
+            additions?: components["schemas"]["OrderAddition"][];
             /** @description `true`: it had happened elsewhere when it was reported. Missing otherwise. */
             already_sold?: boolean;
             /** @description The name of the token that has cancelled it. */
@@ -2321,6 +2540,8 @@ export interface components {
             shipping_cents?: number | null;
             /** @description `placed` or `cancelled`. */
             status: string;
+            /** @description `true`: it is a channel order, whose units only its reports change. Missing otherwise. */
+            stock_only?: boolean;
             /**
              * Format: int64
              * @description Tax, in cents.
@@ -2338,6 +2559,35 @@ export interface components {
              * @description Log index of the last change; the order's ETag. Missing from an earlier version.
              */
             version?: number;
+        };
+        /** @description What an edit has added to an order. The order's own amounts include it. */
+        OrderAddition: {
+            /** @description The name of the token that has written it. */
+            actor?: string | null;
+            /**
+             * Format: date-time
+             * @description Log time of the edit, RFC 3339 UTC.
+             */
+            at: string;
+            /**
+             * Format: int64
+             * @description Log index of the edit. The refund for its removed units has the same.
+             */
+            index: number;
+            /** @description The positions of its lines in the order. */
+            lines: number[];
+            /** @description The caller's own reference. */
+            reference?: string | null;
+            /**
+             * Format: int64
+             * @description The tax in that amount, in cents.
+             */
+            tax_cents: number;
+            /**
+             * Format: int64
+             * @description What the customer pays for it, in cents.
+             */
+            total_cents: number;
         };
         /** @description The results of a `NewOrderBatch`, with all fields of the orders. */
         OrderBatch: {
@@ -3012,7 +3262,7 @@ export interface components {
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];
@@ -3641,6 +3891,13 @@ export type CancelOrder = components['schemas']['CancelOrder'];
 export type Change = components['schemas']['Change'];
 export type ChangePage = components['schemas']['ChangePage'];
 export type ChangeStock = components['schemas']['ChangeStock'];
+export type ChannelHold = components['schemas']['ChannelHold'];
+export type ChannelHoldLine = components['schemas']['ChannelHoldLine'];
+export type ChannelHoldResult = components['schemas']['ChannelHoldResult'];
+export type ChannelOrder = components['schemas']['ChannelOrder'];
+export type ChannelOrderLine = components['schemas']['ChannelOrderLine'];
+export type ChannelReport = components['schemas']['ChannelReport'];
+export type ChannelReportLine = components['schemas']['ChannelReportLine'];
 export type Check = components['schemas']['Check'];
 export type Cluster = components['schemas']['Cluster'];
 export type ClusterSettings = components['schemas']['ClusterSettings'];
@@ -3650,6 +3907,7 @@ export type ConfirmedLine = components['schemas']['ConfirmedLine'];
 export type Consistency = components['schemas']['Consistency'];
 export type CreateToken = components['schemas']['CreateToken'];
 export type CreatedToken = components['schemas']['CreatedToken'];
+export type EditOrder = components['schemas']['EditOrder'];
 export type EraseCustomer = components['schemas']['EraseCustomer'];
 export type EraseOrder = components['schemas']['EraseOrder'];
 export type ErasedCustomer = components['schemas']['ErasedCustomer'];
@@ -3698,6 +3956,7 @@ export type NewOrderLine = components['schemas']['NewOrderLine'];
 export type NewReservation = components['schemas']['NewReservation'];
 export type NewReturn = components['schemas']['NewReturn'];
 export type Order = components['schemas']['Order'];
+export type OrderAddition = components['schemas']['OrderAddition'];
 export type OrderBatch = components['schemas']['OrderBatch'];
 export type OrderHistory = components['schemas']['OrderHistory'];
 export type OrderLine = components['schemas']['OrderLine'];
@@ -3816,6 +4075,99 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ChangePage"];
                     "text/event-stream": string;
+                };
+            };
+        };
+    };
+    get_channel_order: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path: {
+                /**
+                 * @description The order's name in its own system
+                 * @example north-1001
+                 */
+                reference: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The stored state */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelOrder"];
+                };
+            };
+        };
+    };
+    report_channel_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The order's name in its own system
+                 * @example north-1001
+                 */
+                reference: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ChannelReport"];
+            };
+        };
+        responses: {
+            /** @description The stored state */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelOrder"];
+                };
+            };
+        };
+    };
+    hold_channel_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The order's name in its own system
+                 * @example north-1001
+                 */
+                reference: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ChannelHold"];
+            };
+        };
+        responses: {
+            /** @description The units are held */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelHoldResult"];
                 };
             };
         };
@@ -4961,6 +5313,36 @@ export interface operations {
         };
         responses: {
             /** @description The order after the change */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Order"];
+                };
+            };
+        };
+    };
+    edit_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The order number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["EditOrder"];
+            };
+        };
+        responses: {
+            /** @description The order after the edit */
             200: {
                 headers: {
                     [name: string]: unknown;

@@ -78,6 +78,45 @@ class ChangeStock(TypedDict):
     """`true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`."""
 
 
+class ChannelHoldLine(TypedDict):
+    """The wanted units of a SKU. Lines of one SKU add up."""
+
+    quantity: int
+    """Units."""
+    sku: str
+    """The SKU. At most 200 bytes in UTF-8."""
+
+
+class ChannelOrderLine(TypedDict):
+    """The booked units of an item."""
+
+    item: int
+    """The item number."""
+    quantity: int
+    """Sold units."""
+    restocked: int
+    """Shipped units that are on the shelf again."""
+    shipped: int
+    """Units that have left the shelf."""
+    sku: str
+    """The reported SKU."""
+    waiting: int
+    """Unshipped units that wait for stock."""
+
+
+class ChannelReportLine(TypedDict):
+    """The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`."""
+
+    quantity: int
+    """Sold units, with the shipped and returned ones, and without the cancelled ones."""
+    restocked: NotRequired[int]
+    """Shipped units that are on the shelf again."""
+    shipped: NotRequired[int]
+    """Units that have left the shelf, even if they have come back."""
+    sku: str
+    """The SKU. At most 200 bytes in UTF-8."""
+
+
 class Check(TypedDict):
     """One check of a `Verification`."""
 
@@ -584,6 +623,25 @@ class NewReservation(TypedDict):
     """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
     ttl_seconds: NotRequired[int]
     """Seconds until it expires. The policy sets the maximum."""
+
+
+class OrderAddition(TypedDict):
+    """What an edit has added to an order. The order's own amounts include it."""
+
+    actor: NotRequired[str | None]
+    """The name of the token that has written it."""
+    at: str
+    """Log time of the edit, RFC 3339 UTC."""
+    index: int
+    """Log index of the edit. The refund for its removed units has the same."""
+    lines: list[int]
+    """The positions of its lines in the order."""
+    reference: NotRequired[str | None]
+    """The caller's own reference."""
+    tax_cents: int
+    """The tax in that amount, in cents."""
+    total_cents: int
+    """What the customer pays for it, in cents."""
 
 
 class OrderLine(TypedDict):
@@ -1223,6 +1281,12 @@ class ListChangesParametersQuery(TypedDict):
     channel: NotRequired[str]
 
 
+class GetChannelOrderParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
 class GetMachinesParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
@@ -1506,6 +1570,55 @@ class CancelOrder(TypedDict):
     """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
 
 
+class ChannelHold(TypedDict):
+    """`PUT /v1/channel-orders/{reference}/hold`."""
+
+    customer: NotRequired[str | None]
+    """The customer, for the limits of items. At most 200 bytes in UTF-8."""
+    lines: list[ChannelHoldLine]
+    """All units that the order is to have, including reported ones. Empty to release the hold."""
+    ttl_seconds: NotRequired[int | None]
+    """Seconds until it expires; 900 if left out. The policy sets the maximum."""
+
+
+class ChannelHoldResult(TypedDict):
+    """The reply to a hold."""
+
+    reference: str
+    """The order's reference."""
+    reservation: NotRequired[Reservation | None]
+
+
+class ChannelOrder(TypedDict):
+    """A channel order, as its newest report has left it."""
+
+    lines: list[ChannelOrderLine]
+    """One line for each booked item. That of a removed item has 0 units."""
+    order: int
+    """Its number among all orders."""
+    reference: str
+    """The order's reference."""
+    revision: int
+    """The highest reported revision."""
+    unknown_skus: list[str]
+    """The reported SKUs that no item has. Nothing is booked for them."""
+
+
+class ChannelReport(TypedDict):
+    """`PUT /v1/channel-orders/{reference}`: the present state of an order."""
+
+    baseline: NotRequired[bool]
+    """`true`: if this is the first report, its shipped and restocked units move no stock."""
+    customer: NotRequired[str | None]
+    """The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8."""
+    happened_at: NotRequired[str | None]
+    """When the units have moved, RFC 3339 with an offset; without it, now."""
+    lines: list[ChannelReportLine]
+    """All lines. A missing SKU has 0 units, also shipped ones."""
+    revision: int
+    """A number that rises with each change of the order. An older report changes nothing."""
+
+
 class Cluster(TypedDict):
     """`GET /v1/cluster`."""
 
@@ -1572,6 +1685,39 @@ class CreateToken(TypedDict):
     """Its permissions. It needs one here or in `narrow_scopes`."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; without it, never."""
+
+
+class EditOrder(TypedDict):
+    """
+    `POST /v1/orders/{id}/edit`.
+
+    Without a price or a discount, added units cost what the removed ones did, as far as they are worth the same in the catalog. The rest has the prices of the catalog. Without any tax, they have the rate of the removed units, or else that of the order.
+    """
+
+    add: NotRequired[list[NewOrderLine]]
+    """Each becomes a further line of the order."""
+    already_sold: NotRequired[bool]
+    """`true`: the added units are sold already, so they are never refused for stock."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the addition, in cents."""
+    reason: NotRequired[str | None]
+    """Why the units are removed. At most 200 bytes in UTF-8."""
+    reference: NotRequired[str | None]
+    """The caller's own reference of this edit. At most 200 bytes in UTF-8."""
+    refund_cents: NotRequired[int | None]
+    """The refund for the removed units, in cents. Without it, their share of the payment."""
+    refund_tax_cents: NotRequired[int | None]
+    """The tax in that refund, in cents."""
+    remove: NotRequired[list[ReturnedLine]]
+    """Unshipped units, which are cancelled and refunded."""
+    reservation: NotRequired[int | None]
+    """A reservation whose units the added lines take first, if it is still held."""
+    shipping_cents: NotRequired[int | None]
+    """Further shipping, in cents. It needs no added lines."""
+    tax_cents: NotRequired[int | None]
+    """Tax on the addition, in cents. The order's `tax_included` applies to it."""
+    unique_reference: NotRequired[bool]
+    """`true`: refused with `reference_taken` if an edit of this order has this `reference`."""
 
 
 class Identity(TypedDict):
@@ -2036,6 +2182,8 @@ class Order(TypedDict):
 
     actor: NotRequired[str | None]
     """The name of the token that has written it."""
+    additions: NotRequired[list[OrderAddition]]
+    """What edits have added, oldest first. Missing without any."""
     already_sold: NotRequired[bool]
     """`true`: it had happened elsewhere when it was reported. Missing otherwise."""
     cancel_actor: NotRequired[str | None]
@@ -2098,6 +2246,8 @@ class Order(TypedDict):
     """Shipping, in cents."""
     status: str
     """`placed` or `cancelled`."""
+    stock_only: NotRequired[bool]
+    """`true`: it is a channel order, whose units only its reports change. Missing otherwise."""
     tax_cents: NotRequired[int | None]
     """Tax, in cents."""
     tax_included: NotRequired[bool | None]
@@ -2179,7 +2329,7 @@ class Problem(TypedDict):
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]
