@@ -70,6 +70,26 @@ def test_goods_and_money_move_separately(store, client):
     assert call("unship", order, shipment=shipment)["lines"][0]["to_ship"] == 2
 
 
+def test_order_grows(store, client):
+    shop, lines = client(store.url), [{"item": 3, "quantity": 1}]
+    order = shop.ok(**method("place_order", lines=lines))["id"]
+    stale = method("edit_order", order, add=lines, if_version=1)
+    shop.fails("refused", "version_mismatch", **stale)
+    assert len(shop.ok(**method("edit_order", order, add=lines))["lines"]) == 2
+
+
+def test_channel_order_is_held_and_reported(store, client, body):
+    shop, sku = client(store.url), body["customer"]
+    reference, lines = f"web:{sku}/50%", [{"sku": sku, "quantity": 2}]
+    shop.ok(**method("create_item", title="Tea", topic=sku, price_cents=5, stock=2, sku=sku))
+    held = shop.ok(**method("hold_channel_order", reference, lines=lines))
+    assert held["reservation"]["reference"] == reference
+    booked = shop.ok(**method("report_channel_order", reference, revision=1, lines=lines))
+    assert shop.ok(**method("get_channel_order", reference)) == booked
+    other = method("report_channel_order", reference, revision=1, lines=[])
+    shop.fails("refused", "revision_conflict", **other)
+
+
 def test_facts_are_booked_once_and_reported(store, client, body):
     shop, name = client(store.url), body["customer"]
 
