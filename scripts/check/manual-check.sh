@@ -3,8 +3,8 @@
 #
 #   scripts/check/manual-check.sh [PAGE]...
 #
-# Needs python3 3.11, curl, jq, ip, and root or user namespaces. PYGMY_BIN names another binary and
-# skips the build.
+# Needs python3 3.11, curl, jq, php, ip, and root or user namespaces. PYGMY_BIN names another binary
+# and skips the build.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
