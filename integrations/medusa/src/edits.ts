@@ -1,0 +1,76 @@
+// Passes a clerk's edits of inventory items on to Pygmy, or refuses them.
+
+import { randomUUID } from "node:crypto";
+
+import { createItems, linkItems } from "./catalog.js";
+import { timeOf } from "./reports.js";
+import { messageOf } from "./shared/settings.js";
+import { forwardStockEdit } from "./shared/stock-edits.js";
+import { referenceOf, refusal, shop, sql } from "./shop.js";
+
+export interface LevelEdit {
+  inventory_item_id?: string;
+  location_id?: string;
+  stocked_quantity?: number;
+  isNew?: boolean;
+}
+
+/**
+ * Books the difference from the number that Medusa shows. That number lacks the units which other
+ * systems have sold and not shipped, so it cannot serve as a count.
+ */
+export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
+  await linkItems(edits.flatMap(({ inventory_item_id }) => inventory_item_id ?? []));
+  const changes = await sql<{ id: string; sku: string; delta: number; isValid: boolean }>(
+    `SELECT item.id, sku, bool_and(e."isNew" = (l.id IS NULL) AND place.id IS NOT NULL) "isValid",
+       sum(e.stocked_quantity - coalesce(l.stocked_quantity, 0))::float8 AS delta
+     FROM json_to_recordset(?)
+       AS e (inventory_item_id text, location_id text, stocked_quantity numeric, "isNew" boolean)
+     JOIN pygmy.item ON item.id = e.inventory_item_id
+     LEFT JOIN stock_location place ON place.id = e.location_id AND place.deleted_at IS NULL
+     LEFT JOIN inventory_level l ON l.inventory_item_id = item.id AND l.location_id = place.id
+       AND l.deleted_at IS NULL
+     WHERE EXISTS (
+       SELECT FROM inventory_level WHERE inventory_item_id = item.id AND deleted_at IS NULL)
+     GROUP BY item.id ORDER BY sku`,
+    JSON.stringify(edits),
+  );
+  // Medusa refuses such a request, with its own message.
+  if (changes.some(({ isValid }) => !isValid)) return;
+  const done = [];
+  for (const { id, sku, delta } of changes.filter((change) => change.delta)) {
+    const reference = referenceOf(`edit-${randomUUID()}`);
+    try {
+      if (!Number.isInteger(delta)) throw new Error(`Enter whole units for ${sku}.`);
+      await createItems([id]);
+      await forwardStockEdit(shop().client, { sku, delta, reference });
+    } catch (error) {
+      const others = done.length > 0 ? ` The changes of ${done.join(", ")} are saved.` : "";
+      throw refusal(messageOf(error) + others);
+    }
+    await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?)", reference, sku, delta);
+    done.push(sku);
+  }
+}
+
+/** After a restore. An edit that the store still has changes nothing. */
+export async function repeatEdit(reference: string, changedAt: Date): Promise<void> {
+  const [edit] = await sql<{ id: string; sku: string; delta: number }>(
+    `SELECT item.id, item.sku, delta FROM pygmy.edit JOIN pygmy.item USING (sku)
+     JOIN inventory_item i ON i.id = item.id AND deleted_at IS NULL WHERE reference = ?`,
+    reference,
+  );
+  if (!edit) return;
+  const { id, ...change } = edit;
+  await createItems([id]);
+  await forwardStockEdit(shop().client, { ...change, reference, happened_at: timeOf(changedAt) });
+}
+
+export async function keepSku(id: string, sku: string | null): Promise<void> {
+  const [item] = await sql<{ sku: string }>("SELECT sku FROM pygmy.item WHERE id = ?", id);
+  if (!item || item.sku === sku) return;
+  throw refusal(
+    `The SKU ${item.sku} cannot be changed, because other systems sell its stock under that ` +
+      "name. Give the variant another inventory item instead.",
+  );
+}

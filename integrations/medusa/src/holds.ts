@@ -1,0 +1,109 @@
+// Holds units before a customer pays for them, or a clerk adds them to an order.
+
+import { container } from "@medusajs/framework";
+import type { IOrderModuleService } from "@medusajs/framework/types";
+import { isRefused, PygmyError } from "pygmy-client";
+
+import { nameSale, reportOrder } from "./reports.js";
+import { KITS } from "./schema.js";
+import { messageOf } from "./shared/settings.js";
+import { isConnected, referenceOf, refusal, shop, sql } from "./shop.js";
+
+/** For customers, who must not see the addresses in an error of the client. */
+const UNAVAILABLE = "The stock cannot be checked right now. Please try again in a moment.";
+
+interface Wanted {
+  sku: string;
+  quantity: number;
+  title: string;
+  customer: string | null;
+}
+
+/**
+ * Makes or renews the hold of a cart, or throws an error for its customer. If Pygmy does not
+ * answer, an earlier hold of the same units is enough, because the customer may have paid since.
+ */
+export async function holdCart(id: string): Promise<void> {
+  if (!(await isConnected())) return;
+  const wanted = await sql<Wanted>(
+    `SELECT coalesce(item.sku, i.sku) AS sku, min(l.title) AS title, min(cart.email) AS customer,
+       sum(l.quantity * k.required_quantity)::float8 AS quantity
+     FROM ${KITS} JOIN cart_line_item l ON l.variant_id = v.id AND l.deleted_at IS NULL
+     JOIN cart ON cart.id = l.cart_id AND cart.completed_at IS NULL
+     JOIN inventory_item i ON i.id = k.inventory_item_id LEFT JOIN pygmy.item ON item.id = i.id
+     WHERE cart.id = ? AND trim(coalesce(item.sku, i.sku)) <> '' GROUP BY 1 ORDER BY 1`,
+    id,
+  );
+  if (wanted.length === 0) return;
+  const lines = JSON.stringify(wanted.map(({ sku, quantity }) => [sku, quantity]));
+  // Other units replace the earlier hold, even if the reply is lost.
+  const forget = "DELETE FROM pygmy.hold WHERE cart_id = ? AND lines <> ?";
+  await sql(forget, id, lines);
+  try {
+    await sql(
+      `INSERT INTO pygmy.hold VALUES (?, ?, coalesce(?, now())) ON CONFLICT (cart_id)
+       DO UPDATE SET lines = excluded.lines, expires_at = excluded.expires_at`,
+      id, lines, await hold(referenceOf(id), wanted),
+    );
+  } catch (error) {
+    if (isRefused(error) && error.lines.length > 0) await sql(forget, id, "");
+    const held = await sql("SELECT FROM pygmy.hold WHERE cart_id = ? AND expires_at > now()", id);
+    if (held.length === 0 || !(error instanceof PygmyError)) throw explain(error, id, wanted);
+  }
+}
+
+/** Holds what the pending change of an order adds, or a whole draft. Returns the reference. */
+export async function holdGrowth(id: string): Promise<string | undefined> {
+  const order = await container.resolve<IOrderModuleService>("order").previewOrderChange(id);
+  const wanted = await sql<Wanted & { isDraft: boolean }>(
+    `SELECT sku, sku AS title, o.email AS customer, o.is_draft_order AS "isDraft",
+       sum(per_unit * (units - CASE WHEN is_baseline THEN 0 ELSE old_shipped END))::float8
+         AS quantity
+     FROM unnest(?::text[], ?::numeric[]) AS preview (line_id, units)
+     JOIN pygmy.part p USING (line_id) JOIN pygmy.item ON item.id = p.item_id
+     JOIN "order" o ON o.id = ?
+     LEFT JOIN order_item d ON d.item_id = line_id AND d.version = o.version
+       AND d.deleted_at IS NULL AND NOT o.is_draft_order
+     GROUP BY sku, o.id HAVING sum(per_unit * (units - coalesce(d.quantity, 0))) > 0`,
+    order.items.map((line) => line.id), order.items.map((line) => Number(line.quantity)), id,
+  );
+  if (!wanted[0]) return undefined;
+  try {
+    if (wanted[0].isDraft) await nameSale(id, referenceOf(id));
+    // A hold names totals, so Pygmy must know what the order has already.
+    const reference = wanted[0].isDraft ? referenceOf(id) : await reportOrder(id);
+    if (reference) await hold(reference, wanted);
+    return reference;
+  } catch (error) {
+    throw explain(error, id, wanted);
+  }
+}
+
+export async function release(reference: string): Promise<void> {
+  await hold(reference, []).catch((error: unknown) => {
+    shop().log.warn(`leaving the hold of ${reference} to expire: ${messageOf(error)}`);
+  });
+}
+
+/** Returns the end of the hold. */
+async function hold(reference: string, wanted: Wanted[]): Promise<string | null> {
+  const { client, settings } = shop();
+  const { reservation } = await client.holdChannelOrder(reference, {
+    lines: wanted.map(({ sku, quantity }) => ({ sku, quantity })),
+    customer: wanted[0]?.customer || undefined,
+    ttl_seconds: settings.holdSeconds,
+  });
+  return reservation?.expires_at ?? null;
+}
+
+function explain(error: unknown, id: string, wanted: Wanted[]): Error {
+  if (isRefused(error, "out_of_stock", "not_for_sale", "customer_limit_exceeded")) {
+    const refused = error.lines.filter(({ code }) => code === error.code);
+    const titles = [...new Set(refused.map(({ line }) => wanted[line]?.title))].join(", ");
+    return error.code === "customer_limit_exceeded"
+      ? refusal(`Over your limit: ${titles}.`, error.code)
+      : refusal(`Sold out: ${titles}.`, "insufficient_inventory");
+  }
+  shop().log.error(`cannot hold the units of ${id}: ${messageOf(error)}`);
+  return refusal(UNAVAILABLE, "stock_unavailable");
+}

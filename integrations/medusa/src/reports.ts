@@ -1,0 +1,152 @@
+// Reports the present state of an order to Pygmy.
+
+import { isRefused } from "pygmy-client";
+
+import { createItems } from "./catalog.js";
+import { ORDER_PARTS } from "./schema.js";
+import { itemsBySku } from "./shared/items.js";
+import { referenceOf, shop, sql } from "./shop.js";
+
+/** Pygmy takes no time that is more than a year old. */
+const AGE_MAX_MS = 360 * 86_400_000;
+
+interface Line {
+  sku: string;
+  quantity: number;
+  shipped: number;
+  restocked: number;
+}
+
+type Part = Line & Record<"oldShipped" | "oldRestocked", number> & {
+  item: string;
+  isBaseline: boolean;
+  customer: string | null;
+};
+
+export function timeOf(changedAt: Date): string | undefined {
+  return Date.now() - changedAt.getTime() < AGE_MAX_MS ? changedAt.toISOString() : undefined;
+}
+
+/**
+ * Gives an order its reference once it is sold. Medusa creates the order before it charges the
+ * card, so the order alone proves nothing. The reference names the cart, which had the hold.
+ */
+async function admit(id: string): Promise<void> {
+  const [order] = await sql<{ cart: string | null; isNew: boolean; isSold: boolean }>(
+    `SELECT c.cart_id AS cart, o.created_at > now() - interval '1 minute' AS "isNew",
+       bool_or(d.fulfilled_quantity > 0) OR bool_or(r.id IS NOT NULL) AND (
+         SELECT coalesce(bool_and(pc.amount <= 0), true) OR c.cart_id IS NULL
+           OR bool_or(s.status IN ('authorized', 'captured', 'pending_authorization'))
+         FROM payment_collection pc
+         LEFT JOIN payment_session s ON s.payment_collection_id = pc.id AND s.deleted_at IS NULL
+         WHERE pc.id IN (
+           SELECT payment_collection_id FROM cart_payment_collection WHERE cart_id = c.cart_id
+           UNION SELECT payment_collection_id FROM order_payment_collection WHERE order_id = o.id)
+       ) AS "isSold"
+     FROM ${ORDER_PARTS} JOIN pygmy.item ON item.id = p.item_id
+     LEFT JOIN order_cart c ON c.order_id = o.id AND c.deleted_at IS NULL
+     LEFT JOIN reservation_item r ON r.line_item_id = d.item_id AND r.deleted_at IS NULL
+     WHERE o.id = ? AND NOT EXISTS (SELECT FROM pygmy.sale WHERE order_id = o.id)
+     GROUP BY o.id, c.cart_id`,
+    id,
+  );
+  if (!order?.isSold) return;
+  if (order.cart || !order.isNew) return nameSale(id, referenceOf(order.cart ?? id));
+  // The link to its cart may still come.
+  await sql("INSERT INTO pygmy.due (kind, key, next_at) VALUES ('order', ?, now() + '5 s')", id);
+}
+
+/** If Medusa rolls an order back, the next order of the same cart takes over the reference. */
+export async function nameSale(id: string, reference: string): Promise<void> {
+  await sql(
+    `INSERT INTO pygmy.sale VALUES (?, ?)
+     ON CONFLICT (reference) DO UPDATE SET order_id = excluded.order_id`,
+    reference, id,
+  );
+}
+
+/**
+ * Returns the reference, if the order is sold. Several servers may report one order at once,
+ * because each draws its revision before it reads. `isLast` reports the open units as shipped.
+ */
+export async function reportOrder(
+  id: string,
+  changedAt = new Date(),
+  isLast = false,
+): Promise<string | undefined> {
+  const { client } = shop();
+  await admit(id);
+  const [sale] = await sql<{ reference: string; revision: number; changed_at: Date }>(
+    // The clock keeps the revisions rising if Medusa's database is restored.
+    `UPDATE pygmy.sale SET changed_at = greatest(changed_at, ?), is_open = true,
+       revision = greatest(revision + 1, extract(epoch FROM now()) * 1000)
+     WHERE order_id = ? RETURNING reference, revision::float8, changed_at`,
+    changedAt, id,
+  );
+  if (!sale) return undefined;
+  const { reference, revision } = sale;
+  const parts = await readParts(id);
+  await createItems(parts.map(({ item }) => item));
+  // Pygmy never takes units that were reported as shipped before their item was created. An item
+  // that a restore has lost comes back with its first stock, so its shipments must wait for it.
+  const skus = parts.flatMap(({ sku, shipped }) => (shipped > 0 ? [sku] : []));
+  const items = await itemsBySku(client, skus);
+  await expectItems(id, skus.filter((sku) => !items.has(sku)));
+  const facts = { customer: parts[0]?.customer || undefined, happened_at: timeOf(sale.changed_at) };
+  // It goes before each report, because a restore may have lost it a moment ago.
+  const baseline = { ...facts, revision: 1, baseline: true, lines: parts.flatMap(baselineOf) };
+  if (baseline.lines.length > 0) {
+    await client.reportChannelOrder(reference, baseline).catch((error: unknown) => {
+      if (!isRefused(error, "revision_conflict")) throw error;
+    });
+  }
+  const lines = parts.map(lineOf).filter(({ quantity }) => quantity > 0);
+  if (isLast) for (const line of lines) line.shipped = line.quantity;
+  const booked = await client.reportChannelOrder(reference, { ...facts, revision, lines });
+  await expectItems(id, booked.unknown_skus);
+  if (lines.every(({ quantity, shipped }) => quantity === shipped)) {
+    const close = "UPDATE pygmy.sale SET is_open = false WHERE order_id = ? AND revision = ?";
+    await sql(close, id, revision);
+  }
+  const refresh = "INSERT INTO pygmy.due (kind, key) SELECT 'item', unnest(?::text[])";
+  await sql(refresh, parts.map(({ item }) => item));
+  return reference;
+}
+
+/** Throws, so that the order stays due, unless Medusa has deleted the missing items, too. */
+async function expectItems(order: string, missing: string[]): Promise<void> {
+  if (missing.length === 0) return;
+  const query = "SELECT sku FROM inventory_item WHERE sku = ANY(?) AND deleted_at IS NULL";
+  const [item] = await sql<{ sku: string }>(query, missing);
+  if (item) throw new Error(`${order} has the SKU ${item.sku}, which Pygmy lacks; create the item`);
+}
+
+/** A deleted order has none. Damaged returns are not among the received units. */
+function readParts(id: string): Promise<Part[]> {
+  return sql(
+    `SELECT item.id AS item, item.sku, is_baseline AS "isBaseline", o.email AS customer,
+       (per_unit * greatest(fulfilled_quantity, CASE WHEN status <> 'canceled' THEN quantity END))
+         ::float8 AS quantity,
+       (per_unit * fulfilled_quantity)::float8 AS shipped,
+       (per_unit * return_received_quantity)::float8 AS restocked,
+       (per_unit * old_shipped)::float8 AS "oldShipped",
+       (per_unit * least(old_restocked, old_shipped))::float8 AS "oldRestocked"
+     FROM ${ORDER_PARTS} JOIN pygmy.item ON item.id = p.item_id
+     WHERE o.id = ? ORDER BY p.line_id, p.item_id`,
+    id,
+  );
+}
+
+function baselineOf({ sku, isBaseline, oldShipped: shipped, oldRestocked }: Part): Line[] {
+  const line = { sku, quantity: shipped, shipped, restocked: oldRestocked };
+  return isBaseline && shipped > 0 ? [line] : [];
+}
+
+/** An item that was shared after the order's first report has missed the baseline. */
+function lineOf(part: Part): Line {
+  const since = (units: number, old: number): number =>
+    Math.max(part.isBaseline ? units : units - old, 0);
+  const shipped = since(part.shipped, part.oldShipped);
+  const restocked = Math.min(since(part.restocked, part.oldRestocked), shipped);
+  return { sku: part.sku, quantity: since(part.quantity, part.oldShipped), shipped, restocked };
+}

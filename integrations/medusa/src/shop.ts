@@ -1,0 +1,51 @@
+// What all parts of the plugin work with: the settings, Pygmy, and Medusa's database and modules.
+
+import { container } from "@medusajs/framework";
+import { MedusaError } from "@medusajs/framework/utils";
+import type { Client } from "pygmy-client";
+
+import type { Log, ShopOptions, ShopSettings } from "./shared/settings.js";
+
+export interface PygmyOptions extends ShopOptions {
+  /** Set it if the shop handles `completeCartWorkflow.hooks.validate`, and calls `holdCart`. */
+  hasOwnValidateHook?: boolean | undefined;
+}
+
+export interface Shop {
+  settings: PygmyOptions & ShopSettings;
+  client: Client;
+  log: Log;
+}
+
+interface Database {
+  raw(text: string, values: unknown[]): Promise<{ rows: unknown[] }>;
+}
+
+export const MODULE = "pygmy";
+
+export function shop(): Shop {
+  return container.resolve<Shop>(MODULE);
+}
+
+/** One statement sees all of Medusa's modules at one moment, which their services cannot offer. */
+export async function sql<Row>(text: string, ...values: unknown[]): Promise<Row[]> {
+  return (await container.resolve<Database>("__pg_connection__").raw(text, values)).rows as Row[];
+}
+
+export async function hasTable(name: string): Promise<boolean> {
+  return (await sql("SELECT WHERE to_regclass(?) IS NOT NULL", name)).length > 0;
+}
+
+/** Before the adoption and after the removal, Medusa sells as it does without the plugin. */
+export function isConnected(): Promise<boolean> {
+  return hasTable("pygmy.store");
+}
+
+export function referenceOf(id: string): string {
+  return `${shop().settings.shop}:${id}`;
+}
+
+/** An error whose message Medusa passes on to the customer or the clerk. */
+export function refusal(message: string, code?: string): Error {
+  return new MedusaError("not_allowed", message, code);
+}
