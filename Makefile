@@ -25,7 +25,8 @@ IMAGE ?= localhost/pygmy
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
-	vendure-check cost cost-record manual-check deny-check week-check
+	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
+	medusa-lint-check medusa-check
 
 help:
 	@echo "Run a cluster:"
@@ -43,6 +44,7 @@ help:
 	@echo "make client-packages                    build the clients for Python and TypeScript"
 	@echo "make client-types                       generate their types from the OpenAPI document"
 	@echo "make vendure-package                    build the plugin for Vendure in target/vendure"
+	@echo "make medusa-package                     build the plugin for Medusa in target/medusa"
 	@echo
 	@echo "Check the code:"
 	@echo "make test [SWEEPS=whole]                run all tests; by default a sample of long sweeps"
@@ -72,8 +74,10 @@ help:
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
 	@echo "make client-libraries-check             lint them, and test them and the Rust client with faults"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
-	@echo "make vendure-lint-check                 check it with tsc and ESLint"
+	@echo "make vendure-lint-check                 check the plugin for Vendure with tsc and ESLint"
 	@echo "make vendure-check [ARGS=till]          run two Vendure shops on one stock, with faults"
+	@echo "make medusa-lint-check                  check the plugin for Medusa with tsc and ESLint"
+	@echo "make medusa-check [ARGS=kit]            run a Medusa shop and a till on one stock, with faults"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo
@@ -186,6 +190,15 @@ vendure-lint-check:
 
 vendure-check:
 	scripts/check/vendure-check.sh $(ARGS)
+
+medusa-package:
+	scripts/build/medusa.sh package
+
+medusa-lint-check:
+	scripts/build/medusa.sh lint
+
+medusa-check:
+	scripts/check/medusa-check.sh $(ARGS)
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)

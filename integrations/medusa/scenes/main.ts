@@ -1,0 +1,47 @@
+// Plays the scenes, and compares all books after each: main.js PYGMY_URL PATTERN
+
+import assert from "node:assert/strict";
+
+import { audit } from "./audit.js";
+import { Business } from "./business.js";
+import * as checkout from "./checkout.js";
+import * as faults from "./faults.js";
+import * as office from "./office.js";
+import * as operator from "./operator.js";
+
+const ADOPTION = ["a shop with open and old orders connects", operator.adoption] as const;
+const SCENES = {
+  "a token that can only read": operator.weakToken,
+  "two customers and the till want the last unit": checkout.lastUnit,
+  "a declined card": checkout.declinedCard,
+  "late payments for a free and a sold unit": checkout.latePayments,
+  "a kit, its part, and a changed kit": checkout.kits,
+  "a swap, a cancelled parcel and a cancelled order": office.swap,
+  "an exchange and a claim, both cancelled": office.replacements,
+  "a return with a damaged unit": office.damagedReturn,
+  "a draft order": office.draft,
+  "a clerk edits the stock": office.stockEdits,
+  "a second adoption": operator.secondAdoption,
+  "a rush of 40 customers for 10 units, with the leader killed": faults.killedLeader,
+  "a shop killed during a payment": faults.killedShop,
+  "an outage": faults.outage,
+  "a restore": faults.restore,
+  "the plugin is removed, and added again": operator.removal,
+};
+
+async function main(url = "", pattern = ""): Promise<void> {
+  const scenes = Object.entries(SCENES).filter(([name]) => new RegExp(pattern).test(name));
+  assert(scenes.length > 0, `no scene matches ${pattern}: ${Object.keys(SCENES).join("; ")}`);
+  const business = new Business(url);
+  await business.open();
+  for (const [name, play] of [ADOPTION, ...scenes]) {
+    console.log(name);
+    const start = performance.now();
+    await play(business);
+    await audit(business);
+    console.log(`  the books agree (${Math.round((performance.now() - start) / 1000)} s)`);
+  }
+  process.exit(0);
+}
+
+void main(...process.argv.slice(2));
