@@ -30,6 +30,7 @@ build_npm_package || die "cannot build the TypeScript client; see the error abov
 mkdir -p "$COPY"
 find "$COPY" -mindepth 1 -maxdepth 1 ! -name node_modules -exec rm -r {} +
 cp -r integrations/vendure/{src,scenes,*.json,*.mjs,README.md} LICENSE-* "$COPY"
+cp -r integrations/shared "$COPY/src"
 cd "$COPY"
 if ! cmp -s package-lock.json node_modules/installed.json; then
     say "installing integrations/vendure/package-lock.json"

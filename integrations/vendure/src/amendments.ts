@@ -1,26 +1,37 @@
-// Books what has happened to an order since its sale: refunds, fulfillments and cancellations.
+// Books what has happened to an order since its sale: additions, refunds, parcels, cancellations.
 //
 // Each write follows from the difference between the two orders, and names the version of the sale
 // that it has seen. So no write is applied twice, however late it is repeated.
 
 import type { Order, OrderLine } from "@vendure/core";
-import type { Order as Sale, OrderLine as SoldLine, WriteOptions } from "pygmy-client";
+import type { Order as Sale, WriteOptions } from "pygmy-client";
 
-import { isPacked, linesOf, sum, unitsIn } from "./lines.js";
+import type { Addition } from "./addition.js";
+import { isPacked, sum, unitsIn } from "./lines.js";
+import { type Part, partsOf, type Receipt } from "./receipt.js";
 import type { Store } from "./store.js";
 
 /** Vendure moves goods and money in separate steps. */
 const GOODS_ONLY = { refund_cents: 0 };
 const UNPAID = ["Cancelled", "Declined", "Error"];
 
+const sold = (part: Part): number => part.quantity;
+const unshipped = (part: Part): number => part.to_ship ?? 0;
+const kept = (part: Part): number => part.quantity - (part.cancelled ?? 0) - (part.returned ?? 0);
+
 export class Amendments {
   constructor(
     private readonly store: Store,
     private readonly order: Order,
+    private readonly receipt: Receipt,
     private sale: Sale,
   ) {}
 
   async book(): Promise<void> {
+    for (const addition of this.receipt.additions ?? []) {
+      await this.add(addition);
+      await this.credit(addition);
+    }
     await this.refund();
     await this.refundVoided();
     if (this.sale.status === "cancelled") return;
@@ -33,15 +44,41 @@ export class Amendments {
     return { ifVersion: this.sale.version };
   }
 
+  /** The clerk has promised the units, so they are sold even if their hold has ended. */
+  private async add({ reference, edit }: Addition): Promise<void> {
+    if (this.sale.additions?.some((booked) => booked.reference === reference)) return;
+    const { client } = this.store;
+    const [hold] = await this.store.holdsOf(reference, "held");
+    const body = { ...edit, reference, reservation: hold?.id, already_sold: true };
+    this.sale = await client.editOrder(this.sale.id, body, this.unchanged);
+    for (const { id } of await this.store.holdsOf(reference, "held")) await client.release(id);
+  }
+
+  private async credit({ reference, credit, removed }: Addition): Promise<void> {
+    const isBooked = this.sale.returns?.some((booked) => booked.reference === reference);
+    if (isBooked || credit.refund_cents === 0) return;
+    const lines = this.select(({ id }) => removed[id] ?? 0, sold);
+    const body = { ...credit, ...(lines.length > 0 && { lines }), reference };
+    this.sale = await this.store.client.refundOrder(this.sale.id, body, this.unchanged);
+  }
+
   private async refund(): Promise<void> {
     const refunds = this.order.payments
       .flatMap((payment) => payment.refunds)
       .filter(({ state, total }) => state === "Settled" && total > 0)
       .sort((a, b) => a.updatedAt.getTime() - b.updatedAt.getTime());
+    // After a restore, an operator may have entered a refund again without its reference.
+    const byHand = (this.sale.returns ?? [])
+      .filter(({ reference }) => !reference?.startsWith(`${this.store.settings.shop}:`))
+      .map(({ refund_cents }) => refund_cents);
     for (const refund of refunds) {
       const reference = this.store.nameOf("refund", refund);
       if (this.sale.returns?.some((booked) => booked.reference === reference)) continue;
-      const lines = this.select((line, sold) => Math.min(unitsIn([refund], line), sold.quantity));
+      if (byHand.includes(refund.total)) {
+        byHand.splice(byHand.indexOf(refund.total), 1);
+        continue;
+      }
+      const lines = this.select((line) => unitsIn([refund], line), sold);
       const body = {
         ...(lines.length > 0 && { lines }),
         ...(refund.shipping > 0 && { shipping: true }),
@@ -58,7 +95,8 @@ export class Amendments {
     const { id, total_cents, refunded_cents, returns = [] } = this.sale;
     const reference = this.store.nameOf("voided", this.order);
     const paid = this.order.payments.filter(({ state }) => !UNPAID.includes(state));
-    const booked = returns.filter((one) => one.reference === reference);
+    const cashless = [reference, ...(this.receipt.additions ?? []).map((one) => one.reference)];
+    const booked = returns.filter((one) => cashless.includes(one.reference ?? ""));
     const covered = sum([...paid.map((one) => one.amount), ...booked.map((r) => r.refund_cents)]);
     const body = { refund_cents: total_cents - Math.max(covered, refunded_cents ?? 0), reference };
     if (body.refund_cents > 0) {
@@ -82,7 +120,7 @@ export class Amendments {
       const reference = this.store.nameOf("fulfillment", fulfillment);
       if (this.sale.shipments?.some((booked) => booked.reference === reference)) continue;
       // Vendure also fulfills downloads, which need no shipment in Pygmy.
-      const lines = this.select((line, sold) => (sold.to_ship ? unitsIn([fulfillment], line) : 0));
+      const lines = this.select((line) => unitsIn([fulfillment], line), unshipped);
       if (lines.length > 0) {
         const body = { lines, reference, already_shipped: true };
         this.sale = await this.store.client.ship(this.sale.id, body, this.unchanged);
@@ -93,14 +131,15 @@ export class Amendments {
   /** Vendure has one step for both: it cancels unshipped units, and takes back shipped ones. */
   private async cancel(): Promise<void> {
     const { client } = this.store;
-    const dropped = (line: OrderLine, sold: SoldLine): number =>
-      sold.quantity - (sold.cancelled ?? 0) - (sold.returned ?? 0) - line.quantity;
-    const returned = this.select((line, sold) => dropped(line, sold) - (sold.to_ship ?? 0));
+    // A sale without units could not grow again.
+    if (this.order.state === "Modifying" && !this.order.lines.some((one) => one.quantity)) return;
+    const gone = (part: Part): number => kept(part) - unshipped(part);
+    const returned = this.select((line, parts) => sum(parts.map(gone)) - line.quantity, gone);
     if (returned.length > 0) {
       const body = { ...GOODS_ONLY, lines: returned, restock: true };
       this.sale = await client.returnOrder(this.sale.id, body, this.unchanged);
     }
-    const lines = this.select(dropped);
+    const lines = this.select((line, parts) => sum(parts.map(kept)) - line.quantity, unshipped);
     if (this.order.state === "Cancelled") {
       this.sale = await client.cancelOrder(this.sale.id, GOODS_ONLY, this.unchanged);
     } else if (lines.length > 0) {
@@ -108,14 +147,18 @@ export class Amendments {
     }
   }
 
-  /** The lines of a request, without those that have no units. */
+  /** The lines of a request. Divides the units of each line among its parts that have room. */
   private select(
-    units: (line: OrderLine, sold: SoldLine) => number,
+    units: (line: OrderLine, parts: Part[]) => number,
+    room: (part: Part) => number,
   ): { line: number; quantity: number }[] {
-    return linesOf(this.order).flatMap((ordered, line) => {
-      const sold = this.sale.lines[line];
-      const quantity = sold ? units(ordered, sold) : 0;
-      return quantity > 0 ? [{ line, quantity }] : [];
+    return partsOf(this.order, this.receipt, this.sale).flatMap(([line, parts]) => {
+      let rest = Math.max(units(line, parts), 0);
+      return parts.flatMap((part) => {
+        const quantity = Math.min(rest, room(part));
+        rest -= quantity;
+        return quantity > 0 ? [{ line: part.line, quantity }] : [];
+      });
     });
   }
 }

@@ -2,8 +2,15 @@
 
 import { type DeepPartial, EntityId, type ID, Order, VendureEntity } from "@vendure/core";
 import { Column, Entity, Index, ManyToOne } from "typeorm";
+import type { EntityManager, ObjectLiteral, SelectQueryBuilder } from "typeorm";
 
+import type { Adopted } from "./adopted.js";
 import type { Receipt } from "./receipt.js";
+
+/** The `soldAt` of an order that was placed without the plugin. */
+export const ADOPTED = "adopted";
+/** The same for a closed order. Pygmy hears of it only if its units change. */
+export const DORMANT = "dormant";
 
 @Entity()
 export class PygmyBooking extends VendureEntity {
@@ -20,7 +27,7 @@ export class PygmyBooking extends VendureEntity {
   orderId!: ID;
 
   @Column("simple-json")
-  receipt!: Receipt;
+  receipt!: Receipt | Adopted;
 
   /** The number of the order in Pygmy, as text because it may have 64 bits. */
   @Column("varchar", { nullable: true })
@@ -49,4 +56,28 @@ export class PygmyBooking extends VendureEntity {
   /** Why the last attempt failed. */
   @Column("text", { nullable: true })
   error!: string | null;
+}
+
+/** The update that makes the outbox book a row. */
+export function due() {
+  return { revision: () => "revision + 1", dueAt: new Date(), attempts: 0, error: null };
+}
+
+/** Reads lines and fulfillments in one statement, because they must be of the same moment. */
+export function withGoods<T extends ObjectLiteral>(query: SelectQueryBuilder<T>) {
+  return query
+    .leftJoinAndSelect("order.customer", "customer")
+    .leftJoinAndSelect("order.lines", "line")
+    .leftJoinAndSelect("line.productVariant", "variant")
+    .leftJoinAndSelect("order.fulfillments", "parcel")
+    .leftJoinAndSelect("parcel.lines", "packed", "packed.orderLineId = line.id");
+}
+
+export function withOrders(db: EntityManager): SelectQueryBuilder<PygmyBooking> {
+  const bookings = db.createQueryBuilder(PygmyBooking, "booking");
+  return withGoods(bookings.innerJoinAndSelect("booking.order", "order"));
+}
+
+export function loadBooking(db: EntityManager, orderId: ID): Promise<PygmyBooking> {
+  return withOrders(db).where({ orderId }).getOneOrFail();
 }

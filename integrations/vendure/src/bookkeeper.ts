@@ -1,11 +1,14 @@
 // Makes Pygmy agree with one placed order. Any process may do so, at any time and repeatedly.
 
+import { isDeepStrictEqual } from "node:util";
+
 import { Injectable } from "@nestjs/common";
 import { Logger, Order, TransactionalConnection } from "@vendure/core";
 import { isRefused, type Order as Sale, type Reservation } from "pygmy-client";
 
+import { type Adopted, progressOf, report } from "./adopted.js";
 import { Amendments } from "./amendments.js";
-import { PygmyBooking } from "./booking.js";
+import { ADOPTED, DORMANT, loadBooking, PygmyBooking } from "./booking.js";
 import { Holds } from "./holds.js";
 import { holdsExactly, isPacked } from "./lines.js";
 import { Policies } from "./policies.js";
@@ -41,7 +44,8 @@ export class Bookkeeper {
   ) {}
 
   async book(booking: PygmyBooking): Promise<void> {
-    const order = await this.load(booking);
+    const { order, receipt } = await loadBooking(this.db.rawConnection.manager, booking.orderId);
+    if ("baseline" in receipt) return this.report(booking, order, receipt);
     let sale = await this.store.saleOf(order);
     if (!sale) {
       if (booking.isSoldOut) return;
@@ -55,7 +59,7 @@ export class Bookkeeper {
         await this.holds.release(order);
         return this.soldOut.refund(booking, reason);
       }
-      sale = await this.sell(booking, order);
+      sale = await this.sell(booking, order, receipt);
       // Two clicks at once can have made two holds.
       await this.holds.release(order);
       if (!sale) return this.soldOut.refund(booking);
@@ -63,25 +67,31 @@ export class Bookkeeper {
     const table = this.db.rawConnection.getRepository(PygmyBooking);
     await table.update({ id: booking.id }, { sale: String(sale.id), soldAt: sale.placed_at });
     // The order is read after the sale, so it is not older than what another process has booked.
-    await new Amendments(this.store, await this.load(booking), sale).book();
+    const present = await this.loadWithPayments(booking);
+    await new Amendments(this.store, present.order, present.receipt as Receipt, sale).book();
   }
 
-  /** Reads lines and fulfillments in one statement, because they must be of the same moment. */
-  private async load({ orderId }: PygmyBooking): Promise<Order> {
-    const orders = this.db.rawConnection.getRepository(Order);
-    const query = () => orders.createQueryBuilder("order").where({ id: orderId });
-    const order = await query()
-      .leftJoinAndSelect("order.customer", "customer")
-      .leftJoinAndSelect("order.lines", "line")
-      .leftJoinAndSelect("order.fulfillments", "parcel")
-      .leftJoinAndSelect("parcel.lines", "packed", "packed.orderLineId = line.id")
-      .getOneOrFail();
-    const { payments } = await query()
+  private async report(booking: PygmyBooking, order: Order, adopted: Adopted): Promise<void> {
+    const { id, revision, soldAt } = booking;
+    if (soldAt === DORMANT && isDeepStrictEqual(progressOf(order), adopted.baseline)) return;
+    const table = this.db.rawConnection.getRepository(PygmyBooking);
+    await table.update({ id }, { soldAt: ADOPTED });
+    const booked = await report(this.store, order, adopted, revision);
+    await table.update({ id }, { sale: String(booked.order) });
+  }
+
+  private async loadWithPayments({ orderId }: PygmyBooking): Promise<PygmyBooking> {
+    const { manager } = this.db.rawConnection;
+    const booking = await loadBooking(manager, orderId);
+    const { payments } = await manager
+      .createQueryBuilder(Order, "order")
+      .where({ id: orderId })
       .leftJoinAndSelect("order.payments", "payment")
       .leftJoinAndSelect("payment.refunds", "refund")
       .leftJoinAndSelect("refund.lines", "refunded")
       .getOneOrFail();
-    return Object.assign(order, { payments });
+    booking.order.payments = payments;
+    return booking;
   }
 
   /** A booked sale has lost its reference, or is gone after a restore and needs a new booking. */
@@ -96,11 +106,15 @@ export class Bookkeeper {
   }
 
   /** Returns nothing if the units are gone and the customer must get the money back. */
-  private async sell(booking: PygmyBooking, order: Order): Promise<Sale | undefined> {
-    const { receipt } = booking;
+  private async sell(
+    booking: PygmyBooking,
+    order: Order,
+    receipt: Receipt,
+  ): Promise<Sale | undefined> {
     const { client, settings } = this.store;
     const body = {
       ...receipt,
+      additions: undefined,
       customer: order.customer?.emailAddress,
       reference: this.store.referenceOf(order),
       unique_reference: true,

@@ -12,6 +12,7 @@ import {
 import { Holds } from "./holds.js";
 import type { SharedStock } from "./stock.js";
 
+export const HOLD_CHECKER = "pygmy-hold";
 const INSUFFICIENT_STOCK = "message.cannot-transition-to-payment-due-to-insufficient-stock";
 
 /**
@@ -65,7 +66,9 @@ export function withHolds(
     },
     async onTransitionEnd(from, to, { order }) {
       const mayHold = from === "ArrangingPayment" || from === "AddingItems";
-      if (mayHold && (to === "AddingItems" || to === "Cancelled")) await holds.release(order);
+      if (mayHold && (to === "AddingItems" || to === "Cancelled")) {
+        await holds.release(order, { inTransaction: true });
+      }
     },
   };
   return [...processes.map((process) => withoutStockCheck(process, stock)), last];
@@ -74,7 +77,7 @@ export function withHolds(
 export function holdChecker(): PaymentMethodEligibilityChecker {
   let holds: Holds;
   return new PaymentMethodEligibilityChecker({
-    code: "pygmy-hold",
+    code: HOLD_CHECKER,
     description: [{ languageCode: LanguageCode.en, value: "Pygmy holds the units of the order" }],
     args: {},
     init(injector) {

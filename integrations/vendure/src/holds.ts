@@ -13,9 +13,6 @@ const UNAVAILABLE = "The stock cannot be checked right now. Please try again in 
 
 @Injectable()
 export class Holds {
-  private isOutOfReach = false;
-  private waiting = 0;
-
   constructor(
     private readonly store: Store,
     private readonly policies: Policies,
@@ -37,18 +34,21 @@ export class Holds {
         .filter((_, at) => positions.includes(at))
         .map(({ productVariant }) => productVariant.name ?? productVariant.sku)
         .join(", ");
-    // A waiting checkout keeps a connection to the database, and the pages need those, too.
-    if (this.isOutOfReach && this.waiting > 0) return UNAVAILABLE;
+    const nameless = linesOf(order).findIndex(({ productVariant }) => !productVariant.sku.trim());
+    if (nameless >= 0) {
+      this.store.warnOfUnknown("");
+      return soldOut(names([nameless]));
+    }
     let failure;
-    let isAnswered = true;
-    this.waiting += 1;
     try {
-      failure = await this.policies.check(order.currencyCode);
-      if (!failure) {
-        const { lines } = await this.hold(order);
-        const lost = lines.flatMap(({ short }, at) => (short ? [at] : []));
+      const held = await this.store.gate.run(
+        async () => (await this.policies.check(order.currencyCode)) ?? this.hold(order),
+      );
+      if (typeof held !== "string") {
+        const lost = held.lines.flatMap(({ short }, at) => (short ? [at] : []));
         return lost.length > 0 ? soldOut(names(lost)) : undefined;
       }
+      failure = held;
     } catch (error) {
       if (isRefused(error, "out_of_stock", "not_for_sale", "customer_limit_exceeded")) {
         const lines = error.lines.filter(({ code }) => code === error.code);
@@ -62,21 +62,20 @@ export class Holds {
       }
       if (!(error instanceof PygmyError)) throw error;
       failure = error.message;
-      isAnswered = isRefused(error);
-    } finally {
-      this.waiting -= 1;
-      this.isOutOfReach = !isAnswered;
     }
     Logger.error(`cannot hold the units of order ${order.code}: ${failure}`, LOG_CONTEXT);
     return UNAVAILABLE;
   }
 
   /** Frees the held units. If Pygmy cannot be reached, their hold expires by itself. */
-  async release(order: Order): Promise<void> {
-    try {
+  async release(order: Order, { inTransaction = false } = {}): Promise<void> {
+    const release = async (): Promise<void> => {
       for (const { id } of await this.store.holdsOf(order, "held")) {
         await this.store.client.release(id);
       }
+    };
+    try {
+      await (inTransaction ? this.store.gate.run(release) : release());
     } catch (error) {
       if (!(error instanceof PygmyError)) throw error;
       Logger.warn(`leaving the hold of ${order.code} to expire: ${error.message}`, LOG_CONTEXT);

@@ -5,7 +5,7 @@ export interface PygmyOptions {
   url: string | readonly string[];
   /** Begins the references of this shop's orders. Each shop needs its own name, and keeps it. */
   shop: string;
-  /** The secret of a token with the scope `order`. */
+  /** The secret of a token with the scope `order`, and `stock` for variants and their stock. */
   token?: string | undefined;
   /** The certificate authorities to trust, as PEM, in place of those of the system. */
   ca?: string | Buffer | undefined;

@@ -5,9 +5,8 @@
 
 import { setTimeout } from "node:timers/promises";
 
-import { Injectable, type OnModuleDestroy, type OnModuleInit } from "@nestjs/common";
+import { Injectable, type OnModuleInit } from "@nestjs/common";
 import {
-  BootstrappedEvent,
   EventBus,
   Fulfillment,
   FulfillmentStateTransitionEvent,
@@ -22,10 +21,11 @@ import {
   TransactionalConnection,
   type VendureEvent,
 } from "@vendure/core";
-import { LessThanOrEqual } from "typeorm";
+import { IsNull, LessThanOrEqual, Not } from "typeorm";
 
-import { PygmyBooking } from "./booking.js";
+import { due, PygmyBooking } from "./booking.js";
 import { Bookkeeper } from "./bookkeeper.js";
+import { recall, remember } from "./memory.js";
 import { receiptOf } from "./receipt.js";
 import { LOG_CONTEXT } from "./store.js";
 
@@ -35,10 +35,7 @@ const RETRY_MIN_MS = 5000;
 const RETRY_MAX_MS = 60_000;
 
 @Injectable()
-export class Outbox implements OnModuleInit, OnModuleDestroy {
-  private isStopping = false;
-  private running: Promise<void> | undefined;
-
+export class Outbox implements OnModuleInit {
   constructor(
     private readonly db: TransactionalConnection,
     private readonly events: EventBus,
@@ -74,37 +71,66 @@ export class Outbox implements OnModuleInit, OnModuleDestroy {
         for (const order of found.orders) await this.mark(ctx, order);
       },
     });
-    this.events.ofType(BootstrappedEvent).subscribe(() => {
-      this.running ??= this.run();
-    });
   }
 
-  async onModuleDestroy(): Promise<void> {
-    this.isStopping = true;
-    await this.running;
+  /** A restore gives the cluster a new id. All orders are then compared, after new changes. */
+  async useCluster(id: string): Promise<void> {
+    const { manager } = this.db.rawConnection;
+    const known = await recall(manager, "cluster");
+    if (known === id) return;
+    if (known) {
+      Logger.warn("the store was restored, so its lost orders are booked again", LOG_CONTEXT);
+      await manager.update(PygmyBooking, { sale: Not(IsNull()) }, { ...due(), attempts: 1 });
+    }
+    await remember(manager, "cluster", id);
   }
 
-  private async mark(ctx: RequestContext, order: Order): Promise<void> {
-    if (!order.orderPlacedAt) return;
-    const due = { revision: () => "revision + 1", dueAt: new Date(), attempts: 0 };
-    await this.db.getRepository(ctx, PygmyBooking).update({ orderId: order.id }, due);
+  /** Returns when each order that is due now is booked, or has failed once more. */
+  async flush(): Promise<void> {
+    const table = this.db.rawConnection.getRepository(PygmyBooking);
+    const unbooked = { dueAt: Not(IsNull()) };
+    await table.update({ ...unbooked, error: Not(IsNull()) }, due());
+    for (const { id } of await table.find({ where: unbooked, select: { id: true } })) {
+      while (await table.existsBy({ id, ...unbooked, error: IsNull() })) {
+        if (!(await this.bookSome())) await setTimeout(POLL_MS);
+      }
+    }
   }
 
-  private async run(): Promise<void> {
-    while (!this.isStopping) {
+  async expectNoFailure(): Promise<void> {
+    const table = this.db.rawConnection.getRepository(PygmyBooking);
+    const failed = await table.findOneBy({ error: Not(IsNull()) });
+    if (!failed) return;
+    const advice = "mend that, and repeat the command";
+    throw new Error(`cannot book order ${failed.orderId}: ${failed.error}; ${advice}`);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
       try {
-        const due = await this.db.rawConnection.getRepository(PygmyBooking).find({
-          where: { dueAt: LessThanOrEqual(new Date()) },
-          order: { dueAt: "ASC" },
-          take: CONCURRENT_ORDERS,
-        });
-        await Promise.all(due.map((booking) => this.attempt(booking)));
-        if (due.length > 0) continue;
+        if (await this.bookSome()) continue;
       } catch (error) {
         Logger.error(`cannot use the table pygmy_booking: ${String(error)}`, LOG_CONTEXT);
       }
       await setTimeout(POLL_MS);
     }
+  }
+
+  private async mark(ctx: RequestContext, order: Order): Promise<void> {
+    if (!order.orderPlacedAt) return;
+    await this.db.getRepository(ctx, PygmyBooking).update({ orderId: order.id }, due());
+  }
+
+  /** Returns false if nothing is due. */
+  private async bookSome(): Promise<boolean> {
+    const bookings = await this.db.rawConnection.getRepository(PygmyBooking).find({
+      where: { dueAt: LessThanOrEqual(new Date()) },
+      // A restore loses the newest orders.
+      order: { attempts: "ASC", dueAt: "ASC", createdAt: "DESC" },
+      take: CONCURRENT_ORDERS,
+    });
+    await Promise.all(bookings.map((booking) => this.attempt(booking)));
+    return bookings.length > 0;
   }
 
   /** Schedules the retry first, so that a killed process leaves nothing to repair. */

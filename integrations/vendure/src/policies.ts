@@ -21,14 +21,14 @@ export class Policies {
     if (this.checked.currency === currency && performance.now() < this.checked.until) return;
     const stock = await this.store.client.request("GET", "/v1/policy/stock", {});
     if (!stock.commit_until_shipped) {
-      return "the store records no shipments; switch on its policy commit_until_shipped";
+      return "the store records no shipments; run `pygmy policy set commit_until_shipped=true`";
     }
     const money = await this.store.client.request("GET", "/v1/policy/money", {});
     const theirs = `${money.currency ?? "no currency"} with ${money.decimals ?? 2} decimals`;
     const decimals = this.config.entityOptions.moneyStrategy.precision ?? 2;
     const ours = `${currency} with ${decimals} decimals`;
     if (ours !== theirs) {
-      return `the order has ${ours}, and the store has ${theirs}; give both the same currency`;
+      return `the shop has ${ours}, and the store has ${theirs}; give both the same currency`;
     }
     this.checked = { currency, until: performance.now() + INTERVAL_MS };
   }

@@ -1,7 +1,9 @@
 // What an order had and cost when it was placed. Vendure overwrites both at a cancellation.
 
-import type { Order } from "@vendure/core";
+import type { Order, OrderLine } from "@vendure/core";
+import type { Order as Sale, OrderLine as SoldLine } from "pygmy-client";
 
+import type { Addition } from "./addition.js";
 import { linesOf, sum, type Units, unitsOf } from "./lines.js";
 
 /** So many characters fit into a value of Pygmy's metadata, in any script. */
@@ -15,6 +17,8 @@ export interface Receipt {
   tax_included: true;
   expected_total_cents: number;
   metadata: Record<string, string>;
+  /** What modifications have added since, the oldest first. */
+  additions?: Addition[];
 }
 
 export function receiptOf(order: Order): Receipt {
@@ -42,4 +46,19 @@ export function receiptOf(order: Order): Receipt {
     expected_total_cents: order.totalWithTax,
     metadata: ids ? { payment: [...ids].slice(0, METADATA_CHARACTERS_MAX).join("") } : {},
   };
+}
+
+/** A line of a sale, with its position. */
+export type Part = SoldLine & { line: number };
+
+/** Pygmy's lines for each of Vendure's: the placed units, and those of each booked addition. */
+export function partsOf(order: Order, receipt: Receipt, sale: Sale): [OrderLine, Part[]][] {
+  const placed = linesOf(order).filter((line) => line.orderPlacedQuantity > 0);
+  const owners: (string | undefined)[] = placed.map(({ id }) => String(id));
+  for (const { reference, lineIds } of receipt.additions ?? []) {
+    const booked = sale.additions?.find((one) => one.reference === reference);
+    booked?.lines.forEach((position, at) => (owners[position] = lineIds[at]));
+  }
+  const parts = sale.lines.map((sold, line) => ({ ...sold, line }));
+  return order.lines.map((one) => [one, parts.filter(({ line }) => owners[line] === `${one.id}`)]);
 }

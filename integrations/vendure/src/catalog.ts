@@ -1,0 +1,135 @@
+// Passes a clerk's new variants, SKUs and stock on to Pygmy. An error rolls the change back.
+
+import { randomUUID } from "node:crypto";
+
+import { Injectable, type OnModuleInit } from "@nestjs/common";
+import {
+  EventBus,
+  type ID,
+  IllegalOperationError,
+  ProductVariant,
+  ProductVariantEvent,
+  type RequestContext,
+  StockAdjustment,
+  StockMovementEvent,
+  TransactionalConnection,
+} from "@vendure/core";
+import { isRefused, type Item } from "pygmy-client";
+import { IsNull, Not, type UpdateEvent } from "typeorm";
+
+import { ADOPTED, PygmyBooking } from "./booking.js";
+import { sum } from "./lines.js";
+import { Mirror } from "./mirror.js";
+import { ensureItem } from "./shared/items.js";
+import { forwardStockEdit } from "./shared/stock-edits.js";
+import { log, Store } from "./store.js";
+import { readVariants } from "./variants.js";
+
+const FAILED = "The variant was not saved";
+
+function refuse(reason: string): never {
+  throw new IllegalOperationError(`${FAILED}, because ${reason}.`);
+}
+
+@Injectable()
+export class Catalog implements OnModuleInit {
+  /** Variants that need an item at the end of their update. Other updates never wait for Pygmy. */
+  private readonly unlinked = new Set<string>();
+
+  constructor(
+    private readonly db: TransactionalConnection,
+    private readonly events: EventBus,
+    private readonly store: Store,
+    private readonly mirror: Mirror,
+  ) {}
+
+  onModuleInit(): void {
+    const id = "pygmy-catalog";
+    this.events.registerBlockingEventHandler({
+      id,
+      event: ProductVariantEvent,
+      handler: async ({ ctx, entity, type }) => {
+        const isNew = type === "created";
+        const all = type === "deleted" ? [] : entity.map((one) => one.id);
+        const ids = all.filter((one) => this.unlinked.delete(String(one)) || isNew);
+        if (ids.length > 0) await this.link(ctx, ids, isNew);
+      },
+    });
+    this.events.registerBlockingEventHandler({
+      id,
+      event: StockMovementEvent,
+      handler: async ({ ctx, stockMovements }) => {
+        const edits = stockMovements.filter((one) => one instanceof StockAdjustment);
+        for (const edit of edits) if (edit.quantity) await this.count(ctx, edit.productVariant.id);
+      },
+    });
+    // No event of Vendure has the former SKU.
+    this.db.rawConnection.subscribers.push({
+      listenTo: () => ProductVariant,
+      beforeUpdate: (event: UpdateEvent<ProductVariant>) => this.checkSku(event),
+    });
+  }
+
+  private async itemOf(sku: string): Promise<Item | undefined> {
+    if (!sku.trim()) return undefined;
+    return (await this.store.forClerk(FAILED, () => this.store.client.getItemsBySku([sku])))[0];
+  }
+
+  /** A second item would double the stock, and other shops may still sell the first one. */
+  private async checkSku(event: UpdateEvent<ProductVariant>): Promise<void> {
+    const [old, sku] = [event.databaseEntity, event.entity?.sku as string | undefined];
+    if (!old || sku === undefined || sku === old.sku) return;
+    this.unlinked.add(String(old.id));
+    const item = await this.itemOf(old.sku);
+    if ((item?.stock || item?.committed) && !(await this.itemOf(sku))) {
+      refuse(`Pygmy has its units as ${old.sku}. Change the SKU there first, or create ${sku}`);
+    }
+  }
+
+  private async link(ctx: RequestContext, ids: ID[], isNew: boolean): Promise<void> {
+    const { manager } = this.db.getRepository(ctx, ProductVariant);
+    const variants = await readVariants(manager, ids);
+    for (const { sku } of variants) {
+      if (!sku.trim()) refuse("Pygmy keeps the stock by SKU. Enter a SKU");
+      if ((await manager.countBy(ProductVariant, { sku, deletedAt: IsNull() })) > 1) {
+        refuse(`another variant has the SKU ${sku}, and both would share one stock. Change it`);
+      }
+    }
+    for (const variant of variants) {
+      const { sku, onHand } = variant;
+      const create = () =>
+        ensureItem(this.store.client, variant).catch((error: unknown) => {
+          // A shop with a token of the scope `order` gets its items from the warehouse.
+          if (!(isRefused(error, "forbidden") && isNew && onHand === 0)) throw error;
+        });
+      let item = await this.itemOf(sku);
+      // Only the command can tell Pygmy which units of adopted orders have already left.
+      const adopted = { soldAt: ADOPTED, order: { lines: { productVariant: { sku } } } };
+      if (!item && (isNew || !(await manager.existsBy(PygmyBooking, adopted)))) {
+        item = (await this.store.forClerk(FAILED, create))?.item;
+      }
+      if (!item) this.store.warnOfUnknown(sku);
+      else await this.mirror.copy(ctx, [item]);
+      if (item && onHand > 0 && onHand !== item.stock) {
+        log.warn(`${sku} keeps its ${item.stock} units in Pygmy; if ${onHand} is right, count it`);
+      }
+    }
+  }
+
+  private async count(ctx: RequestContext, id: ID): Promise<void> {
+    const { manager } = this.db.getRepository(ctx, ProductVariant);
+    const query = { where: { id }, relations: { stockLevels: true } };
+    const variant = await manager.findOneOrFail(ProductVariant, query);
+    // A new variant gets its stock before its price, and must not overwrite another shop's stock.
+    if (variant.productVariantPrices.length === 0) return;
+    const { sku, stockLevels } = variant;
+    if (!(await this.itemOf(sku))) return void this.unlinked.add(String(id));
+    const order = { fulfillments: { lines: { orderLine: { productVariantId: id } } } };
+    if (await manager.existsBy(PygmyBooking, { dueAt: Not(IsNull()), order })) {
+      refuse(`a parcel of ${sku} is not booked in Pygmy yet. Try again in a moment`);
+    }
+    const reference = this.store.nameOf("count", { id: randomUUID() });
+    const edit = { sku, reference, set: sum(stockLevels.map((level) => level.stockOnHand)) };
+    await this.store.forClerk(FAILED, () => forwardStockEdit(this.store.client, edit));
+  }
+}

@@ -1,0 +1,47 @@
+// Writes Vendure's own counters of a variant, which the dashboard shows for each stock location.
+
+import { ProductVariant, StockLevel } from "@vendure/core";
+import type { Item } from "pygmy-client";
+import { type EntityManager, In, IsNull } from "typeorm";
+
+/** The most that Vendure's columns take. */
+const UNITS_MAX = 2 ** 31 - 1;
+
+/** The variants with the SKUs of these items, each with its counters and its item. */
+export async function variantsOf(
+  db: EntityManager,
+  items: Item[],
+): Promise<[ProductVariant, Item][]> {
+  const bySku = new Map(items.flatMap((item) => (item.sku ? [[item.sku, item]] : [])));
+  const variants = await db.find(ProductVariant, {
+    where: { sku: In([...bySku.keys()]), deletedAt: IsNull() },
+    relations: { stockLevels: true },
+    order: { stockLevels: { stockLocationId: "DESC" } },
+    loadEagerRelations: false,
+  });
+  return variants.flatMap((variant) => {
+    const item = bySku.get(variant.sku);
+    return item ? [[variant, item]] : [];
+  });
+}
+
+/** Pygmy has one stock, so the first location takes the difference. Returns whether any changed. */
+export async function writeCounters(
+  db: EntityManager,
+  { stockLevels }: ProductVariant,
+  onHand: number,
+  allocated: number,
+): Promise<boolean> {
+  let rest = Math.min(onHand, UNITS_MAX);
+  let isChanged = false;
+  for (const level of stockLevels) {
+    const takesRest = level === stockLevels.at(-1);
+    const stockOnHand = takesRest ? rest : Math.min(Math.max(level.stockOnHand, 0), rest);
+    const stockAllocated = takesRest ? Math.min(allocated, UNITS_MAX) : 0;
+    rest -= stockOnHand;
+    if (stockOnHand === level.stockOnHand && stockAllocated === level.stockAllocated) continue;
+    await db.update(StockLevel, { id: level.id }, { stockOnHand, stockAllocated });
+    isChanged = true;
+  }
+  return isChanged;
+}

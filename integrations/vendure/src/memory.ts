@@ -1,0 +1,22 @@
+// The plugin's few facts about the whole shop. Vendure's settings store needs no migration.
+
+import { SettingsStoreEntry } from "@vendure/core";
+import type { EntityManager } from "typeorm";
+
+/** The id of the cluster that has the orders, and the time of the first adoption. */
+export const FACTS = ["cluster", "adoptedAt"] as const;
+type Fact = (typeof FACTS)[number];
+
+const rowOf = (fact: Fact) => ({ key: `pygmy.${fact}`, scope: "" });
+
+export async function recall(db: EntityManager, fact: Fact): Promise<string | undefined> {
+  const row = await db.findOneBy(SettingsStoreEntry, rowOf(fact));
+  return (row?.value as { text?: string } | undefined)?.text;
+}
+
+export async function remember(db: EntityManager, fact: Fact, text?: string): Promise<void> {
+  await db.getRepository(SettingsStoreEntry.name).upsert(
+    { ...rowOf(fact), value: { text } },
+    ["key", "scope"],
+  );
+}
