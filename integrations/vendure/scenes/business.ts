@@ -1,4 +1,4 @@
-// The business of the scenes: two shops, a till, and the warehouse that reports to Pygmy.
+// The business of the scenes: three shops, a till, and the warehouse that reports to Pygmy.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -24,8 +24,13 @@ export async function all<Row>(rows: AsyncIterable<Row>): Promise<Row[]> {
 export class Business {
   /** Refunds a late payment whose units are gone, which is the default. */
   readonly north = new Shop("north");
-  readonly south = new Shop("south", "backorder");
+  readonly south = new Shop("south", { whenSoldOut: "backorder" });
   readonly shops = [this.north, this.south];
+  /** Sells before it connects, so its scenes compare its stock in place of the audit. */
+  readonly east = new Shop("east", { poolSize: 10, hasSearch: true });
+  /** An open order of `east` from that time. */
+  adopted: Purchase | undefined;
+  providersPort = 0;
   readonly store: Client;
   readonly token = readFileSync(`${process.env.SCENES_DIR}/admin.token`, "utf8").trim();
   readonly fetch = trusting(ca);
@@ -41,8 +46,8 @@ export class Business {
   async open(): Promise<void> {
     await this.store.request("PUT", "/v1/policy/stock", { body: { commit_until_shipped: true } });
     await this.store.request("PUT", "/v1/policy/money", { body: { currency: "USD" } });
-    const providersPort = await serveProviders([stripe, mollie]);
-    await Promise.all(this.shops.map((shop) => shop.open(this.url, providersPort)));
+    this.providersPort = await serveProviders([stripe, mollie]);
+    await Promise.all(this.shops.map((shop) => shop.open(this.url, this.providersPort)));
   }
 
   /** Puts an item on sale in both shops. Without the plugin, each gets half of the units. */

@@ -106,14 +106,14 @@ export async function outage(business: Business, provider: Provider): Promise<vo
   await store.request("POST", "/v1/cluster/maintenance", { body: { on: true } });
   const requests = new Set<string>();
   south.wire.before = (request) => {
-    requests.add(request.replace(/\?.*/, ""));
+    if (!/items\?ids=|clusterz/.test(request)) requests.add(request.replace(/\?.*/, ""));
     return false;
   };
   await Promise.all(intents.map((intent) => intent.pay()));
   for (const purchase of purchases) assert.equal((await purchase.order()).state, "PaymentSettled");
   await assert.rejects(provider.begin(later), UNAVAILABLE);
-  requests.delete("GET /v1/orders");
-  assert.deepEqual([...requests], [], "only the outbox may wait for Pygmy");
+  for (const path of ["orders", "changes"]) requests.delete(`GET /v1/${path}`);
+  assert.deepEqual([...requests], [], "only the outbox and the feed may wait for Pygmy");
 
   south.wire.mend();
   await store.request("POST", "/v1/cluster/maintenance", { body: { on: false } });

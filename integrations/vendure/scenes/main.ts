@@ -2,14 +2,18 @@
 
 import assert from "node:assert/strict";
 
+import * as adoption from "./adoption.js";
 import { audit } from "./audit.js";
 import { all, Business } from "./business.js";
+import * as catalog from "./catalog.js";
 import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
+import * as growth from "./growth.js";
 import * as intents from "./intents.js";
 import { mollie } from "./mollie.js";
 import * as office from "./office.js";
 import type { Provider } from "./provider.js";
+import * as recovery from "./recovery.js";
 import { stripe } from "./stripe.js";
 
 type Scenes = Record<string, (business: Business) => Promise<void>>;
@@ -34,6 +38,13 @@ function scenesWith(provider: Provider): Scenes {
 
 const SCENES: Scenes = {
   "a store with the wrong policies": faults.wrongPolicies,
+  "a SKU corrected during a payment": catalog.correctedSku,
+  "east: a shop that already sells connects": adoption.adoption,
+  "east: new variants and stock edits": catalog.newVariants,
+  "east: the search index and the dashboard follow": catalog.searchIndex,
+  "east: twelve checkouts while Pygmy hangs": recovery.hangingStore,
+  "east: a start during an outage, and a restore": recovery.restoredStore,
+  "east: the plugin is removed": adoption.removal,
   "a rush of 200 customers for 20 units, with the leader killed": faults.rush,
   "an abandoned cart": checkout.abandonedCart,
   "a late payment, with the unit free": checkout.latePaymentWithUnitFree,
@@ -47,6 +58,9 @@ const SCENES: Scenes = {
   "a parcel that is reported late": office.lateParcel,
   "goods that are not counted": office.uncountedGoods,
   "a modified order": office.modifiedOrder,
+  "a swapped size": growth.swappedSize,
+  "an order that grows": growth.grownOrder,
+  "a missing token, and one without the scope stock": adoption.wrongToken,
   "an erased customer": office.erasedCustomer,
   "a shop killed between payment and confirmation": faults.killedShop,
   "Pygmy out of reach": faults.outOfReach,

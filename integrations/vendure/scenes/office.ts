@@ -134,12 +134,6 @@ export async function uncountedGoods(business: Business): Promise<void> {
 export async function modifiedOrder(business: Business): Promise<void> {
   await business.offer("bowl", 5);
   const purchase = await Purchase.paid(business.north, { bowl: 2 });
-  const fee = { description: "Wrapping", price: 100, priceIncludesTax: true };
-  await assert.rejects(purchase.modify({ surcharges: [fee] }), /Place a second order/);
-  const adjustOrderLines = await purchase.lines({ bowl: 3 });
-  const freeUnit = { adjustOrderLines, surcharges: [{ ...fee, price: -1500 }] };
-  await assert.rejects(purchase.modify(freeUnit), /Place a second order/);
-
   await purchase.modify({ updateShippingAddress: { city: "Boston" } });
   await purchase.modify({ adjustOrderLines: await purchase.lines({ bowl: 1 }) });
   await audit(business);

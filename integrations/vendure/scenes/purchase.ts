@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 
+import { transfer } from "./bank.js";
 import { ERROR, Session } from "./session.js";
 import type { Shop, ShopOrder } from "./shop.js";
 
@@ -15,6 +16,8 @@ const PARCEL_ERROR = `${ERROR} ... on FulfillmentStateTransitionError { transiti
 export class Purchase {
   readonly customer: Session;
   code = "";
+  /** Whether the customer pays what a modification adds to the total. */
+  paysMore = true;
 
   private constructor(readonly shop: Shop) {
     this.customer = new Session(() => `${shop.url}/shop-api`);
@@ -86,7 +89,7 @@ export class Purchase {
   async lines(units: Units): Promise<{ orderLineId: string; quantity: number }[]> {
     return (await this.order()).lines.flatMap(({ id, productVariant }) => {
       const quantity = units[productVariant.sku];
-      return quantity ? [{ orderLineId: id, quantity }] : [];
+      return quantity !== undefined ? [{ orderLineId: id, quantity }] : [];
     });
   }
 
@@ -127,6 +130,14 @@ export class Purchase {
     await this.shop.clerk.mutate("refundOrder", "RefundOrderInput", input);
   }
 
+  /** Gives lines these new quantities, and adds other units. */
+  async swap(quantities: Units, added: Units, changes: object = {}): Promise<void> {
+    const addItems = Object.entries(added).map(([sku, quantity]) => {
+      return { productVariantId: this.shop.variants.get(sku), quantity };
+    });
+    await this.modify({ adjustOrderLines: await this.lines(quantities), addItems, ...changes });
+  }
+
   async modify(changes: object): Promise<void> {
     const { clerk } = this.shop;
     const { id, state, payments } = await this.order();
@@ -139,6 +150,22 @@ export class Purchase {
       refund: { paymentId: payments[0]?.id },
       ...changes,
     };
-    await clerk.mutate("modifyOrder", "ModifyOrderInput", input).finally(() => move(state));
+    type Modified = { modifications: { isSettled: boolean; priceChange: number }[] };
+    const fields = `${ERROR} ... on Order { modifications { isSettled priceChange } }`;
+    const { modifications } = await clerk
+      .mutate<Modified>("modifyOrder", "ModifyOrderInput", input, fields)
+      .catch(async (error: unknown) => {
+        await move(state);
+        throw error;
+      });
+    const cents = modifications.find(({ isSettled }) => !isSettled)?.priceChange;
+    if (cents) {
+      await move("ArrangingAdditionalPayment");
+      if (!this.paysMore) return;
+      const payment = { orderId: id, method: "transfer", metadata: {} };
+      await clerk.mutate("addManualPaymentToOrder", "ManualPaymentInput", payment);
+      transfer({ reference: this.reference, cents });
+    }
+    if ((await this.order()).state !== state) await move(state);
   }
 }

@@ -1,0 +1,66 @@
+// Scenes in which a clerk changes variants and their stock.
+
+import assert from "node:assert/strict";
+
+import { adoption, expectStock } from "./adoption.js";
+import type { Business } from "./business.js";
+import { Purchase } from "./purchase.js";
+import { eventually } from "./script.js";
+
+export async function newVariants(business: Business): Promise<void> {
+  const { east, south } = business;
+  await adoption(business);
+  await east.offer("oil", 5);
+  await expectStock(business, { oil: [5, 0] });
+  await assert.rejects(east.offer("oil", 1), /another variant has the SKU oil/);
+  await assert.rejects(east.offer("", 1), /Enter a SKU/);
+  await east.update("oil", { stockLevels: [{ stockLocationId: 1, stockOnHand: 50 }] });
+  await business.north.offer("oil", 9);
+  assert.deepEqual(await business.north.counters("oil"), [50, 0]);
+  await east.offer("gift", 0, { trackInventory: "FALSE" });
+
+  // A count would lack the unit of a parcel, which the outbox would then take again.
+  const purchase = await Purchase.paid(east, { gift: 1, oil: 1 });
+  east.wire.before = (request) => !request.includes("/ship");
+  await purchase.ship({ oil: 1 });
+  await assert.rejects(east.update("oil", { stockOnHand: 40 }), /not booked in Pygmy yet/);
+  east.wire.mend();
+
+  // This shop's token has only the scope `order`.
+  await south.offer("oil", 0);
+  await assert.rejects(south.update("oil", { stockOnHand: 3 }), /lacks the scope stock/);
+  await assert.rejects(south.offer("soap", 3), /was not saved.*stock/);
+  await south.offer("soap", 0);
+  await eventually(() => assert.match(south.log(), /cannot sell the SKU "soap"/));
+  await expectStock(business, { oil: [49, 0] });
+}
+
+/** One payment arrives between the two corrections, and one after them. */
+export async function correctedSku(business: Business): Promise<void> {
+  const { north, store } = business;
+  await north.offer("slik", 2);
+  const first = await eventually(() => Purchase.held(north, { slik: 1 }));
+  const second = await Purchase.held(north, { slik: 1 });
+  await assert.rejects(north.update("slik", { sku: "silk" }), /Change the SKU there first/);
+  await store.patchItemBySku("slik", { sku: "silk" });
+  await first.pay("transfer");
+  await north.update("slik", { sku: "silk" });
+  await second.pay("transfer");
+  await eventually(async () => assert.deepEqual(await north.unbooked(), []));
+  for (const one of [first, second]) assert.equal((await business.holdOf(one)).status, "confirmed");
+}
+
+export async function searchIndex(business: Business): Promise<void> {
+  const { east, store } = business;
+  await adoption(business);
+  await east.offer("honey", 0);
+  const { id } = await business.item("honey");
+  for (const set of [0, 4, 0]) {
+    await store.changeStock(id, { set, reason: "count" });
+    await eventually(async () => {
+      const query = '{ search(input: { term: "honey" }) { items { inStock } } }';
+      assert.deepEqual(await east.clerk.call(query), { items: [{ inStock: set > 0 }] });
+      assert.deepEqual(await east.counters("honey"), [set, 0]);
+    });
+  }
+}
