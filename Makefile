@@ -26,7 +26,7 @@ IMAGE ?= localhost/pygmy
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
-	medusa-lint-check medusa-check
+	medusa-lint-check medusa-check shops-check
 
 help:
 	@echo "Run a cluster:"
@@ -75,9 +75,10 @@ help:
 	@echo "make client-libraries-check             lint them, and test them and the Rust client with faults"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
 	@echo "make vendure-lint-check                 check the plugin for Vendure with tsc and ESLint"
-	@echo "make vendure-check [ARGS=till]          run two Vendure shops on one stock, with faults"
+	@echo "make vendure-check [ARGS=till]          run three Vendure shops on one stock, with faults"
 	@echo "make medusa-lint-check                  check the plugin for Medusa with tsc and ESLint"
 	@echo "make medusa-check [ARGS=kit]            run a Medusa shop and a till on one stock, with faults"
+	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo
@@ -199,6 +200,9 @@ medusa-lint-check:
 
 medusa-check:
 	scripts/check/medusa-check.sh $(ARGS)
+
+shops-check:
+	scripts/check/shops-check.sh
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)

@@ -66,6 +66,10 @@ obey() {
             "${MEDUSA_CLI[@]}" start --host 127.0.0.1 --port "$2" </dev/null &>>"$DIR/west.log" &
             PIDS[west]=$!
             ;;
+        start-shop)
+            env --chdir "$DIR" SHOP="$2" node "$VENDURE_SCENES/server.js" &>>"$DIR/$2.log" &
+            PIDS[$2]=$!
+            ;;
         kill-shop) kill_process "$2" ;;
         check-processes) all_alive ;;
         *) die "unknown request of the scenes: $1" ;;
