@@ -78,7 +78,9 @@ left = []
 for order in orders:
     try:
         release_hold(order)
-        if is_plain(order):
+        if order.get("stock_only"):
+            left.append(f"order {order['id']}: a channel order; its system must report it again")
+        elif is_plain(order):
             print(f"order {order['id']} is now order {book_again(order)}", flush=True)
         else:
             left.append(f"order {order['id']}: cancelled, refunded, partly shipped or imported")

@@ -102,6 +102,7 @@ async fn other_routes_change_no_units() {
     }
     let order = ok(&store, patch("/v1/orders/1", &json!({ "label": "seen" }))).await;
     assert_eq!(table(&order["lines"], "sku quantity shipped to_ship"), ["M 2 1 1"]);
+    assert!(ids(&store, "/v1/orders?fulfillment=ready").await.is_empty());
 }
 
 #[tokio::test]
@@ -112,7 +113,9 @@ async fn line_follows_renamed_new_and_deleted_item() {
     assert_eq!(table(&store.get("/v1/orders/1").await.json()["lines"], "item sku"), ["0 XL"]);
     let item = json!({ "title": "XL", "topic": "A", "sku": "XL", "price_cents": 5, "stock": 4 });
     ok(&store, put("/v1/items/99", &item)).await;
-    ok(&store, send(2, "XL", [3, 1, 0])).await;
+    ok(&store, hold(&some("XL", 3))).await;
+    assert_eq!(units(&store, 99).await, [4, 0, 2, 2]);
+    ok(&store, send(1, "XL", [3, 1, 0])).await;
     assert_eq!(units(&store, 99).await, [4, 2, 0, 2]);
     ok(&store, patch("/v1/items/99", &json!({ "sku": "XXL" }))).await;
     ok(&store, send(3, "XL", [3, 2, 0])).await;
@@ -163,5 +166,16 @@ async fn foreign_reference_is_refused() {
     ok(&store, post("/v1/orders", &of(1, json!({ "reference": "web" })))).await;
     let refused = store.send(put("/v1/channel-orders/web", &state(1, "M", [1, 0, 0]))).await;
     assert_eq!(refused.json()["code"], "reference_taken");
+    assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
+}
+
+#[tokio::test]
+async fn sku_renamed_during_payment_is_booked() {
+    let store = clothes().await;
+    for request in
+        [hold(&some("M", 2)), patch("/v1/items/1", &json!({ "sku": "N" })), report(1, [2, 0, 0])]
+    {
+        ok(&store, request).await;
+    }
     assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
 }

@@ -188,3 +188,40 @@ async fn cancellation_frees_item_newer_than_its_order() {
         ["1 cancelled", "-1 sold", "1 received"]
     );
 }
+
+#[tokio::test]
+async fn swap_keeps_goodwill_and_ignores_markdown() {
+    for (earlier, cents) in [
+        (post("/v1/orders/1/refund", &json!({ "refund_cents": 500 })), 1990),
+        (patch("/v1/items/1", &json!({ "price_cents": 1000 })), 2490),
+    ] {
+        let store = clothes().await;
+        ok(&store, buy(1, 1)).await;
+        ok(&store, earlier).await;
+        assert_eq!(ok(&store, swap("L")).await["additions"][0]["total_cents"], cents);
+    }
+}
+
+#[tokio::test]
+async fn taxed_shipping_raises_no_rate() {
+    let store = clothes().await;
+    ok(&store, post("/v1/orders", &of(1, json!({ "shipping_cents": 510, "tax_cents": 570 }))))
+        .await;
+    let order = ok(&store, edit(&json!({ "add": some("COAT", 1) }))).await;
+    assert_eq!(order["additions"][0]["tax_cents"], 1881);
+}
+
+#[tokio::test]
+async fn import_recognizes_exported_grown_order() {
+    let store = clothes().await;
+    ok(&store, buy(1, 1)).await;
+    let order = ok(&store, edit(&json!({ "add": some("M", 1) }))).await;
+    ok(&store, swap("L")).await;
+    let exported = json!({
+        "number": "1", "placed_at": order["placed_at"], "exported_index": order["index"],
+        "lines": [{ "item": 1, "quantity": 2, "unit_price_cents": 2490 }],
+        "expected_total_cents": 4980,
+    });
+    let report = ok(&store, post("/v1/orders/import", &json!({ "orders": [exported] }))).await;
+    assert_eq!(report["existing"], 1, "{report}");
+}

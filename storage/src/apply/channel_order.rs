@@ -79,13 +79,17 @@ fn report(
 ) -> Result<Outcome, Rejection> {
     let fingerprint = codec::hash64(0, &codec::encode(lines));
     if let Some(order) = order.as_ref().filter(|_| revision <= last.revision) {
-        return match revision < last.revision || fingerprint == last.fingerprint {
-            true => Ok(Outcome::Amended(order.id)),
-            false => Err(Rejection::RevisionConflict { revision }),
-        };
+        let is_repeated = revision == last.revision;
+        if is_repeated && fingerprint != last.fingerprint {
+            return Err(Rejection::RevisionConflict { revision });
+        }
+        if !(is_repeated && last.unknown_skus().any(|sku| state.item_with_sku(sku).is_some())) {
+            return Ok(Outcome::Amended(order.id));
+        }
     }
     facts::check_time(state, request.happened_ms, FACT_AGE_DAYS)?;
-    let Difference { report, moves } = Difference::of(state, last, lines, is_baseline)?;
+    let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
+    let Difference { report, moves } = Difference::of(state, (last, held), lines, is_baseline)?;
     let amendment = order.as_ref().and_then(|order| state.amendment(order.id));
     if amendment.is_none_or(|row| row.open.is_empty()) && moves.iter().any(|one| one.opens()) {
         check_open_orders(state)?;

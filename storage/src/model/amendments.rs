@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Addition, Credit, Currency, Fulfillment, Growth, ItemId, LineProgress, LogIndex, LogTimeMs,
-    Metadata, Money, OpenLine, Order, OrderId, PersonalFields, Shipment, Source, customer_key,
-    label_key, reference_key,
+    Metadata, Money, OpenLine, Order, OrderId, PersonalFields, Report, Shipment, Source,
+    customer_key, item_key, label_key, reference_key,
 };
 use crate::disk::Since;
 
@@ -246,6 +246,37 @@ impl Amendment {
     /// The sum of all refunds, in cents.
     pub fn refunded_cents(&self) -> u64 {
         self.returns.iter().map(|one| one.refund_cents).fold(0, u64::saturating_add)
+    }
+}
+
+#[doc(hidden)]
+impl Amendment {
+    pub fn additions(&self) -> &[Addition] {
+        match self.growth.as_deref() {
+            Some(Growth::Added(additions)) => additions,
+            _ => &[],
+        }
+    }
+
+    pub fn report(&self) -> Option<&Report> {
+        match self.growth.as_deref()? {
+            Growth::Reported(report) => Some(report),
+            Growth::Added(_) => None,
+        }
+    }
+
+    pub(crate) fn additions_mut(&mut self) -> Option<&mut Vec<Addition>> {
+        match Arc::make_mut(self.growth.as_mut()?) {
+            Growth::Added(additions) => Some(additions),
+            Growth::Reported(_) => None,
+        }
+    }
+
+    /// The keys by which listings find the items of its later lines.
+    pub(crate) fn item_keys(&self) -> impl Iterator<Item = u64> {
+        let reported = self.report().into_iter().flat_map(|report| &report.lines);
+        let added = self.additions().iter().flat_map(|one| &one.lines);
+        added.chain(reported.map(|line| &line.sold)).map(|line| item_key(line.item))
     }
 }
 

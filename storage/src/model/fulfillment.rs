@@ -17,6 +17,11 @@ pub const RETURNS_MAX: usize = 100;
 /// cold page below the limit of a record, and never changes either.
 pub(crate) const LISTED_LINES_MAX: usize = 10_000;
 
+/// The most additions to one order, and the most lines after them. Part of the effect of commands,
+/// so they never change.
+pub(crate) const ADDITIONS_MAX: usize = 100;
+pub(crate) const GROWN_LINES_MAX: usize = 1000;
+
 /// The unshipped units of an order line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -6,14 +6,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Charged, ChargedLine, LineCharge, LogIndex, LogTimeMs, Money, Order, OrderCharge,
-    OrderLine, Report, Source, item_key,
+    Charged, ChargedLine, LineCharge, LogIndex, LogTimeMs, Money, Order, OrderCharge, OrderLine,
+    Report, Source,
 };
-
-/// The most additions to one order, and the most lines after them. Part of the effect of commands,
-/// so they never change.
-pub(crate) const ADDITIONS_MAX: usize = 100;
-pub(crate) const GROWN_LINES_MAX: usize = 1000;
 
 /// Where the later lines of an order come from.
 #[doc(hidden)]
@@ -106,36 +101,5 @@ impl Growth {
             }
         }
         Arc::new(order)
-    }
-}
-
-#[doc(hidden)]
-impl Amendment {
-    pub fn additions(&self) -> &[Addition] {
-        match self.growth.as_deref() {
-            Some(Growth::Added(additions)) => additions,
-            _ => &[],
-        }
-    }
-
-    pub fn report(&self) -> Option<&Report> {
-        match self.growth.as_deref()? {
-            Growth::Reported(report) => Some(report),
-            Growth::Added(_) => None,
-        }
-    }
-
-    pub(crate) fn additions_mut(&mut self) -> Option<&mut Vec<Addition>> {
-        match Arc::make_mut(self.growth.as_mut()?) {
-            Growth::Added(additions) => Some(additions),
-            Growth::Reported(_) => None,
-        }
-    }
-
-    /// The keys by which listings find the items of its later lines.
-    pub(crate) fn item_keys(&self) -> impl Iterator<Item = u64> {
-        let reported = self.report().into_iter().flat_map(|report| &report.lines);
-        let added = self.additions().iter().flat_map(|one| &one.lines);
-        added.chain(reported.map(|line| &line.sold)).map(|line| item_key(line.item))
     }
 }

@@ -180,7 +180,11 @@ impl View {
             is_in_period(summary) && may_match(first, last, sold_with)
         };
         let open_row = |rows: Range<u64>| {
-            let is_wanted = |row: &&Arc<Amendment>| row.fulfillment() == listing.fulfillment;
+            let is_wanted = |row: &&Arc<Amendment>| {
+                row.fulfillment() == listing.fulfillment
+// Packers read the ready orders, and another system packs a channel order.
+&& (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
+            };
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
             let mut open = state.orders.amendments().range(ids).filter(is_wanted);
             let found = if listing.newest_first { open.next_back() } else { open.next() };

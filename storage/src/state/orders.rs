@@ -13,7 +13,8 @@ use crate::{
         PersonalFields, RefundRow, StateHash, UsedFields,
     },
     packed::{
-        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog, cold_amendments::PageSummaries,
+        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog,
+        cold_amendments::{PageSummaries, cold_page_of},
     },
 };
 
@@ -130,6 +131,19 @@ impl State {
             OrderLocation::InMemory(order) => Ok(Some(order)),
             packed @ OrderLocation::InHistory { .. } => packed.load(History::required(history)?),
         }
+    }
+
+    /// The amendment of an order. A cold one may be newer than this state, unless that is the last.
+    pub(crate) fn read_amendment(
+        &self,
+        id: OrderId,
+        history: Option<&History>,
+    ) -> Result<Option<Arc<Amendment>>> {
+        if self.has_in_memory(id) {
+            return Ok(self.amendment(id).cloned());
+        }
+        let page = History::required(history)?.cold_page(cold_page_of(id))?;
+        Ok(page.into_iter().find(|row| row.order == id))
     }
 
     /// An order with its later changes, if it exists and needs no disk.

@@ -218,7 +218,7 @@ pub(in crate::cli) struct Stock {
     )]
     pub(in crate::cli) delta: Option<i64>,
     /// Counted units on hand. Include sold, unshipped ones only if the policy has
-    /// `commit_until_shipped`: otherwise they are sold again
+    /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
     /// Reason of the change; with --set the default is count

@@ -357,7 +357,8 @@ booked once for the reference, so you can repeat an interrupted command.")]
   pygmy count shelf.csv --happened-at '2026-12-18 09:30' --reference december
 The file is read as by `pygmy receive`; items that it does not name keep their stock. Sales and
 deliveries since the counting are kept only with --happened-at. Count sold, unshipped units only if
-the policy has `commit_until_shipped`. The same file changes nothing a second time. Without
+the policy has `commit_until_shipped`, or if they are in channel orders.
+The same file changes nothing a second time. Without
 --reference and --happened-at, a file that was saved again is a new count, and so is a pipe.")]
     Count(Count),
     /// Create an item; the store assigns its number

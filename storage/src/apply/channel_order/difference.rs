@@ -14,18 +14,19 @@ use crate::{
 /// The most units of an item. Sums and differences of such numbers cannot overflow.
 const UNITS_MAX: u64 = 1 << 48;
 
-/// Finds the item of a SKU. A booked line keeps its item, even if that has another SKU now.
+/// Finds the item of a SKU. A booked or held line keeps its item, even if that is renamed.
 pub(super) struct Items<'a> {
     state: &'a State,
     booked: BTreeMap<&'a str, &'a Arc<Item>>,
 }
 
 impl<'a> Items<'a> {
-    pub(super) fn of(state: &'a State, lines: &'a [ReportedLine]) -> Self {
+    pub(super) fn of(state: &'a State, lines: &'a [ReportedLine], held: &'a [OrderLine]) -> Self {
+        let held = held.iter().filter_map(|line| line.sku().zip(state.item(line.item)));
         let booked = lines
             .iter()
             .filter_map(|line| line.sold.sku().zip(state.item_since(line.sold.item, line.index)));
-        Self { state, booked: booked.collect() }
+        Self { state, booked: held.chain(booked).collect() }
     }
 
     pub(super) fn find(&self, sku: &str) -> Option<&'a Arc<Item>> {
@@ -94,14 +95,14 @@ pub(super) struct Difference {
 impl Difference {
     pub(super) fn of(
         state: &State,
-        last: Report,
+        (last, held): (Report, &[OrderLine]),
         reported: &BTreeMap<&str, ReportedUnits>,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
         if reported.values().any(|units| !units.is_consistent() || units.quantity > UNITS_MAX) {
             return Err(Rejection::Overflow);
         }
-        let (mut report, wanted) = resolve(state, last, reported, is_baseline);
+        let (mut report, wanted) = resolve(state, (last, held), reported, is_baseline);
         let (now_ms, mut moves) = (state.source().time(state.log_time_ms()), Vec::new());
         for ((at, line), units) in (0..).zip(&mut report.lines).zip(wanted) {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
@@ -121,7 +122,7 @@ impl Difference {
 /// A report with a line for each item, still with its old numbers, and the new numbers of each.
 fn resolve(
     state: &State,
-    mut last: Report,
+    (mut last, held): (Report, &[OrderLine]),
     reported: &BTreeMap<&str, ReportedUnits>,
     is_baseline: bool,
 ) -> (Report, Vec<ReportedUnits>) {
@@ -130,7 +131,7 @@ fn resolve(
     let mut wanted = vec![ReportedUnits::default(); report.lines.len()];
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
-    let items = Items::of(state, &last.lines);
+    let items = Items::of(state, &last.lines, held);
     for (&sku, &units) in reported {
         let earlier = match is_baseline {
             true => UnknownUnits { units, baseline: units },

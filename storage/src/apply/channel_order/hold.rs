@@ -51,12 +51,14 @@ fn lacking(
     Known { report, .. }: &Known,
     wanted: &[(String, u64)],
 ) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
-    let items = Items::of(state, &report.lines);
+    let items = Items::of(state, &report.lines, &[]);
     let booked =
         report.lines.iter().filter(|one| state.item_since(one.sold.item, one.index).is_some());
     let mut sold: BTreeMap<_, _> = booked.map(|one| (one.sold.item, one.units.quantity)).collect();
     // An order can grow although one of its items is unknown, or was deleted.
-    let unknown = report.unknown.iter().map(|(sku, one)| (&**sku, one.units.quantity));
+    let unknown = report.unknown.iter().map(|(sku, one)| {
+        (&**sku, if items.find(sku).is_some() { one.units.shipped } else { one.units.quantity })
+    });
     let named = report.lines.iter().filter_map(|one| Some((one.sold.sku()?, one.units.quantity)));
     let mut reported: BTreeMap<_, _> = named.chain(unknown).collect();
     let mut lines = Vec::new();

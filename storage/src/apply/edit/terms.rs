@@ -17,12 +17,12 @@ use crate::{
 };
 
 pub(super) struct Terms {
-    /// What the customer has paid for the removed units, without a tax that was added.
-    paid_cents: u64,
+    /// What the customer has paid for the removed units, without a tax that was added, and its tax.
+    paid: Money,
     /// Their number, and their present price in the catalog.
     units: u64,
     worth_cents: u64,
-    /// A price of that kind, and the tax for it.
+    /// A price of that kind with its tax, which gives the rate for the rest.
     rate: Money,
     tax_included: bool,
 }
@@ -45,28 +45,44 @@ impl Terms {
             worth_cents = worth_cents.saturating_add(removed.saturating_mul(price_cents));
         }
         let tax_included = order.charged.as_ref().is_some_and(|own| own.order.tax_included);
+        let mut paid = sale.share_between(&before, &after);
+        // An earlier goodwill lowers the refund for these units, and must not be charged again.
+        if amendment.returns.iter().all(|one| one.subject.refunded.is_empty()) {
+            paid = paid.at_most(sale.left(amendment, false));
+        }
+        let first = sale.parts.first().unwrap_or(sale).order.as_deref().unwrap_or(order);
         let all = Vec::from_iter(order.lines.iter().map(|line| line.quantity));
-        let [paid, goods] =
-            [(&before, &after), (&vec![0; all.len()], &all)].map(|(before, after)| {
-                let money = sale.share_between(before, after);
-                money.minus(Money {
-                    cents: if tax_included { 0 } else { money.tax_cents },
-                    tax_cents: 0,
-                })
-            });
-        let rate = if paid.cents > 0 { paid } else { goods };
-        Ok(Self { paid_cents: paid.cents, units, worth_cents, rate, tax_included })
+        let rate = match first.charged.as_ref().is_some_and(|own| own.has_line_tax()) {
+            true if paid.cents > 0 => paid,
+            true => sale.share_between(&vec![0; all.len()], &all),
+            // The share of the goods would have the tax on the shipping, too.
+            false => first.paid(),
+        };
+        let [paid, rate] = [paid, rate].map(|money| {
+            money.minus(Money {
+                cents: if tax_included { 0 } else { money.tax_cents },
+                tax_cents: 0,
+            })
+        });
+        Ok(Self { paid, units, worth_cents, rate, tax_included })
+    }
+
+    fn tax_on(&self, cents: u64) -> u64 {
+        let rest = cents.saturating_sub(self.paid.cents);
+        self.paid.tax_in(cents - rest).saturating_add(self.rate.tax_in(rest))
     }
 
     /// The price of some units that are worth an amount in the catalog.
     fn price(&self, units: u128, cents: u64) -> u64 {
         // The shop keeps its prices elsewhere.
         if (self.worth_cents, cents) == (0, 0) {
-            return proportion(self.paid_cents, units, self.units.into());
+            return proportion(self.paid.cents, units, self.units.into());
         }
         let rest = cents.saturating_sub(self.worth_cents);
-        proportion(self.paid_cents, (cents - rest).into(), self.worth_cents.into())
+        proportion(self.paid.cents, (cents - rest).into(), self.worth_cents.into())
             .saturating_add(rest)
+            // The removed item may have been marked down since.
+            .min(cents.max(self.paid.cents))
     }
 
     /// Completes the amounts of a request. Sums are rounded, so that the lines add up to them.
@@ -81,9 +97,7 @@ impl Terms {
         let (mut lines, mut totals, mut units, mut cents) = (Vec::new(), Vec::new(), 0, 0);
         for (at, line) in plan.lines.iter().enumerate() {
             let mut own = given.get(at).copied().unwrap_or_default();
-            if (LineCharge { tax_cents: None, ..own }) == LineCharge::default()
-                && order.discount_cents == 0
-            {
+            if (LineCharge { tax_cents: None, ..own }) == LineCharge::default() {
                 let before = self.price(units, cents);
                 units += u128::from(line.quantity);
                 cents += line.quantity * line.unit_price_cents;
@@ -94,10 +108,10 @@ impl Terms {
             totals.push(u128::from(charged.total_cents(line.quantity).unwrap_or(0)));
             lines.push(charged);
         }
-        if !request.has_tax && self.rate.tax_cents > 0 {
+        if !request.has_tax && self.paid.tax_cents.max(self.rate.tax_cents) > 0 {
             let (all, mut before): (u128, _) = (totals.iter().sum(), 0);
             let taxed = all.saturating_sub(order.discount_cents.into());
-            order.tax_cents = proportion(self.rate.tax_cents, taxed, self.rate.cents.into());
+            order.tax_cents = self.tax_on(taxed.try_into().map_err(|_| Rejection::Overflow)?);
             for (line, total) in lines.iter_mut().zip(totals) {
                 let [from, to] =
                     [before, before + total].map(|sum| proportion(order.tax_cents, sum, all));

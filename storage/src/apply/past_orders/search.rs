@@ -10,7 +10,8 @@ use crate::{
     Result,
     disk::{Level, level::OVERLAPPING_IMPORTS},
     model::{
-        BookedRow, Imported, Known, LogTimeMs, Order, PastOrder, Searched, StoredOrder, same_dates,
+        Amendment, BookedRow, Imported, Known, LogTimeMs, Order, PastOrder, Searched, StoredOrder,
+        same_dates,
     },
     packed::{CHUNK_ROWS, History},
     state::State,
@@ -71,12 +72,17 @@ pub(crate) fn find(
         let own = state.read_order(id, history)?;
         // A store that was restored gives numbers and indexes a second time.
         let PastOrder { placed_ms, expected_total_cents, is_draft, .. } = orders[position];
+        let may_have_grown = own
+            .as_ref()
+            .is_some_and(|own| own.index == index && expected_total_cents > Some(own.paid_cents()));
+        let added = if may_have_grown { state.read_amendment(id, history)? } else { None };
         let own = own.filter(|own| {
             if is_draft {
                 return own.index == index && same_dates(placed_ms).contains(&own.date_ms());
             }
             (own.index, own.date_ms() / 1000) == (index, placed_ms / 1000)
-                && expected_total_cents.is_none_or(|cents| cents == own.paid_cents())
+                && expected_total_cents
+                    .is_none_or(|cents| totals(own, added.as_deref()).any(|own| own == cents))
         });
         if let Some(own) = own {
             matches.found[position].order = Some(StoredOrder::of(&own));
@@ -94,6 +100,15 @@ pub(crate) fn find(
             .try_for_each(|order| matches.offer_stored(order, proposer))?;
     }
     Ok(matches.found)
+}
+
+/// Each total that an export can have shown for an order.
+fn totals(order: &Order, amendment: Option<&Amendment>) -> impl Iterator<Item = u64> {
+    let added = amendment.into_iter().flat_map(Amendment::additions).map(|one| one.paid().cents);
+    [0].into_iter().chain(added).scan(order.paid_cents(), |total, cents| {
+        *total = total.saturating_add(cents);
+        Some(*total)
+    })
 }
 
 impl<'a> Matches<'a> {
