@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Debian package in target/package, and checks its configuration files and units.
-# With Python 3.11 and npm, it adds the clients for Python and TypeScript and the Vendure plugin.
+# With Python 3.11 and npm, it adds the clients for Python and TypeScript and the plugins for shops.
 # PYGMY_BIN names another binary and skips the build; DEBFULLNAME and DEBEMAIL name the maintainer.
 
 set -euo pipefail
@@ -74,8 +74,9 @@ if command -v npm >/dev/null &&
     python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
     scripts/build/client-libraries.sh packages
     scripts/build/vendure.sh package
-    cp "$TARGET"/client-packages/*.{whl,tgz} "$TARGET"/vendure/*.tgz "$TARGET/package"
+    scripts/build/medusa.sh package
+    cp "$TARGET"/client-packages/*.{whl,tgz} "$TARGET"/{vendure,medusa}/*.tgz "$TARGET/package"
 else
-    echo "package: skipped the clients and the plugin; they need npm and Python 3.11 with venv" >&2
+    echo "package: skipped the clients and the plugins; they need npm and Python 3.11 with venv" >&2
 fi
 printf '%s\n' "$TARGET"/package/*

@@ -15,6 +15,7 @@ export interface Customer {
   hasPaid(): boolean;
 }
 
+const EARLY = 4;
 const AT_ONCE = 50;
 /** Medusa gives up on an item's lock after 5 s, which a busy machine reaches with more. */
 const PAYMENTS_AT_ONCE = 4;
@@ -52,7 +53,7 @@ export async function rush(customers: Customer[], units: number, wires: Wire[]):
       return true;
     };
   }
-  const admitted = await crowd(customers, AT_ONCE, async (customer) => {
+  const admit = async (customer: Customer): Promise<Customer[]> => {
     const refusal = await eventually(async () => {
       const text = await customer.begin().then(() => "", String);
       assert.doesNotMatch(text, UNAVAILABLE);
@@ -60,7 +61,10 @@ export async function rush(customers: Customer[], units: number, wires: Wire[]):
     });
     if (refusal) assert.match(refusal, /Sold out|insufficient stock/);
     return refusal ? [] : [customer];
-  });
+  };
+  // Otherwise the faster shop can get all units.
+  const admitted = await crowd(customers.slice(0, EARLY), EARLY, admit);
+  admitted.push(...(await crowd(customers.slice(EARLY), AT_ONCE, admit)));
   assert(killing, "the leader was not killed");
   assert.equal(admitted.flat().length, units);
   await crowd(admitted.flat(), PAYMENTS_AT_ONCE, (customer) => customer.pay());
