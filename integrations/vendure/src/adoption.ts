@@ -51,6 +51,8 @@ export class Adoption {
     const { variants, rows } = await manager.transaction(isolation, async (db) => {
       return { variants: await readVariants(db), rows: await missingRows(db, isFirst) };
     });
+    const open = rows.filter(({ soldAt }) => soldAt === ADOPTED);
+    if (isFirst) await this.expectUnknown(open);
     if (isFirst && !isDryRun) {
       await manager.transaction(async (db) => {
         await insert(db, rows);
@@ -60,13 +62,23 @@ export class Adoption {
     const copy = await copyCatalog(client, variants, { isDryRun, progress: print });
     for (const line of describeCopy(copy)) print(line);
     if (isDryRun) {
-      print(`open orders to adopt: ${rows.filter(({ soldAt }) => soldAt === ADOPTED).length}`);
+      print(`open orders to adopt: ${open.length}`);
       return;
     }
     await this.catchUp();
     await this.outbox.flush();
     await this.outbox.expectNoFailure();
     print(`orders adopted so far: ${await manager.countBy(PygmyBooking, { soldAt: ADOPTED })}`);
+  }
+
+  /** A removal has closed its orders in Pygmy, and their references cannot be used again. */
+  private async expectUnknown(rows: Row[]): Promise<void> {
+    for (const { orderId: id } of rows) {
+      const order = await this.db.rawConnection.manager.findOneByOrFail(Order, { id });
+      if (!(await this.store.saleOf(order))) continue;
+      const reason = `Pygmy has ${this.store.referenceOf(order)} from an earlier connection`;
+      throw new Error(`cannot adopt the orders: ${reason}; give the option \`shop\` a new name`);
+    }
   }
 
   /** Marks what servers without the plugin may have sold or changed since the adoption. */

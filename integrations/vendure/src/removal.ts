@@ -5,6 +5,7 @@ import { PaymentMethod, TransactionalConnection } from "@vendure/core";
 import { In, IsNull, Not } from "typeorm";
 
 import { isOpen, progressOf, report } from "./adopted.js";
+import { Adoption } from "./adoption.js";
 import { PygmyBooking, withOrders } from "./booking.js";
 import { HOLD_CHECKER } from "./checkout.js";
 import { variantsOf, writeCounters } from "./counters.js";
@@ -20,6 +21,7 @@ export class Removal {
     private readonly db: TransactionalConnection,
     private readonly store: Store,
     private readonly outbox: Outbox,
+    private readonly adoption: Adoption,
   ) {}
 
   async run(isDryRun: boolean, print: (line: string) => void): Promise<void> {
@@ -29,6 +31,8 @@ export class Removal {
     const methods = all.filter(({ checker }) => checker?.code === HOLD_CHECKER);
     if (!isDryRun) {
       await this.outbox.useCluster((await this.store.client.position()).cluster);
+      // No server may have run with the plugin since the adoption.
+      await this.adoption.catchUp();
       await this.outbox.flush();
       await this.outbox.expectNoFailure();
     }
