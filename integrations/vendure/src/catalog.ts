@@ -11,11 +11,12 @@ import {
   ProductVariantEvent,
   type RequestContext,
   StockAdjustment,
+  StockLevel,
   StockMovementEvent,
   TransactionalConnection,
 } from "@vendure/core";
-import { isRefused, type Item } from "pygmy-client";
-import { IsNull, Not, type UpdateEvent } from "typeorm";
+import type { Item } from "pygmy-client";
+import { In, IsNull, Not, type UpdateEvent } from "typeorm";
 
 import { ADOPTED, PygmyBooking } from "./booking.js";
 import { sum } from "./lines.js";
@@ -26,9 +27,16 @@ import { log, Store } from "./store.js";
 import { readVariants } from "./variants.js";
 
 const FAILED = "The variant was not saved";
+const NO_SCOPE = "this shop's token lacks the scope stock. Enter the stock only in Pygmy";
 
 function refuse(reason: string): never {
   throw new IllegalOperationError(`${FAILED}, because ${reason}.`);
+}
+
+/** Vendure gives the copy of a product the stock of its original, and a SKU to be replaced. */
+function isCopy({ req }: RequestContext): boolean {
+  const { query } = (req?.body ?? {}) as { query?: unknown };
+  return typeof query === "string" && /\bduplicateEntity\s*\(/.test(query);
 }
 
 @Injectable()
@@ -75,6 +83,10 @@ export class Catalog implements OnModuleInit {
     return (await this.store.forClerk(FAILED, () => this.store.client.getItemsBySku([sku])))[0];
   }
 
+  private mayWrite(): Promise<boolean> {
+    return this.store.forClerk(FAILED, () => this.store.mayWriteStock());
+  }
+
   /** A second item would double the stock, and other shops may still sell the first one. */
   private async checkSku(event: UpdateEvent<ProductVariant>): Promise<void> {
     const [old, sku] = [event.databaseEntity, event.entity?.sku as string | undefined];
@@ -88,8 +100,14 @@ export class Catalog implements OnModuleInit {
 
   private async link(ctx: RequestContext, ids: ID[], isNew: boolean): Promise<void> {
     const { manager } = this.db.getRepository(ctx, ProductVariant);
+    if (isNew && isCopy(ctx)) {
+      await manager.update(StockLevel, { productVariantId: In(ids) }, { stockOnHand: 0 });
+      return;
+    }
     const variants = await readVariants(manager, ids);
-    for (const { sku } of variants) {
+    // A shop with a token of the scope `order` gets its items from the warehouse.
+    const mayCreate = await this.mayWrite();
+    for (const { sku } of mayCreate ? variants : []) {
       if (!sku.trim()) refuse("Pygmy keeps the stock by SKU. Enter a SKU");
       if ((await manager.countBy(ProductVariant, { sku, deletedAt: IsNull() })) > 1) {
         refuse(`another variant has the SKU ${sku}, and both would share one stock. Change it`);
@@ -97,16 +115,13 @@ export class Catalog implements OnModuleInit {
     }
     for (const variant of variants) {
       const { sku, onHand } = variant;
-      const create = () =>
-        ensureItem(this.store.client, variant).catch((error: unknown) => {
-          // A shop with a token of the scope `order` gets its items from the warehouse.
-          if (!(isRefused(error, "forbidden") && isNew && onHand === 0)) throw error;
-        });
+      const create = () => ensureItem(this.store.client, variant);
       let item = await this.itemOf(sku);
+      if (!item && !mayCreate && isNew && onHand > 0) refuse(NO_SCOPE);
       // Only the command can tell Pygmy which units of adopted orders have already left.
       const adopted = { soldAt: ADOPTED, order: { lines: { productVariant: { sku } } } };
-      if (!item && (isNew || !(await manager.existsBy(PygmyBooking, adopted)))) {
-        item = (await this.store.forClerk(FAILED, create))?.item;
+      if (!item && mayCreate && (isNew || !(await manager.existsBy(PygmyBooking, adopted)))) {
+        item = (await this.store.forClerk(FAILED, create)).item;
       }
       if (!item) this.store.warnOfUnknown(sku);
       else await this.mirror.copy(ctx, [item]);
@@ -122,6 +137,7 @@ export class Catalog implements OnModuleInit {
     const variant = await manager.findOneOrFail(ProductVariant, query);
     // A new variant gets its stock before its price, and must not overwrite another shop's stock.
     if (variant.productVariantPrices.length === 0) return;
+    if (!(await this.mayWrite())) refuse(NO_SCOPE);
     const { sku, stockLevels } = variant;
     if (!(await this.itemOf(sku))) return void this.unlinked.add(String(id));
     const order = { fulfillments: { lines: { orderLine: { productVariantId: id } } } };

@@ -61,6 +61,11 @@ export class Store {
     return ((await this.client.request("GET", "/v1/cluster", {})).level ?? 0) >= GROWTH_LEVEL;
   }
 
+  /** A store that requires no token would accept the writes of any scope. */
+  async mayWriteStock(): Promise<boolean> {
+    return (await this.client.request("GET", "/v1/identity", {})).scopes.includes("stock");
+  }
+
   /** Warns once for each SKU. */
   warnOfUnknown(sku: string): void {
     if (this.unknownSkus.has(sku)) return;
