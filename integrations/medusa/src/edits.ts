@@ -53,6 +53,27 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
   }
 }
 
+/**
+ * A clerk who deletes a level and enters stock at another one moves the units, so the deletion
+ * counts as an edit to 0. A deletion alone leaves the shared stock as it is.
+ */
+export async function withDeletions(
+  edits: LevelEdit[],
+  ids: string[],
+  isForced: boolean,
+): Promise<LevelEdit[]> {
+  const levels = await sql<LevelEdit & { isKept: boolean }>(
+    `SELECT inventory_item_id, location_id, 0 AS stocked_quantity, false AS "isNew",
+       reserved_quantity > 0 OR incoming_quantity > 0 OR stocked_quantity > 0 AND NOT ? AS "isKept"
+     FROM inventory_level WHERE id = ANY(?) AND deleted_at IS NULL`,
+    isForced, ids,
+  );
+  // Medusa refuses the whole request.
+  if (levels.some(({ isKept }) => isKept)) return [];
+  const stocked = new Set(edits.map((edit) => edit.stocked_quantity && edit.inventory_item_id));
+  return [...edits, ...levels.filter((level) => stocked.has(level.inventory_item_id))];
+}
+
 /** After a restore. An edit that the store still has changes nothing. */
 export async function repeatEdit(reference: string, changedAt: Date): Promise<void> {
   const [edit] = await sql<{ id: string; sku: string; delta: number }>(

@@ -2,7 +2,7 @@
 
 import type { MedusaRequest, MedusaResponse } from "@medusajs/framework/types";
 
-import { forwardLevels, keepSku, type LevelEdit } from "../edits.js";
+import { forwardLevels, keepSku, type LevelEdit, withDeletions } from "../edits.js";
 import { holdCart, holdGrowth, release } from "../holds.js";
 import { isConnected, sql } from "../shop.js";
 
@@ -46,12 +46,14 @@ const oneLevel: Step = (inventory_item_id, { params, validatedBody }) => {
   return forwardLevels([{ ...level, isNew: !params.location_id }]);
 };
 
-const manyLevels: Step = (inventory_item_id, { validatedBody }) => {
+const manyLevels: Step = async (inventory_item_id, { validatedBody }) => {
   const { create = [], update = [] } = validatedBody as Record<string, LevelEdit[]>;
-  return forwardLevels([
+  const { delete: ids = [], force } = validatedBody as { delete?: string[]; force?: boolean };
+  const edits = [
     ...create.map((level) => ({ inventory_item_id, ...level, isNew: true })),
     ...update.map((level) => ({ inventory_item_id, ...level, isNew: false })),
-  ]);
+  ];
+  await forwardLevels(await withDeletions(edits, ids, force ?? false));
 };
 
 const item: Step = async (id, { validatedBody }) => {
