@@ -128,7 +128,8 @@ def requests(code):
 
 def uncovered(shown, url):
     """Yields the operations of the interface that have no example."""
-    document = json.loads(run(f"curl {PUBLISHED}/openapi.json", url))
+    # A busy machine can exceed the timeout of the first request, which builds the document.
+    document = json.loads(run(f"curl --fail --retry 3 {PUBLISHED}/openapi.json", url))
     made = [request for block in shown for request in requests(block.code)]
     for path, item in document["paths"].items():
         pattern = re.compile(re.sub(r"\{\w+\}", "[^/]+", path) + "$")
