@@ -25,12 +25,15 @@ export async function newVariants(business: Business): Promise<void> {
   await purchase.ship({ oil: 1 });
   await assert.rejects(east.update("oil", { stockOnHand: 40 }), /not booked in Pygmy yet/);
   east.wire.mend();
+  await eventually(() =>
+    assert.rejects(east.update("oil", { sku: "lamp-oil" }), /Change the SKU there first/),
+  );
 
-  // This shop's token has only the scope `order`.
+  // This shop is not adopted, so its scripts keep working and change no stock.
   await south.offer("oil", 0);
-  await assert.rejects(south.update("oil", { stockOnHand: 3 }), /lacks the scope stock/);
-  await assert.rejects(south.offer("soap", 3), /was not saved.*stock/);
-  await south.offer("soap", 0);
+  await south.update("oil", { stockOnHand: 3 });
+  await eventually(() => assert.match(south.log(), /stock of oil is ignored/));
+  await south.offer("soap", 3);
   await eventually(() => assert.match(south.log(), /cannot sell the SKU "soap"/));
   await expectStock(business, { oil: [49, 0] });
 }
@@ -38,10 +41,10 @@ export async function newVariants(business: Business): Promise<void> {
 /** One payment arrives between the two corrections, and one after them. */
 export async function correctedSku(business: Business): Promise<void> {
   const { north, store } = business;
-  await north.offer("slik", 2);
+  await store.createItem({ sku: "slik", title: "Silk", topic: "Cloth", price_cents: 9, stock: 2 });
+  await north.offer("slik", 0);
   const first = await eventually(() => Purchase.held(north, { slik: 1 }));
   const second = await Purchase.held(north, { slik: 1 });
-  await assert.rejects(north.update("slik", { sku: "silk" }), /Change the SKU there first/);
   await store.patchItemBySku("slik", { sku: "silk" });
   await first.pay("transfer");
   await north.update("slik", { sku: "silk" });

@@ -1,4 +1,6 @@
 // Passes a clerk's new variants, SKUs and stock on to Pygmy. An error rolls the change back.
+//
+// That begins with the adoption. In other shops, scripts may write numbers that mean nothing.
 
 import { randomUUID } from "node:crypto";
 
@@ -20,6 +22,7 @@ import { In, IsNull, Not, type UpdateEvent } from "typeorm";
 
 import { ADOPTED, PygmyBooking } from "./booking.js";
 import { sum } from "./lines.js";
+import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
 import { ensureItem } from "./shared/items.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
@@ -92,6 +95,7 @@ export class Catalog implements OnModuleInit {
     const [old, sku] = [event.databaseEntity, event.entity?.sku as string | undefined];
     if (!old || sku === undefined || sku === old.sku) return;
     this.unlinked.add(String(old.id));
+    if (!(await recall(event.manager, "adoptedAt"))) return;
     const item = await this.itemOf(old.sku);
     if ((item?.stock || item?.committed) && !(await this.itemOf(sku))) {
       refuse(`Pygmy has its units as ${old.sku}. Change the SKU there first, or create ${sku}`);
@@ -105,6 +109,7 @@ export class Catalog implements OnModuleInit {
       return;
     }
     const variants = await readVariants(manager, ids);
+    if (!(await recall(manager, "adoptedAt"))) return this.show(ctx, variants);
     // A shop with a token of the scope `order` gets its items from the warehouse.
     const mayCreate = await this.mayWrite();
     for (const { sku } of mayCreate ? variants : []) {
@@ -131,12 +136,26 @@ export class Catalog implements OnModuleInit {
     }
   }
 
+  /** Gives variants the numbers of Pygmy, if it answers. */
+  private async show(ctx: RequestContext, variants: { sku: string }[]): Promise<void> {
+    for (const { sku } of variants) {
+      const item = await this.itemOf(sku).catch(() => null);
+      if (item === null) return;
+      if (item) await this.mirror.copy(ctx, [item]);
+      else this.store.warnOfUnknown(sku);
+    }
+  }
+
   private async count(ctx: RequestContext, id: ID): Promise<void> {
     const { manager } = this.db.getRepository(ctx, ProductVariant);
     const query = { where: { id }, relations: { stockLevels: true } };
     const variant = await manager.findOneOrFail(ProductVariant, query);
     // A new variant gets its stock before its price, and must not overwrite another shop's stock.
     if (variant.productVariantPrices.length === 0) return;
+    if (!(await recall(manager, "adoptedAt"))) {
+      log.warn(`the entered stock of ${variant.sku} is ignored; run \`pygmy-vendure adopt\` first`);
+      return void this.unlinked.add(String(id));
+    }
     if (!(await this.mayWrite())) refuse(NO_SCOPE);
     const { sku, stockLevels } = variant;
     if (!(await this.itemOf(sku))) return void this.unlinked.add(String(id));
