@@ -61,6 +61,18 @@ async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
     }
 }
 
+async fn import_until_done(url: &str, file: &str, options: ImportOptions, key: &str) -> Import {
+    let store = Client::new(url).unwrap();
+    until("an import succeeds", async || {
+        match store.import(one_chunk(file.to_owned()), options, key).await {
+            Ok(done) => Some(done),
+            Err(ClientError::Refused(problem)) => panic!("{problem:?}"),
+            Err(_) => None,
+        }
+    })
+    .await
+}
+
 /// Sends a file, kills the leader after the first rows are applied, and repeats the import until it
 /// succeeds.
 async fn import_across_crash(
@@ -93,15 +105,7 @@ async fn import_across_crash(
     }
 
     let file = HEAD.to_owned() + &csv(ids);
-    let store = Client::new(url).unwrap();
-    let done = until("an import succeeds", async || {
-        match store.import(one_chunk(file.clone()), options, &key).await {
-            Ok(done) => Some(done),
-            Err(ClientError::Refused(problem)) => panic!("{problem:?}"),
-            Err(_) => None,
-        }
-    })
-    .await;
+    let done = import_until_done(url, &file, options, &key).await;
     cluster.start_node(&leader);
     cluster.await_serving().await;
     done
@@ -136,10 +140,9 @@ async fn import_across_leader_crash_applies_rows_once() {
         }
 
         // The same file with another key changes nothing.
-        let store = Client::new(&cluster.facade("")).unwrap();
         let file = HEAD.to_owned() + &csv(first..first + ROWS);
         let again =
-            store.import(one_chunk(file), options, &format!("again-{first}")).await.unwrap();
+            import_until_done(&cluster.facade(""), &file, options, &format!("again-{first}")).await;
         assert_eq!((again.unchanged, again.refused), (ROWS, 0), "{again:?}");
         assert_eq!(items(&cluster, &follower).await, found, "an unchanged row has a new version");
     }

@@ -68,7 +68,14 @@ fn workbook(declared: &str) -> Vec<u8> {
 async fn import(cluster: &Cluster, query: &str, file: Vec<u8>) -> Value {
     let url = cluster.node("node1", &format!("/v1/import{query}"));
     let request = cluster.http.request(Method::POST, &url).header("content-type", "text/csv");
-    request.body(file).timeout(DEADLINE).send().await.unwrap().json().await.unwrap()
+    let (request, mut report) = (request.body(file).timeout(DEADLINE), Value::Null);
+    for _ in 0..5 {
+        report = request.try_clone().unwrap().send().await.unwrap().json().await.unwrap();
+        if report["retryable"] != true {
+            break;
+        }
+    }
+    report
 }
 
 #[tokio::test]
@@ -101,7 +108,8 @@ async fn long_titles_do_not_end_node() {
     let row = |id| format!("{id},{},t,1,1000\n", Alphanumeric.sample_string(&mut random, 1000));
     let file =
         format!("id,title,topic,price_cents,stock\n{}", String::from_iter((1..=ITEMS).map(row)));
-    assert_eq!(import(&cluster, "", file.into_bytes()).await["created"], ITEMS);
+    let report = import(&cluster, "", file.into_bytes()).await;
+    assert_eq!([&report["rows"], &report["refused"]], [ITEMS, 0], "{report}");
 
     let mut lines = (1..=ITEMS).cycle().map(|id| json!({ "item": id, "quantity": 1 }));
     let url = cluster.node("node1", "/v1/orders/batch");

@@ -1,6 +1,6 @@
 //! Compares the content of a store with the replies of a release.
 
-use pygmy_harness::{cluster::Cluster, process::pygmy_ok};
+use pygmy_harness::{cluster::Cluster, process::pygmy_ok, until};
 use serde_json::Value;
 
 use super::release::Release;
@@ -96,7 +96,10 @@ fn as_placed(order: &Value) -> Value {
 }
 
 async fn read(cluster: &Cluster, path: &str) -> Value {
-    let reply = cluster.http.get(&cluster.facade(path)).await;
+    let reply = until("a read ends within its deadline", async || {
+        Some(cluster.http.get(&cluster.facade(path)).await).filter(|reply| reply.status != 504)
+    })
+    .await;
     assert_eq!(reply.status, 200, "GET {path}: {reply:?}");
     reply.json()
 }

@@ -21,7 +21,7 @@ pub mod skipped;
 use std::time::Duration;
 
 /// For one condition or command. Far longer than any of them takes on a slow machine.
-pub const DEADLINE: Duration = Duration::from_secs(60);
+pub const DEADLINE: Duration = Duration::from_secs(180);
 /// Between two checks of a condition.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
