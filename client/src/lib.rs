@@ -162,7 +162,11 @@ impl Client {
         let used = if addresses.scheme() == "https" { &trust } else { &Trust::none() };
         let hosts = (0..addresses.count()).map(|address| addresses.url(address).domain());
         let lookups = Lookups::new(&hosts.collect::<Vec<_>>());
-        let http = reqwest::Client::builder()
+        let builder = reqwest::Client::builder();
+        // By default an upload fails if a busy node reads nothing for 30 s, whatever its timeout.
+        #[cfg(target_os = "linux")]
+        let builder = builder.tcp_user_timeout(None);
+        let http = builder
             .dns_resolver(lookups.clone())
             .tls_backend_preconfigured(used.client_config().map_err(refuse)?)
             .no_proxy()

@@ -171,7 +171,7 @@ pub(super) fn client(
 /// The client for streamed request bodies.
 pub(super) type StreamClient = Client<Connector, Body>;
 
-/// How long a member may leave data and keepalive probes unacknowledged while a body is streamed.
+/// How long a member may leave keepalive probes unacknowledged while a body is streamed.
 const STREAM_SILENCE_MAX: Duration = Duration::from_secs(15);
 
 /// Opens a connection for each request: a streamed body cannot be sent again after a pooled
@@ -184,12 +184,11 @@ pub(super) fn stream_client(
     let mut connector = HttpConnector::new_with_resolver(names);
     connector.set_connect_timeout(Some(connect_timeout));
     connector.set_nodelay(true);
-    // The whole request has no deadline: keepalive probes detect an unreachable member.
+    // The whole request has no deadline: keepalive probes and the import's health checks detect an
+    // unreachable member. `TCP_USER_TIMEOUT` would also end an upload that a busy one reads slowly.
     connector.set_keepalive(Some(STREAM_SILENCE_MAX / 3));
     connector.set_keepalive_interval(Some(STREAM_SILENCE_MAX / 3));
     connector.set_keepalive_retries(Some(2));
-    #[cfg(target_os = "linux")]
-    connector.set_tcp_user_timeout(Some(STREAM_SILENCE_MAX));
     let connector = Connector { tcp: connector, tls, handshake_timeout: connect_timeout };
     Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector)
 }
@@ -462,6 +461,17 @@ mod tests {
             to,
             headers(&[("idempotency-key", "k"), ("accept", "text/csv"), ("via", "1.1 f")])
         );
+    }
+
+    #[tokio::test]
+    async fn upload_waits_for_busy_member() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        let client = stream_client(STREAM_SILENCE_MAX, None, NameService::default());
+        let upload = Request::post(url).body(Body::from(vec![0; 32 << 20])).unwrap();
+        // The member's kernel answers, but the member reads nothing.
+        let sent = tokio::time::timeout(STREAM_SILENCE_MAX * 4 / 3, client.request(upload)).await;
+        assert!(sent.is_err(), "{sent:?}");
     }
 
     #[test]
