@@ -74,7 +74,7 @@ pub(super) async fn hold(
     tag = "orders",
     summary = "Reports the present state of an order of another system",
     description = "The store books the difference from the last report, and never refuses it for \
-        stock. An older or repeated revision changes nothing, so it needs no idempotency key.",
+        stock. An older or repeated revision books nothing twice, so it needs no idempotency key.",
     params(
         ("reference" = String, Path, description = "The order's name in its own system"),
         openapi::Write,

@@ -179,3 +179,13 @@ async fn sku_renamed_during_payment_is_booked() {
     }
     assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
 }
+
+#[tokio::test]
+async fn order_without_customer_stays_within_limit() {
+    let store = clothes().await;
+    ok(&store, patch("/v1/items/1", &json!({ "customer_limit": 2 }))).await;
+    ok(&store, report(1, [2, 2, 1])).await;
+    ok(&store, hold(&some("M", 3))).await;
+    let refused = store.send(hold(&json!([some("L", 1)[0], some("M", 4)[0]]))).await;
+    assert_eq!(table(&json!([refused.json()]), "code line"), ["customer_limit_exceeded 1"]);
+}

@@ -30,6 +30,9 @@ pub(super) fn hold(
         }
         None => known.hold.as_ref()?.customer.clone(),
     });
+    if customer.is_none() {
+        check_limits(state, known, &lines).map_err(|refusal| at_places(refusal, &places))?;
+    }
     let held = match known.hold.as_deref() {
         Some(hold) => {
             let expires_ms = expiry(state, ttl_ms)?.max(hold.expires_ms);
@@ -43,6 +46,25 @@ pub(super) fn hold(
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))
+}
+
+/// Without a customer no count has the sold units, so the order itself must stay within the limits.
+fn check_limits(state: &State, known: &Known, lines: &[PlaceOrderLine]) -> Result<(), Rejection> {
+    for booked in &known.report.lines {
+        let item = booked.sold.item;
+        let limit = state.item_since(item, booked.index).map_or(0, |item| item.customer_limit);
+        if limit == 0 {
+            continue;
+        }
+        let mut own = (0..).zip(lines).filter(|(_, one)| one.item == item);
+        let Some((line, first)) = own.next() else { continue };
+        let requested = own.fold(first.quantity, |sum, (_, one)| sum.saturating_add(one.quantity));
+        let available = limit.saturating_sub(booked.units.quantity - booked.units.restocked);
+        if requested > available {
+            return Err(Rejection::CustomerLimit { line, item, requested, available, limit });
+        }
+    }
+    Ok(())
 }
 
 /// The wanted units beyond the sold ones, each with its place in the request.
