@@ -14,7 +14,7 @@ const reasonField = () => field("Reason (optional)", "reason");
 const RECORDED_ONLY = "The store records the refund, and does not pay it.";
 
 /** The part of the payment that is not refunded. */
-const paid = (order) =>
+export const paid = (order) =>
   BigInt(order.total_cents) -
   BigInt(order.refunded_cents ?? 0) -
   BigInt(order.cancel_refund_cents ?? 0);

@@ -4,7 +4,7 @@ import { find, hasChannels, hasFacts, hasShipments } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
-import { orderActions, returnButton, takeBackButton } from "./order-actions.js";
+import { orderActions, paid, returnButton, takeBackButton } from "./order-actions.js";
 import { timeline } from "./order-timeline.js";
 import { kept, uncancelled } from "./order-units.js";
 
@@ -77,6 +77,7 @@ function render(order, hasShipments, hasChannels, canGrow) {
           Total: amount(order.total_cents),
           Refunded: unlessZero(order.refunded_cents),
           "Refunded at cancellation": unlessZero(order.cancel_refund_cents),
+          "After refunds": order.refunded_cents ? amount(paid(order)) : null,
         }),
       ),
     ),

@@ -43,7 +43,9 @@ pub(in crate::cli) async fn edit_order(args: EditOrder) -> Result<CommandOutput,
     let order = write.execute_if(if_version, request::Edit::new(args.number, &edit)).await?;
     let mut output = show_order(&order, writing.reading.json);
     if !writing.reading.json {
-        output.text += &format!("\nThis edit: {}", difference(&order));
+        let left = order.total_cents.saturating_sub(order.refunded_cents.unwrap_or(0));
+        let left = show::money(left, order.currency_decimals);
+        output.text += &format!("\nAfter refunds: {left}\nThis edit: {}", difference(&order));
     }
     Ok(output)
 }
