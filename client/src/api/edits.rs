@@ -6,7 +6,7 @@ use super::{LineUnits, NewOrderLineBody, object};
 
 /// `POST /v1/orders/{id}/edit`.
 ///
-/// Without a price or a discount, added units cost what the removed ones did, as far as they are
+/// Without amounts of their own, added lines cost what the removed units did, as far as they are
 /// worth the same in the catalog. The rest has the prices of the catalog. Without any tax, they
 /// have the rate of the removed units, or else that of the order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

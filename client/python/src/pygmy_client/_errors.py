@@ -113,6 +113,10 @@ class RefundRequired(Refused):
     """The reservation has expired and its units are gone, so the shop must refund the payment."""
 
 
+class RevisionConflict(Refused):
+    """A channel order has this revision already, with other lines."""
+
+
 class ReferenceTaken(Refused):
     """This unique reference is booked already. For a sale, the problem has its `order`."""
 
@@ -154,6 +158,7 @@ _REFUSALS: dict[str, type[Refused]] = {
     "price_changed": PriceChanged,
     "reference_taken": ReferenceTaken,
     "refund_required": RefundRequired,
+    "revision_conflict": RevisionConflict,
     "unauthenticated": Unauthenticated,
     "version_mismatch": VersionMismatch,
     "wrong_state": WrongState,
