@@ -48,7 +48,16 @@ pub(super) fn replace(
     let kept = if state.level() >= KEPT_INACTIVE { &held.lines[..] } else { &[] };
     let buyer =
         Buyer { customer, is_holding: true, replaces: Some(owner), held: kept, ..Buyer::default() };
-    let plan = plan(state, lines, None, buyer, sellable)?;
+    let mut plan = plan(state, lines, None, buyer, sellable)?;
+    // A channel reports the SKUs that it has held, even if an item is renamed in between.
+    if held.is_stock_only {
+        let skus: BTreeMap<_, _> = held.lines.iter().map(|line| (line.item, &line.sku)).collect();
+        for line in &mut plan.lines {
+            if let Some(&sku) = skus.get(&line.item) {
+                line.sku.clone_from(sku);
+            }
+        }
+    }
     // Nothing is refused from here on.
     let missing = plan_missing(state, &plan.lines, Some(&held));
     let after = tracked_units(&plan.lines);

@@ -70,10 +70,10 @@ fn check_limits(state: &State, known: &Known, lines: &[PlaceOrderLine]) -> Resul
 /// The wanted units beyond the sold ones, each with its place in the request.
 fn lacking(
     state: &State,
-    Known { report, .. }: &Known,
+    Known { report, hold, .. }: &Known,
     wanted: &[(String, u64)],
 ) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
-    let items = Items::of(state, &report.lines, &[]);
+    let items = Items::of(state, &report.lines, hold.as_ref().map_or(&[], |hold| &hold.lines));
     let booked =
         report.lines.iter().filter(|one| state.item_since(one.sold.item, one.index).is_some());
     let mut sold: BTreeMap<_, _> = booked.map(|one| (one.sold.item, one.units.quantity)).collect();
