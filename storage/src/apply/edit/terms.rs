@@ -4,6 +4,8 @@
 //! keeps its discount. The rest has the prices of the catalog, or a free gift could be swapped for
 //! anything. The tax has the rate of the removed units, or else that of the order.
 
+use std::collections::BTreeSet;
+
 use crate::{
     apply::{
         cancel::find_cancellable,
@@ -36,7 +38,8 @@ impl Terms {
         let Changing { state, sale, amendment, .. } = changing;
         let before = sale.undone(&sale.progress(amendment), false);
         let (mut after, mut units, mut worth_cents) = (before.clone(), 0u64, 0u64);
-        for (at, removed) in find_cancellable(changing, &request.remove)? {
+        let cancelled = find_cancellable(changing, &request.remove)?;
+        for &(at, removed) in &cancelled {
             let line = &order.lines[at];
             let item = state.item_since(line.item, sale.index_of(at));
             let price_cents = item.map_or(line.unit_price_cents, |item| item.price_cents);
@@ -49,6 +52,8 @@ impl Terms {
         // An earlier goodwill lowers the refund for these units, and must not be charged again.
         if amendment.returns.iter().all(|one| one.subject.refunded.is_empty()) {
             paid = paid.at_most(sale.left(amendment, false));
+        } else {
+            paid = paid.minus(reduction(changing, &before, &cancelled));
         }
         let first = sale.parts.first().unwrap_or(sale).order.as_deref().unwrap_or(order);
         let all = Vec::from_iter(order.lines.iter().map(|line| line.quantity));
@@ -120,4 +125,20 @@ impl Terms {
         }
         charge(state, &plan.lines, lines, order)
     }
+}
+
+/// What refunds of their lines have taken off the price of removed units. The price of a whole unit
+/// is no reduction: it was paid back in advance, and the new unit must not be free.
+fn reduction(changing: &Changing<'_>, before: &[u64], removed: &[(usize, u64)]) -> Money {
+    let of_line = |&(at, units): &(usize, u64)| {
+        let mut after = before.to_vec();
+        after[at] += units;
+        let share = changing.sale.share_between(before, &after);
+        let due = changing.refund_for([(at, units)].into_iter(), Default::default(), true).ok()?.0;
+        Some(share.minus(due)).filter(|less| less.cents < share.cents / units)
+    };
+    let refunded = changing.amendment.returns.iter().flat_map(|one| &one.subject.refunded);
+    let lines: BTreeSet<_> = refunded.map(|(at, _)| *at as usize).collect();
+    let reduced = removed.iter().filter(|(at, _)| lines.contains(at));
+    reduced.filter_map(of_line).fold(Money::default(), Money::plus)
 }
