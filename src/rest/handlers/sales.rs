@@ -129,10 +129,14 @@ impl SalesRequest {
         Ok(groups)
     }
 
-    fn key(&self, view: &View, SalesGroup { line, order, time_ms, .. }: SalesGroup<'_>) -> Key {
+    fn key(
+        &self,
+        view: &View,
+        SalesGroup { line, order, index, time_ms, .. }: SalesGroup<'_>,
+    ) -> Key {
         let [by_item, by_channel, by_day] = self.by;
         let item = line.filter(|_| by_item).map(|line| {
-            let is_gone = view.item(line.item).is_none_or(|item| item.created_index > order.index);
+            let is_gone = view.item(line.item).is_none_or(|item| item.created_index > index);
             (line.item, is_gone.then(|| Arc::clone(&line.title)))
         });
         let channel = order.source.channel.as_ref().filter(|_| by_channel).cloned();

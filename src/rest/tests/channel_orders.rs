@@ -121,6 +121,7 @@ async fn line_follows_renamed_new_and_deleted_item() {
     ok(&store, send(3, "XL", [3, 2, 0])).await;
     ok(&store, send(4, "XXL", [3, 3, 0])).await;
     assert_eq!(units(&store, 99).await, [2, 0, 0, 2]);
+    assert_eq!(rows(&store, "/v1/sales", "sku available").await, ["XXL 2"]);
     assert!(store.send(request("DELETE", "/v1/items/99")).await.status.is_success());
     assert_eq!(ok(&store, send(5, "XXL", [3, 3, 1])).await["unknown_skus"], json!(["XXL"]));
     assert_consistent(&store);
@@ -172,9 +173,8 @@ async fn foreign_reference_is_refused() {
 #[tokio::test]
 async fn sku_renamed_during_payment_is_booked() {
     let store = clothes().await;
-    for request in
-        [hold(&some("M", 2)), patch("/v1/items/1", &json!({ "sku": "N" })), report(1, [2, 0, 0])]
-    {
+    let rename = patch("/v1/items/1", &json!({ "sku": "N" }));
+    for request in [hold(&some("M", 2)), rename, hold(&some("M", 2)), report(1, [2, 0, 0])] {
         ok(&store, request).await;
     }
     assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);

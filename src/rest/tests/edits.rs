@@ -187,12 +187,16 @@ async fn cancellation_frees_item_newer_than_its_order() {
         rows(&store, "/v1/items/99/ledger", "delta reason").await,
         ["1 cancelled", "-1 sold", "1 received"]
     );
+    assert_eq!(rows(&store, "/v1/sales", "sku sold returned").await, ["M 1 1", "XL 1 1"]);
 }
 
 #[tokio::test]
 async fn swap_keeps_goodwill_and_ignores_markdown() {
+    let of_line = |cents| json!({ "refund_cents": cents, "lines": some("M", 1) });
     for (earlier, cents) in [
         (post("/v1/orders/1/refund", &json!({ "refund_cents": 500 })), 1990),
+        (post("/v1/orders/1/refund", &of_line(500)), 1990),
+        (post("/v1/orders/1/refund", &of_line(2490)), 2490),
         (patch("/v1/items/1", &json!({ "price_cents": 1000 })), 2490),
     ] {
         let store = clothes().await;

@@ -181,9 +181,9 @@ impl View {
         };
         let open_row = |rows: Range<u64>| {
             let is_wanted = |row: &&Arc<Amendment>| {
+                // Packers read the ready orders, and another system packs a channel order.
                 row.fulfillment() == listing.fulfillment
-// Packers read the ready orders, and another system packs a channel order.
-&& (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
+                    && (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
             };
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
             let mut open = state.orders.amendments().range(ids).filter(is_wanted);

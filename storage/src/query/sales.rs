@@ -9,8 +9,8 @@ use super::{AmendmentReader, View, rows::Rows};
 use crate::{
     Result,
     model::{
-        Cancellation, FullOrder, ItemId, LogTimeMs, Money, Order, OrderId, OrderLine, Sale, Source,
-        SourceFilter,
+        Cancellation, FullOrder, ItemId, LogIndex, LogTimeMs, Money, Order, OrderId, OrderLine,
+        Sale, Source, SourceFilter,
     },
     packed::{CHUNK_ROWS, Summary},
 };
@@ -32,6 +32,8 @@ pub struct SalesGroup<'a> {
     /// `None` for shipping, and for a refund that names no units.
     pub line: Option<&'a OrderLine>,
     pub order: &'a Order,
+    /// The log index of the line's sale. An item that was created later only has its number.
+    pub index: LogIndex,
     pub time_ms: LogTimeMs,
 }
 
@@ -60,8 +62,8 @@ impl std::ops::AddAssign for SalesSums {
 
 type Visit<'a> = &'a mut dyn FnMut(SalesGroup<'_>, SalesSums);
 
-/// A change of the stock of an item, and its time.
-type Moved = (ItemId, i64, LogTimeMs);
+/// A change of the stock of an item, with its log index and its time.
+type Moved = (ItemId, i64, LogIndex, LogTimeMs);
 
 impl SalesQuery {
     /// The time of a fact, if the report has it.
@@ -132,7 +134,7 @@ impl View {
             if let (Some(order), Some(_), Some(time_ms)) =
                 (row.order, &row.reference, query.time_of(&row.source, row.at_ms))
             {
-                found.entry(order).or_default().push((row.item, row.delta, time_ms));
+                found.entry(order).or_default().push((row.item, row.delta, row.index, time_ms));
             }
             Ok(())
         })?;
@@ -175,18 +177,18 @@ fn visit_sale(order: &Arc<Order>, time_ms: LogTimeMs, visit: Visit<'_>) {
             ..SalesSums::default()
         };
         if sums != SalesSums::default() {
-            visit(SalesGroup { line, order, time_ms }, sums);
+            visit(SalesGroup { line, order, index: order.index, time_ms }, sums);
         }
     }
 }
 
 fn visit_moved(order: &Order, moved: &[Moved], visit: Visit<'_>) {
-    for &(item, delta, time_ms) in moved {
+    for &(item, delta, index, time_ms) in moved {
         let dropped = OrderLine { item, ..OrderLine::default() };
         let line = order.lines.iter().find(|line| line.item == item).or(Some(&dropped));
         let [sold, returned] = [delta.min(0), delta.max(0)].map(i64::unsigned_abs);
         visit(
-            SalesGroup { line, order, time_ms },
+            SalesGroup { line, order, index, time_ms },
             SalesSums { sold, returned, ..SalesSums::default() },
         );
     }
@@ -195,7 +197,7 @@ fn visit_moved(order: &Order, moved: &[Moved], visit: Visit<'_>) {
 fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
     let (order, sale) = (&*row.order, row.sale());
     let (shipping, values) = (order.lines.len(), sale.values());
-    let mut shares = Shares { order, unrefunded: values.clone(), values, visit };
+    let mut shares = Shares { order, sale: &sale, unrefunded: values.clone(), values, visit };
     for one in row.returns() {
         let named = one.subject.cancelled.iter().chain(&one.subject.refunded);
         let mut units: Vec<_> = named.map(|&(at, units)| (at as usize, units)).collect();
@@ -223,6 +225,7 @@ fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
 /// Divides the refunds of an order among its lines. The shipping follows the last line.
 struct Shares<'a> {
     order: &'a Order,
+    sale: &'a Sale,
     values: Vec<Money>,
     unrefunded: Vec<Money>,
     visit: Visit<'a>,
@@ -267,7 +270,8 @@ impl Shares<'_> {
                 ..SalesSums::default()
             };
             if let Some(time_ms) = time_ms.filter(|_| sums != SalesSums::default()) {
-                (self.visit)(SalesGroup { line, order: self.order, time_ms }, sums);
+                let index = self.sale.index_of(at);
+                (self.visit)(SalesGroup { line, order: self.order, index, time_ms }, sums);
             }
         }
     }

@@ -150,6 +150,7 @@ export async function sizeIsSwapped() {
   await send(swap, "available");
   await fill(swap, { "Quantity to add": "1" });
   await send(swap, "nothing to pay");
+  await see(page, "main", /After refunds\s*€9.00/);
   await see(page, ".timeline", /Units cancelled.*Added.*1 × Tunic L.*€9.00/);
   await api("POST", `${path}/ship`, {});
 }
