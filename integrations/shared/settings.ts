@@ -27,10 +27,7 @@ export type Log = Record<"info" | "warn" | "error", (message: string) => void>;
 export function shopSettingsOf<T extends ShopOptions>(options: T): T & ShopSettings {
   const { url, shop, token, holdSeconds = 900, timeoutMs = 10_000 } = options;
   const expect = (isValid: boolean, name: keyof ShopOptions, rule: string): void => {
-    if (!isValid) {
-      const value = JSON.stringify(options[name]);
-      throw new TypeError(`cannot start Pygmy's plugin: ${name} is ${value}; it must be ${rule}`);
-    }
+    if (!isValid) throw badOption(name, options[name], rule);
   };
   expect(Boolean(url?.length), "url", "the address of a store");
   expect(/^[\w.-]{1,40}$/.test(shop ?? ""), "shop", "1 to 40 letters, digits, or . _ -");
@@ -38,6 +35,11 @@ export function shopSettingsOf<T extends ShopOptions>(options: T): T & ShopSetti
   expect(Number.isInteger(holdSeconds) && holdSeconds > 0, "holdSeconds", "a positive integer");
   expect(Number.isInteger(timeoutMs) && timeoutMs > 0, "timeoutMs", "a positive integer");
   return { ...options, holdSeconds, timeoutMs };
+}
+
+export function badOption(name: string, value: unknown, rule: string): TypeError {
+  const found = JSON.stringify(value);
+  return new TypeError(`cannot start Pygmy's plugin: ${name} is ${found}; it must be ${rule}`);
 }
 
 export function connect(settings: ShopSettings, options: ClientOptions = {}): Client {
