@@ -90,5 +90,24 @@ export async function removal(business: Business): Promise<void> {
   await open.ship({ rice: 2 });
   await Purchase.paid(east, { rice: 5 });
   assert.deepEqual((await east.stock()).rice, { onHand: 5, saleable: 0 });
+  await backOut(business);
+}
+
+/** The shop connects again, sells, and leaves before any server has run with the plugin. */
+async function backOut(business: Business): Promise<void> {
+  const { east, store } = business;
+  await east.offer("bean", 10);
+  east.hasPlugin = true;
+  await assert.rejects(east.command("adopt"), /give the option `shop` a new name/);
+  assert.deepEqual(await store.getItemsBySku(["bean"]), []);
+  east.traits.alias = "east-2";
+  await east.command("adopt");
+  await (await Purchase.paid(east, { bean: 3 })).ship({ bean: 1 });
+  await ask("kill-shop", east.name);
+  await east.command("remove");
+  await expectStock(business, { bean: [7, 0] });
+  east.hasPlugin = false;
+  await east.start();
+  assert.deepEqual(await east.counters("bean"), [9, 2]);
   await ask("kill-shop", east.name);
 }

@@ -1,14 +1,16 @@
 // Scenes in which a clerk changes variants and their stock.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 
 import { adoption, expectStock } from "./adoption.js";
 import type { Business } from "./business.js";
 import { Purchase } from "./purchase.js";
 import { eventually } from "./script.js";
+import { ERROR } from "./session.js";
 
 export async function newVariants(business: Business): Promise<void> {
-  const { east, south } = business;
+  const { east } = business;
   await adoption(business);
   await east.offer("oil", 5);
   await expectStock(business, { oil: [5, 0] });
@@ -28,14 +30,65 @@ export async function newVariants(business: Business): Promise<void> {
   await eventually(() =>
     assert.rejects(east.update("oil", { sku: "lamp-oil" }), /Change the SKU there first/),
   );
-
-  // This shop is not adopted, so its scripts keep working and change no stock.
-  await south.offer("oil", 0);
-  await south.update("oil", { stockOnHand: 3 });
-  await eventually(() => assert.match(south.log(), /stock of oil is ignored/));
-  await south.offer("soap", 3);
-  await eventually(() => assert.match(south.log(), /cannot sell the SKU "soap"/));
   await expectStock(business, { oil: [49, 0] });
+}
+
+/** Scripts keep working and change no stock, whether or not the token has the scope `stock`. */
+export async function beforeAdoption(business: Business): Promise<void> {
+  await business.offer("wax", 4);
+  for (const shop of business.shops) {
+    await shop.update("wax", { stockOnHand: 3 });
+    await eventually(() => assert.match(shop.log(), /stock of wax is ignored/));
+    await shop.offer("wax", 9);
+    assert.deepEqual(await shop.counters("wax"), [4, 0]);
+    await shop.offer("soap", 3);
+    await eventually(() => assert.match(shop.log(), /cannot sell the SKU "soap"/));
+  }
+  assert.deepEqual(await business.store.getItemsBySku(["soap"]), []);
+}
+
+/** The shop must not even try to write, because a store that requires no token would let it. */
+export async function tokenForOrders(business: Business): Promise<void> {
+  const { east } = business;
+  await adoption(business);
+  await east.offer("flour", 5);
+  const writes: string[] = [];
+  east.wire.token = readFileSync(`${process.env.SCENES_DIR}/south.token`, "utf8").trim();
+  east.wire.before = (request) => {
+    if (/^POST \/v1\/(items|skus)/.test(request)) writes.push(request);
+    return true;
+  };
+  await assert.rejects(east.update("flour", { stockOnHand: 9 }), /lacks the scope stock/);
+  await assert.rejects(east.offer("yeast", 2), /lacks the scope stock/);
+  await east.offer("flour", 0);
+  assert.deepEqual(await east.counters("flour"), [5, 0]);
+  assert.deepEqual(writes, []);
+  east.wire.mend();
+}
+
+export async function duplicatedProduct(business: Business): Promise<void> {
+  const { east, store } = business;
+  const { clerk, variants } = east;
+  await adoption(business);
+  await east.offer("fig", 5);
+  const { productId: entityId } = await clerk.call<{ productId: string }>(
+    `{ productVariant(id: ${variants.get("fig")}) { productId } }`,
+  );
+  const withVariants = { name: "includeVariants", value: "true" };
+  const duplicatorInput = { code: "product-duplicator", arguments: [withVariants] };
+  const { newEntityId } = await clerk.mutate<{ newEntityId: string }>(
+    "duplicateEntity",
+    "DuplicateEntityInput",
+    { entityName: "Product", entityId, duplicatorInput },
+    `${ERROR} ... on DuplicateEntitySuccess { newEntityId }`,
+  );
+  const copy = await clerk.call<{ variants: [{ id: string; sku: string }] }>(
+    `{ product(id: ${newEntityId}) { variants { id sku } } }`,
+  );
+  assert.deepEqual(await store.getItemsBySku([copy.variants[0].sku]), []);
+  variants.set("plum", copy.variants[0].id);
+  await east.update("plum", { sku: "plum" });
+  await expectStock(business, { fig: [5, 0], plum: [0, 0] });
 }
 
 /** One payment arrives between the two corrections, and one after them. */

@@ -25,6 +25,8 @@ export interface ShopOrder {
 }
 
 interface Traits {
+  /** The name in Pygmy, if it is another one. */
+  alias?: string;
   whenSoldOut?: "backorder";
   poolSize?: number;
   hasSearch?: boolean;
@@ -55,7 +57,7 @@ export class Shop {
 
   constructor(
     readonly name: string,
-    private readonly traits: Traits = {},
+    readonly traits: Traits = {},
   ) {}
 
   async open(store: string, providersPort: number, { hasPlugin = this.hasPlugin } = {}) {

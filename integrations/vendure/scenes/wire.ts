@@ -16,6 +16,8 @@ export class Wire {
   after: Tap | undefined;
   /** Lets new holds last one second. If all were short, they would expire on a busy machine. */
   shortensHolds = false;
+  /** Replaces the token of the shop, which saves two restarts. */
+  token: string | undefined;
   url = "";
 
   async open(store: string): Promise<void> {
@@ -26,11 +28,12 @@ export class Wire {
   }
 
   mend(): void {
-    this.before = this.after = undefined;
+    this.before = this.after = this.token = undefined;
   }
 
   private async pass(store: string, from: IncomingMessage, to: ServerResponse): Promise<void> {
     const { method, url: path, headers } = from;
+    if (this.token) headers.authorization = `Bearer ${this.token}`;
     let body = await text(from);
     if (this.shortensHolds) {
       body = body.replace(/(?<="ttl_seconds":)\d+/, (seconds) => "1".padEnd(seconds.length));
