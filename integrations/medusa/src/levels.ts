@@ -5,6 +5,7 @@ import type { IInventoryService } from "@medusajs/framework/types";
 import type { Item } from "pygmy-client";
 
 import { createItems, linkItems, UNLIMITED } from "./catalog.js";
+import { withLevelsLocked } from "./lock.js";
 import { ORDER_PARTS } from "./schema.js";
 import { itemsBySku } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
@@ -16,11 +17,16 @@ interface Level {
 }
 
 export async function refreshLevels(ids: string[]): Promise<void> {
-  const { client, log } = shop();
   await linkItems(ids);
   for (const { variant, reason } of (await createItems(ids)).refused) {
-    log.error(`cannot create ${variant.sku} in Pygmy: ${reason}`);
+    shop().log.error(`cannot create ${variant.sku} in Pygmy: ${reason}`);
   }
+  // A number from before a save must not overwrite it, or a repeated save would be booked again.
+  await withLevelsLocked(() => copyStock(ids));
+}
+
+async function copyStock(ids: string[]): Promise<void> {
+  const { client, log } = shop();
   const links = await sql<{ sku: string }>("SELECT sku FROM pygmy.item WHERE id = ANY(?)", ids);
   // Pygmy is read first. A sale between the two reads then leaves the level too high for a moment,
   // and never so low that Medusa would refuse a customer who has paid.

@@ -19,6 +19,7 @@ export interface Shop {
 
 interface Database {
   raw(text: string, values: unknown[]): Promise<{ rows: unknown[] }>;
+  transaction(work: (transaction: Database) => Promise<void>): Promise<void>;
 }
 
 export const MODULE = "pygmy";
@@ -27,9 +28,13 @@ export function shop(): Shop {
   return container.resolve<Shop>(MODULE);
 }
 
+export function database(): Database {
+  return container.resolve<Database>("__pg_connection__");
+}
+
 /** One statement sees all of Medusa's modules at one moment, which their services cannot offer. */
 export async function sql<Row>(text: string, ...values: unknown[]): Promise<Row[]> {
-  return (await container.resolve<Database>("__pg_connection__").raw(text, values)).rows as Row[];
+  return (await database().raw(text, values)).rows as Row[];
 }
 
 export async function hasTable(name: string): Promise<boolean> {

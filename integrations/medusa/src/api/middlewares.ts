@@ -4,6 +4,7 @@ import type { MedusaRequest, MedusaResponse } from "@medusajs/framework/types";
 
 import { forwardLevels, keepSku, type LevelEdit, withDeletions } from "../edits.js";
 import { holdCart, holdGrowth, release } from "../holds.js";
+import { lockLevelsUntilReply } from "../lock.js";
 import { isConnected, sql } from "../shop.js";
 
 type Step = (id: string, request: MedusaRequest, response: MedusaResponse) => Promise<void>;
@@ -41,12 +42,14 @@ const draft = growth('SELECT id FROM "order" WHERE id = ? AND is_draft_order');
 const exchange = growth("SELECT order_id AS id FROM order_exchange WHERE id = ?");
 const claim = growth("SELECT order_id AS id FROM order_claim WHERE id = ?");
 
-const oneLevel: Step = (inventory_item_id, { params, validatedBody }) => {
+const oneLevel: Step = async (inventory_item_id, { params, validatedBody }, response) => {
+  await lockLevelsUntilReply(response);
   const level = { inventory_item_id, ...params, ...(validatedBody as LevelEdit) };
-  return forwardLevels([{ ...level, isNew: !params.location_id }]);
+  await forwardLevels([{ ...level, isNew: !params.location_id }]);
 };
 
-const manyLevels: Step = async (inventory_item_id, { validatedBody }) => {
+const manyLevels: Step = async (inventory_item_id, { validatedBody }, response) => {
+  await lockLevelsUntilReply(response);
   const { create = [], update = [] } = validatedBody as Record<string, LevelEdit[]>;
   const { delete: ids = [], force } = validatedBody as { delete?: string[]; force?: boolean };
   const edits = [
