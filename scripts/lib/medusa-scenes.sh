@@ -63,8 +63,8 @@ obey() {
         back-up) back_up ;;
         restore) restore ;;
         start-medusa)
-            "${MEDUSA_CLI[@]}" start --host 127.0.0.1 --port "$2" </dev/null &>>"$DIR/west.log" &
-            PIDS[west]=$!
+            "${MEDUSA_CLI[@]}" start --host 127.0.0.1 --port "$3" </dev/null &>>"$DIR/$2.log" &
+            PIDS[$2]=$!
             ;;
         start-shop)
             env --chdir "$DIR" SHOP="$2" node "$VENDURE_SCENES/server.js" &>>"$DIR/$2.log" &

@@ -58,3 +58,21 @@ export async function kits(business: Business): Promise<void> {
   await west.post(part, { required_quantity: 3 });
   await cart.ship({ table: 2 });
 }
+
+export async function limits(business: Business): Promise<void> {
+  const { west, store } = business;
+  await business.offer("sofa", 1);
+  const { id, product } = west.variants.get("sofa") ?? {};
+  await west.post(`products/${product}/variants/${id}`, { allow_backorder: true });
+  const cart = await Cart.full(west, { sofa: 3 });
+  await assert.rejects(cart.beginPayment(), SOLD_OUT);
+  await store.patchItemBySku("sofa", { backorder_limit: 2, customer_limit: 2 });
+  await assert.rejects(cart.beginPayment(), /400 .*customer_limit_exceeded/);
+  await store.patchItemBySku("sofa", { customer_limit: 3 });
+  await cart.beginPayment();
+  await cart.pay().complete();
+  await west.idle();
+  assert.equal((await business.item("sofa")).backordered, 2);
+  await west.enterStock("sofa", 4);
+  business.arrive("sofa", 3);
+}

@@ -6,21 +6,27 @@ import { audit } from "./audit.js";
 import { Business } from "./business.js";
 import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
+import * as levels from "./levels.js";
 import * as office from "./office.js";
 import * as operator from "./operator.js";
 
 const ADOPTION = ["a shop with open and old orders connects", operator.adoption] as const;
 const SCENES = {
-  "a token that can only read": operator.weakToken,
+  "a token that can only read, and a wrong certificate": operator.wrongAccess,
   "two customers and the till want the last unit": checkout.lastUnit,
   "a declined card": checkout.declinedCard,
   "late payments for a free and a sold unit": checkout.latePayments,
   "a kit, its part, and a changed kit": checkout.kits,
+  "a back-order, and a limit for each customer": checkout.limits,
   "a swap, a cancelled parcel and a cancelled order": office.swap,
   "an exchange and a claim, both cancelled": office.replacements,
   "a return with a damaged unit": office.damagedReturn,
   "a draft order": office.draft,
+  "an order without a cart": office.orderWithoutCart,
   "a clerk edits the stock": office.stockEdits,
+  "a deleted level": levels.deletedLevel,
+  "a save that is broken off and repeated, and a stale page": levels.repeatedSave,
+  "two servers save one level at once, and sell it": levels.twoServers,
   "a second adoption": operator.secondAdoption,
   "a rush of 40 customers for 10 units, with the leader killed": faults.killedLeader,
   "a shop killed during a payment": faults.killedShop,

@@ -67,14 +67,21 @@ export class Medusa {
     writeFileSync(`${DIR}/west.json`, JSON.stringify({ pygmy, stripe }), { mode: 0o600 });
   }
 
-  async start(): Promise<void> {
+  async start(name = "west"): Promise<void> {
     const probe = createServer().listen(0, "127.0.0.1");
     await once(probe, "listening");
     const { port } = probe.address() as AddressInfo;
     await once(probe.close(), "close");
-    await ask("start-medusa", port);
+    await ask("start-medusa", name, port);
     this.url = `http://127.0.0.1:${port}`;
     await eventually(async () => assert((await fetch(`${this.url}/health`)).ok));
+  }
+
+  /** Returns this shop with the address of a further server. */
+  async addServer(name: string): Promise<Medusa> {
+    const server = Object.assign(new Medusa(), this);
+    await server.start(name);
+    return server;
   }
 
   async restart(options: object | undefined): Promise<void> {
@@ -92,7 +99,7 @@ export class Medusa {
   }
 
   /** A request with a body is a POST. */
-  async call<T>(path: string, body?: object): Promise<T> {
+  async call<T>(path: string, body?: object, signal = AbortSignal.timeout(TIMEOUT_MS)): Promise<T> {
     const reply = await fetch(this.url + path, {
       method: body ? "POST" : "GET",
       headers: {
@@ -103,7 +110,7 @@ export class Medusa {
         Connection: "close",
       },
       body: JSON.stringify(body),
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+      signal,
     });
     if (!reply.ok) throw new Error(`${path}: ${reply.status} ${await reply.text()}`);
     return (await reply.json()) as T;

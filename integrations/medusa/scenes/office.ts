@@ -62,6 +62,24 @@ export async function draft(business: Business): Promise<void> {
   await contest(business, "desk", `draft-orders/${id}/convert-to-order`);
 }
 
+export async function orderWithoutCart(business: Business): Promise<void> {
+  const { west } = business;
+  await business.offer("stool", 3);
+  const [line] = west.linesOf({ stool: 2 });
+  const { id, items } = await west.call<{ id: string; items: [{ id: string }] }>(
+    "/admin/own-orders",
+    { currency_code: "eur", items: [{ ...line, title: "-", variant_sku: "stool", unit_price: 1 }] },
+  );
+  await west.post("reservations", {
+    line_item_id: items[0].id,
+    inventory_item_id: west.items.get("stool"),
+    location_id: west.ids.location,
+    quantity: 2,
+  });
+  // Shortens the minute in which the plugin waits for a cart.
+  await west.sql(`UPDATE "order" SET created_at = now() - interval '57 s' WHERE id = '${id}'`);
+}
+
 export async function stockEdits(business: Business): Promise<void> {
   const { west } = business;
   await business.offer("soap", 0);

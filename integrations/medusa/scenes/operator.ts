@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { rootCertificates } from "node:tls";
 
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
@@ -42,9 +43,11 @@ export async function secondAdoption({ west }: Business): Promise<void> {
   assert.match(await west.run("adopt"), /created: 0/);
 }
 
-export async function weakToken({ west }: Business): Promise<void> {
+export async function wrongAccess({ west }: Business): Promise<void> {
   west.configure({ token: readFileSync(`${DIR}/facade.token`, "utf8") });
   await assert.rejects(west.run("dry-run"), { stdout: /token lacks the scope order and stock/ });
+  west.configure({ ca: rootCertificates[0] });
+  await assert.rejects(west.run("dry-run"), { stdout: /cannot use Pygmy: .*certificate.*`ca`/ });
   west.configure({});
 }
 

@@ -1,0 +1,68 @@
+// Scenes in which a save of stock could book a wrong difference.
+
+import assert from "node:assert/strict";
+
+import { ask } from "../../vendure/scenes/script.js";
+import { audit } from "./audit.js";
+import type { Business } from "./business.js";
+import { Cart, SOLD_OUT } from "./cart.js";
+
+/** More than a server has connections to its database. */
+const SAVES = 12;
+
+export async function twoServers(business: Business): Promise<void> {
+  const { west } = business;
+  const second = await west.addServer("second");
+  await business.offer("nail", 48);
+  const saves = [west, second].flatMap((server) =>
+    Array.from({ length: SAVES }, () => server.enterStock("nail", 60)),
+  );
+  await Promise.all(saves);
+  assert.equal((await business.item("nail")).on_hand, 60);
+  business.arrive("nail", 12);
+
+  const carts = await Promise.all([west, second].map((one) => Cart.held(one, { nail: 30 })));
+  await assert.rejects(Cart.held(second, { nail: 1 }), SOLD_OUT);
+  for (const cart of carts) await cart.pay().complete();
+  await audit(business);
+  await ask("kill-shop", "second");
+}
+
+export async function repeatedSave(business: Business): Promise<void> {
+  const { west } = business;
+  await business.offer("bolt", 48);
+  const path = `/admin/inventory-items/${west.items.get("bolt")}/location-levels/batch`;
+  const update = [{ location_id: west.ids.location, stocked_quantity: 60 }];
+  const browser = new AbortController();
+  west.wire.before = (request) => {
+    if (request.endsWith("/bolt/stock")) browser.abort();
+    return true;
+  };
+  await assert.rejects(west.call(path, { update }, browser.signal), { name: "AbortError" });
+  await west.call(path, { update });
+  west.wire.mend();
+  assert.equal((await business.item("bolt")).on_hand, 60);
+  business.arrive("bolt", 12);
+
+  // The page still shows 60, and the entered number wins.
+  await business.till("sell bolt bolt=3");
+  await audit(business);
+  await west.enterStock("bolt", 72);
+  business.arrive("bolt", 15);
+}
+
+/** The units move to the attic, and then stay in the stock without that level. */
+export async function deletedLevel(business: Business): Promise<void> {
+  const { west } = business;
+  await business.offer("rope", 6);
+  const levels = `inventory-items/${west.items.get("rope")}/location-levels`;
+  const attic = (await west.post("stock-locations", { name: "Attic" })).id;
+  for (const [location_id, stocked_quantity] of [[attic, 6], [west.ids.location, 0]]) {
+    const old = await west.call<{ inventory_levels: [{ id: string }] }>(`/admin/${levels}`);
+    const deletion = { delete: [old.inventory_levels[0].id], force: true };
+    const create = [{ location_id, stocked_quantity }];
+    await west.post(`${levels}/batch`, { ...deletion, create });
+    assert.equal((await business.item("rope")).on_hand, 6);
+    await audit(business);
+  }
+}
