@@ -27,7 +27,7 @@ export async function forwardStockEdit(client: Client, edit: StockEdit): Promise
   }
 }
 
-function explain(error: PygmyError): string {
+export function explain(error: PygmyError): string {
   if (isRefused(error, "forbidden")) {
     return "was not changed, because this shop's token lacks the scope stock. Change it in Pygmy.";
   }

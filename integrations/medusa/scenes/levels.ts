@@ -49,6 +49,10 @@ export async function repeatedSave(business: Business): Promise<void> {
   await audit(business);
   await west.enterStock("bolt", 72);
   business.arrive("bolt", 15);
+
+  await business.store.patchItemBySku("bolt", { active: false });
+  await assert.rejects(west.enterStock("bolt", 80), /bolt shows 0 because it is inactive/);
+  await business.store.patchItemBySku("bolt", { active: true });
 }
 
 /** The units move to the attic, and then stay in the stock without that level. */

@@ -2,10 +2,13 @@
 
 import { randomUUID } from "node:crypto";
 
+import { PygmyError } from "pygmy-client";
+
 import { createItems, linkItems } from "./catalog.js";
 import { timeOf } from "./reports.js";
+import { itemsBySku } from "./shared/items.js";
 import { messageOf } from "./shared/settings.js";
-import { forwardStockEdit } from "./shared/stock-edits.js";
+import { explain, forwardStockEdit } from "./shared/stock-edits.js";
 import { referenceOf, refusal, shop, sql } from "./shop.js";
 
 export interface LevelEdit {
@@ -37,8 +40,10 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
   );
   // Medusa refuses such a request, with its own message.
   if (changes.some(({ isValid }) => !isValid)) return;
+  const changed = changes.filter((change) => change.delta);
+  await checkActive(changed.map(({ sku }) => sku));
   const done = [];
-  for (const { id, sku, delta } of changes.filter((change) => change.delta)) {
+  for (const { id, sku, delta } of changed) {
     const reference = referenceOf(`edit-${randomUUID()}`);
     try {
       if (!Number.isInteger(delta)) throw new Error(`Enter whole units for ${sku}.`);
@@ -51,6 +56,17 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
     await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?)", reference, sku, delta);
     done.push(sku);
   }
+}
+
+/** Medusa shows 0 for an inactive item, so a clerk would enter its units a second time. */
+async function checkActive(skus: string[]): Promise<void> {
+  const items = await itemsBySku(shop().client, skus).catch((error: unknown) => {
+    if (!(error instanceof PygmyError)) throw error;
+    throw refusal(`The stock of ${skus[0]} ${explain(error)}`);
+  });
+  const sku = skus.find((one) => items.get(one)?.active === false);
+  if (sku === undefined) return;
+  throw refusal(`${sku} shows 0 because it is inactive in Pygmy. Activate it there first.`);
 }
 
 /**
