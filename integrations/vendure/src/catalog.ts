@@ -153,7 +153,8 @@ export class Catalog implements OnModuleInit {
     // A new variant gets its stock before its price, and must not overwrite another shop's stock.
     if (variant.productVariantPrices.length === 0) return;
     if (!(await recall(manager, "adoptedAt"))) {
-      log.warn(`the entered stock of ${variant.sku} is ignored; run \`pygmy-vendure adopt\` first`);
+      const advice = "enter it in Pygmy, or see the plugin's README on `adopt`";
+      log.warn(`the entered stock of ${variant.sku} is ignored; ${advice}`);
       return void this.unlinked.add(String(id));
     }
     if (!(await this.mayWrite())) refuse(NO_SCOPE);
