@@ -198,7 +198,6 @@ fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), Ro
     let mut returned = Vec::new();
     for (position, line) in (0..).zip(sold) {
         let units = line.row.whole(Field::Returned)?.unwrap_or(0);
-        let units = units.saturating_add(line.row.whole(Field::CancelledUnits)?.unwrap_or(0));
         returned.extend((units > 0).then(|| PastReturnLine::new(position, units)));
         order.lines.push(line.sold);
     }

@@ -33,7 +33,6 @@ pub(super) enum Field {
     Returned,
     ReturnedAt,
     Returns,
-    CancelledUnits,
     CancelledAt,
     CancelReason,
     TaxIncluded,
@@ -59,7 +58,7 @@ pub(super) enum Field {
 
 /// Each field in the order of [`Field`]: its name, and the folded names with that meaning alone.
 #[rustfmt::skip]
-pub(super) const FIELDS: [(Field, &str, &[&str]); 41] = [
+pub(super) const FIELDS: [(Field, &str, &[&str]); 40] = [
     (Field::Order, "order", &[
         "orderid", "ordernumber", "orderno", "invoice", "invoiceno", "invoicenumber", "invoiceid",
         "bestellnummer", "auftragsnummer", "rechnungsnummer",
@@ -85,7 +84,6 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 41] = [
     (Field::Returned, "returned", &[]),
     (Field::ReturnedAt, "returned_at", &["returndate", "refundedat", "refunddate"]),
     (Field::Returns, "returns", &[]),
-    (Field::CancelledUnits, "cancelled_units", &[]),
     (Field::CancelledAt, "cancelled_at", &["canceledat"]),
     (Field::CancelReason, "cancel_reason", &[]),
     (Field::TaxIncluded, "tax_included", &[]),
@@ -117,7 +115,7 @@ const UNCLEAR: [(&[&str], &[&str]); 7] = [
     (&["discount", "rabatt"], &["discount_rate", "discount_percent", "line_discount", "discount"]),
     (&["tax", "vat", "mwst"], &["tax", "line_tax"]),
     (&["item", "itemid", "product", "productid", "artikel"], &["sku", "item", "title"]),
-    (&["index", "channel", "cancelledunits"], &[]),
+    (&["index", "channel"], &[]),
 ];
 
 /// Words that make a name that of an amount, which must not be left out unasked.
@@ -214,7 +212,7 @@ impl Field {
     /// Whether it can have decimals, or marks between its thousands.
     pub(super) fn is_number(self) -> bool {
         self as usize >= Self::DiscountRate as usize
-            || matches!(self, Self::Quantity | Self::Returned | Self::CancelledUnits)
+            || matches!(self, Self::Quantity | Self::Returned)
     }
 
     pub(super) fn is_time(self) -> bool {

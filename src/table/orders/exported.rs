@@ -14,10 +14,8 @@ pub(super) fn row(json: &[u8]) -> Result<(String, String), String> {
 
 pub(super) fn order(shown: OrderDetails) -> PastOrder {
     let mut order = PastOrder::default();
-    let reported = shown.stock_only.then(|| taken_back(&shown)).flatten();
     order.lines = shown.lines.into_iter().map(line).collect();
     order.refunds = shown.returns.into_iter().map(|one| refund(one, &order.lines)).collect();
-    order.refunds.extend(reported);
     if let Some(at) = shown.cancelled_at {
         let mut cancellation = PastRefund::default();
         (cancellation.at, cancellation.cancels) = (at, true);
@@ -37,18 +35,6 @@ pub(super) fn order(shown: OrderDetails) -> PastOrder {
     order
 }
 
-/// The returned and cancelled units of a channel order, which has only their sums.
-fn taken_back(shown: &OrderDetails) -> Option<PastRefund> {
-    let lines = (0..).zip(&shown.lines).map(|(position, line)| {
-        let units = line.returned.unwrap_or(0).saturating_add(line.cancelled.unwrap_or(0));
-        PastReturnLine::new(position, units)
-    });
-    let mut refund = PastRefund::default();
-    refund.lines = lines.filter(|line| line.quantity > 0).collect();
-    (refund.at, refund.refund_cents) = (shown.placed_at.clone(), Some(0));
-    (!refund.lines.is_empty()).then_some(refund)
-}
-
 /// No other exported order has refunded more than its total of 0.
 pub(super) fn mark_credit_note(order: &mut PastOrder) {
     order.credit_note = order.expected_total_cents == Some(0)
@@ -64,8 +50,7 @@ fn line(shown: OrderLineDetails) -> PastOrderLine {
     line
 }
 
-/// A return of an order with these lines. All imported units count as shipped, so cancelled ones
-/// become returned ones.
+/// A return of an order with these lines.
 pub(super) fn refund(shown: OrderReturn, lines: &[PastOrderLine]) -> PastRefund {
     let returned = shown.lines.iter().map(|returned| {
         let only = || lines.iter().position(|line| line.item == Some(returned.item));
@@ -73,9 +58,7 @@ pub(super) fn refund(shown: OrderReturn, lines: &[PastOrderLine]) -> PastRefund 
         PastReturnLine::new(position.unwrap_or(lines.len() as u64), returned.quantity)
     });
     let mut refund = PastRefund::default();
-    let cancelled =
-        shown.cancelled_lines.iter().map(|one| PastReturnLine::new(one.line.into(), one.quantity));
-    refund.lines = returned.chain(cancelled).collect();
+    refund.lines = returned.collect();
     (refund.at, refund.reason) = (shown.returned_at, shown.reason);
     (refund.refund_cents, refund.tax_cents) = (Some(shown.refund_cents), shown.tax_cents);
     refund

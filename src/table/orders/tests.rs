@@ -546,30 +546,3 @@ fn foreign_channel_needs_a_map() {
     assert_eq!(orders(file, "")[0].get("channel"), None);
     assert_eq!(orders(file, "Channel=channel")[0]["channel"], "web");
 }
-
-#[test]
-fn cancelled_units_of_export_are_not_sold() {
-    let at = "2025-01-31T09:30:00Z";
-    let json = |field: &str, value| {
-        let line = json!({
-            "item": 5, "title": "Mug", "quantity": 3, "unit_price_cents": 0, "cancelled": 2,
-        });
-        json!({
-            "id": 1, "lines": [line], "total_cents": 0, "status": "placed", "placed_at": at,
-            "index": 7, field: value,
-        })
-    };
-    let swap = json!([{
-        "lines": [], "restock": true, "refund_cents": 0, "returned_at": at,
-        "cancelled_lines": [{ "line": 0, "item": 5, "quantity": 2 }],
-    }]);
-    let table = format!(
-        "order,status,placed_at,line,item,title,quantity,unit_price_cents,index,cancelled_units\n\
-         1,placed,{at},1,5,Mug,3,0,7,2"
-    );
-    let [swapped, reported] = [json("returns", swap), json("stock_only", json!(true))];
-    for file in [swapped.to_string(), reported.to_string(), table] {
-        let lines = &orders(&file, "")[0]["refunds"][0]["lines"];
-        assert_eq!(*lines, json!([{ "line": 0, "quantity": 2 }]), "{file}");
-    }
-}
