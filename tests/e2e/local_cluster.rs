@@ -60,7 +60,7 @@ async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
     let screen = local.0.directory().join("screen");
     let _watch = Process::start(["cluster", "status", "--watch", "--url", &url], &screen);
     let shown = async |text: &str| {
-        until(text, async || fs::read_to_string(&screen).unwrap().contains(text).then_some(()))
+        until(text, async || pygmy_harness::process::output(&screen).contains(text).then_some(()))
             .await
     };
     shown(" ok ").await;

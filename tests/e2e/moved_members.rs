@@ -1,7 +1,5 @@
 //! Members that start at other addresses with their data.
 
-use std::fs;
-
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::{Process, pygmy_ok},
@@ -52,7 +50,7 @@ async fn copy_of_directory_does_not_replace_running_member() {
     // After an election the original has newer entries, and the copy is refused for that.
     let reasons = ["stop one of the two", "older than what this node has acknowledged"];
     until("the copy is refused", async || {
-        let log = fs::read_to_string(&log).unwrap();
+        let log = pygmy_harness::process::output(&log);
         reasons.iter().any(|reason| log.contains(reason)).then_some(())
     })
     .await;

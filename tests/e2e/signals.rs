@@ -65,7 +65,7 @@ async fn hang_up_does_not_stop_server() {
     await_status(&Http::new(), &format!("{url}/readyz"), 200).await;
     process.hang_up();
     until("the signal is logged", async || {
-        let log = std::fs::read_to_string(&node.log).unwrap();
+        let log = pygmy_harness::process::output(&node.log);
         log.contains("SIGHUP").then_some(())
     })
     .await;

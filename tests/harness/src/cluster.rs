@@ -184,7 +184,7 @@ impl Cluster {
 
     /// Everything that a process has logged since the test began, across restarts.
     pub fn log(&self, name: &str) -> String {
-        fs::read_to_string(self.log_path(name)).unwrap_or_default()
+        crate::process::output(&self.log_path(name))
     }
 
     fn log_path(&self, name: &str) -> PathBuf {

@@ -173,3 +173,8 @@ impl Drop for Process {
         let _ = self.child.wait();
     }
 }
+
+/// What a process has written to a file so far, which may end within a character.
+pub fn output(file: &Path) -> String {
+    String::from_utf8_lossy(&fs::read(file).unwrap_or_default()).into_owned()
+}
