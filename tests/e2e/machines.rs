@@ -249,6 +249,13 @@ async fn credentials_of_former_members_open_nothing() {
     .await;
     let _second = site.start("new", &replace, "has joined as a voter").await;
 
+    // The replacement rotates the secret, which may end while a command has read the old one.
+    until("the rotation has ended", async || {
+        let all = site.machines("node1").await;
+        let is_stored = all.machines.iter().all(|machine| machine.has_secret == Some(true));
+        (all.rotations > 0 && !all.rotating && is_stored).then_some(())
+    })
+    .await;
     assert!(site.accepts_secret_of("node1", "node3").await);
     site.ok("node1", &["cluster", "remove", "node3", "--force"]).await;
     assert_eq!(third.wait().await.code(), Some(1));
