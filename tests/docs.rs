@@ -252,7 +252,7 @@ fn subcommands_and_flags_in_documents_exist() {
                 continue;
             }
             let mut line = vec![*subcommand];
-            if ["cluster", "certs", "token"].contains(subcommand) {
+            if ["cluster", "certs", "location", "token"].contains(subcommand) {
                 line.extend(words.get(1));
             }
             let output = helps.entry(line.join(" ")).or_insert_with(|| {

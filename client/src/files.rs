@@ -181,7 +181,12 @@ impl ExportFile {
         Self { what: "ledger", ..Exported::Orders.into() }
     }
 
-    /// All sold units and their money as exact CSV, by any of `item`, `channel` and `day`.
+    /// The units of each item by location, as exact CSV.
+    pub fn stock() -> Self {
+        Self { what: "stock", ..Exported::Items.into() }
+    }
+
+    /// All sold units and their money as exact CSV, by `item`, `channel`, `location` or `day`.
     pub fn sales(by: &[&str]) -> Self {
         Self {
             what: "sales",
@@ -296,6 +301,7 @@ impl Client {
         add_query(&mut url, "time_zone", options.time_zone.as_ref());
         add_query(&mut url, "actor", options.source.actor.as_ref());
         add_query(&mut url, "channel", options.source.channel.as_ref());
+        add_query(&mut url, "location", options.source.location.as_ref());
         add_query(&mut url, "by", options.by.as_ref());
         let response = self.download(url, format.media_type()).await?;
         Ok(self.chunks(response))

@@ -31,6 +31,8 @@ pub struct ItemFilter {
     pub active: Option<bool>,
     /// Only items at or below their reorder point, or only the others.
     pub reorder: Option<bool>,
+    /// Only items with units or a safety stock at this location.
+    pub location: Option<String>,
 }
 
 impl ItemFilter {
@@ -164,7 +166,7 @@ pub struct ChangeQuery {
     pub limit: Option<usize>,
 }
 
-/// Selects records by the token that has written them, and by their sales channel.
+/// Selects records by the token that has written them, their sales channel, and their location.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SourceFilter {
@@ -172,4 +174,6 @@ pub struct SourceFilter {
     pub actor: Option<String>,
     /// Only those of this channel.
     pub channel: Option<String>,
+    /// Only those at this location.
+    pub location: Option<String>,
 }

@@ -103,14 +103,15 @@ impl FollowDetails {
         self.position
     }
 
-    /// Skips the changes of other actors and channels. The position still moves past them.
+    /// Skips the changes of other sources. The position still moves past them.
     #[must_use]
     pub fn source(self, source: &SourceFilter) -> Self {
-        let SourceFilter { actor, channel } = source.clone();
+        let SourceFilter { actor, channel, location } = source.clone();
         let events = self.events.map_ok(move |(index, mut changes)| {
             changes.retain(|change| {
                 (actor.is_none() || actor == change.actor)
                     && (channel.is_none() || channel == change.channel)
+                    && (location.is_none() || location == change.location)
             });
             (index, changes)
         });

@@ -11,7 +11,8 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::model::{
-    Fulfillment, OrderStatus, Outcome, RefusedLine, Rejection, TokenRefusal, WrongState,
+    Fulfillment, LocationRefusal, OrderStatus, Outcome, RefusedLine, Rejection, TokenRefusal,
+    WrongState,
 };
 
 use crate::{
@@ -170,18 +171,24 @@ fn detail(rejection: &Rejection) -> String {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
         Rejection::ReferenceTaken { .. } => " It is booked already.",
-        Rejection::AlreadyBooked(()) => " Nothing was changed.",
-        Rejection::BookedOtherwise { item, booked, requested, delivered_ms: Some(ms), .. } => {
-            &format!(
-                " Nothing was changed. A further delivery needs another reference. If the first \
+        Rejection::Location(_) | Rejection::AlreadyBooked(()) => " Nothing was changed.",
+        Rejection::BookedOtherwise {
+            item,
+            booked,
+            requested,
+            delivered_ms: Some(ms),
+            location,
+            ..
+        } => &format!(
+            " Nothing was changed. A further delivery needs another reference. If the first \
                  number was a mistake, leave this row out, and run: pygmy stock {item} \
-                 --delta={} --reason correction --happened-at {}",
-                requested.saturating_sub(*booked),
-                time(*ms)
-            )
-        }
+                 --delta={} --reason correction --happened-at {}{}",
+            requested.saturating_sub(*booked),
+            time(*ms),
+            location.as_ref().map(|name| format!(" --location {name}")).unwrap_or_default()
+        ),
         Rejection::BookedOtherwise { .. } => {
-            " Nothing was changed. Give a new or corrected count another reference."
+            " Nothing was changed. Give a new or corrected count or transfer another reference."
         }
         Rejection::WrongState(WrongState::OrderReturned { .. }) => {
             " If it was a mistake, book a sale of its units for the refunded amount."
@@ -296,6 +303,19 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::BookedOtherwise { item, .. } => {
             ApiError::new(Code::WrongState, detail).item(*item)
         }
+        Rejection::Location(why) => match why {
+            LocationRefusal::Unknown(_) => ApiError::new(Code::Invalid, detail),
+            LocationRefusal::Lacks { item, requested, on_hand: units, .. }
+            | LocationRefusal::Claimed { item, requested, free: units, .. } => {
+                ApiError::new(Code::OutOfStock, detail)
+                    .shortage(0, *item, *requested, *units)
+                    .without_line()
+            }
+            LocationRefusal::Unnamed { item, .. } => {
+                ApiError::new(Code::WrongState, detail).item(*item)
+            }
+            _ => ApiError::new(Code::WrongState, detail),
+        },
         Rejection::Time(why) => {
             ApiError::new(Code::Invalid, detail).error("/happened_at", why.to_string())
         }

@@ -426,6 +426,13 @@ impl Params {
         filter
     }
 
+    /// The same with `location`.
+    pub(super) fn located_source(&mut self) -> SourceFilter {
+        let mut filter = self.source();
+        filter.location = self.form_field("location").map(Into::into);
+        filter
+    }
+
     /// The parameters `from` and `to`, with their `time_zone`.
     pub(super) fn period(&mut self) -> (std::ops::Range<LogTimeMs>, TimeZone) {
         let zone = self.time_zone();

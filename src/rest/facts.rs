@@ -1,10 +1,13 @@
-//! What all facts share in the interface: channel, actor, unique reference and own time.
+//! What all facts share in the interface: channel, actor, unique reference, own time and location.
 
 use std::sync::Arc;
 
 use pygmy_client::api::{CreateToken, REFERENCE_BYTES_MAX};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter};
+use pygmy_storage::{
+    model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter},
+    query::View,
+};
 
 use crate::{errors::not_applied, validation::Validator};
 
@@ -17,11 +20,17 @@ pub(super) fn is_name(text: &str) -> bool {
 impl Validator {
     /// Checks the `channel` of the object at `place`.
     pub(super) fn check_channel(&mut self, name: Option<&str>, place: &str) {
-        self.check(
-            name.is_none_or(is_name),
-            format_args!("{place}/channel"),
-            "must be 1 to 64 letters, digits, - or _",
-        );
+        self.check_name(name, place, "channel");
+    }
+
+    /// The same for its `location`. `apply` checks that it exists.
+    pub(super) fn check_location(&mut self, name: Option<&str>, place: &str) {
+        self.check_name(name, place, "location");
+    }
+
+    pub(super) fn check_name(&mut self, name: Option<&str>, place: &str, field: &str) {
+        let detail = "must be 1 to 64 letters, digits, - or _";
+        self.check(name.is_none_or(is_name), format_args!("{place}/{field}"), detail);
     }
 
     /// Checks the `reference` of the object at `place`.
@@ -75,6 +84,15 @@ pub(super) fn confine_filter(author: &Author, filter: &mut SourceFilter) -> Resu
         filter.channel = author.channel.as_ref().map(Arc::clone);
     }
     Ok(())
+}
+
+/// Refuses to list the stock of an unknown location, which would look like an empty one.
+pub(super) fn check_known(view: &View, location: Option<&str>) -> Result<(), ApiError> {
+    let found = location.map(|name| view.state.locations().find(name)).transpose();
+    found.map(drop).map_err(|why| {
+        let detail = format!("The parameter location is invalid: {why}.");
+        ApiError::new(Code::Malformed, detail).error("location", why.to_string())
+    })
 }
 
 fn check_own(author: &Author, named: Option<&str>) -> Result<(), ApiError> {

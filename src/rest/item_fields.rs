@@ -6,8 +6,8 @@ use pygmy_http::problem::ApiError;
 use pygmy_storage::{
     disk::{Level, level::STOCK_AND_MONEY},
     model::{
-        AbsentFields, Command, CreateItem, Item, ItemFlags, PatchItem, Precondition, PutItem,
-        PutItemsRow,
+        AbsentFields, Command, CreateItem, Item, ItemFlags, MAIN, PatchItem, Precondition, PutItem,
+        PutItemsRow, Shelf,
     },
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
@@ -86,7 +86,19 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.customer_limit = item.customer_limit;
     details.requires_shipping = item.requires_shipping;
     details.reorder_point = item.reorder_point;
+    let is_unusual = |one: &Shelf| one.safety > 0 || one.units != 0 && one.location != *MAIN;
+    if item.stored_shelves().iter().any(is_unusual) {
+        details.locations = item.used_shelves().map(|shelf| location(&shelf)).collect();
+    }
     details
+}
+
+fn location(shelf: &Shelf) -> api::ItemLocation {
+    let mut shown = api::ItemLocation::default();
+    (shown.location, shown.pooled) = (shelf.location.to_string(), shelf.is_pooled);
+    (shown.on_hand, shown.unbooked) = (shelf.on_hand(), shelf.unbooked());
+    shown.safety_stock = shelf.safety.into();
+    shown
 }
 
 pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {

@@ -36,6 +36,8 @@ const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
 /// The first capacity of a reply whose size is not estimated.
 /// An item, an order or a cart fits.
 const OBJECT_BYTES: usize = 1024;
+/// The JSON size of an entry in the `locations` of an item, without its name.
+const SHELF_BYTES: usize = 70;
 /// Enough for the headers that handler and middleware add to a reply.
 const HEADERS: usize = 12;
 
@@ -119,12 +121,13 @@ pub fn time(ms: LogTimeMs) -> String {
     DateTimePrinter::new().precision(Some(3)).timestamp_to_string(&time)
 }
 
-/// The number of items that fit on a page, at least one. Only metadata counts: without it, a page
-/// has as many rows as were requested.
+/// The number of items that fit on a page, at least one. Only metadata and locations count:
+/// without them, a page has as many rows as were requested.
 pub(super) fn items_of_page(items: &[Arc<Item>]) -> usize {
     let mut bytes = 0;
     let fitting = items.iter().take_while(|item| {
-        bytes += item.metadata.bytes();
+        let shelves = item.stored_shelves().iter().map(|one| one.location.len() + SHELF_BYTES);
+        bytes += item.metadata.bytes() + shelves.sum::<usize>();
         bytes <= PAGE_BYTES_MAX
     });
     fitting.count().max(1)
@@ -142,7 +145,8 @@ pub(super) fn change(change: &ChangeRow) -> api::ChangeDetails {
     (details.index, details.id) = (change.index, change.id);
     details.kind = change.kind.as_str().to_owned();
     details.what = change.action.as_str().to_owned();
-    [details.actor, details.channel, _] = change.source.as_deref().map(source).unwrap_or_default();
+    [details.actor, details.channel, _, details.location] =
+        change.source.as_deref().map(source).unwrap_or_default();
     details.former_sku = change.former_sku.as_deref().cloned();
     details.event = change.event.map(|event| event.as_str().to_owned());
     details
@@ -162,12 +166,13 @@ pub(super) fn prices(prices: &Prices) -> api::PricesDetails {
     details
 }
 
-/// The fields `actor`, `channel` and `happened_at`.
-pub(super) fn source(source: &Source) -> [Option<String>; 3] {
+/// The fields `actor`, `channel`, `happened_at` and `location`.
+pub(super) fn source(source: &Source) -> [Option<String>; 4] {
     [
         source.actor.as_deref().map(str::to_owned),
         source.channel.as_deref().map(str::to_owned),
         source.happened_ms.map(time),
+        source.location.as_deref().map(str::to_owned),
     ]
 }
 
@@ -179,7 +184,8 @@ pub(super) fn movement(row: &MovementRow) -> api::LedgerRowDetails {
     shown.reference = movement.reference.as_deref().map(str::to_owned);
     (shown.order, shown.reservation) = (movement.order, movement.reservation);
     (shown.index, shown.at) = (movement.index, time(movement.at_ms));
-    [shown.actor, shown.channel, shown.happened_at] = source(&row.source);
+    [shown.actor, shown.channel, shown.happened_at, shown.location] = source(&row.source);
+    shown.other_location = row.other_location.as_deref().map(str::to_owned);
     shown
 }
 

@@ -30,6 +30,7 @@ mod items;
 mod journal;
 mod legacy;
 mod limits;
+mod locations;
 mod openapi;
 mod order_search;
 mod orders;

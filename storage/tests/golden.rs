@@ -81,6 +81,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             order: Some(5),
             counted: None,
             shelf: None,
+            other_location: None,
             source: Default::default(),
         },
         "01030101017203040105",
@@ -379,6 +380,7 @@ fn chunk_summaries_have_golden_bytes() {
         order: None,
         counted: None,
         shelf: None,
+        other_location: None,
         source: Default::default(),
     };
     let ledger = Chunk { first: 1024, rows: vec![Arc::new(row)] };

@@ -37,7 +37,7 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
-         GET /v1/policy/money, GET /v1/identity, GET /v1/sales, \
+         GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
          GET /v1/channel-orders/{reference}",
     ),
     (
@@ -55,7 +55,7 @@ const ROUTES: [(&str, &str); 5] = [
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
          POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
-         POST /v1/deliveries, POST /v1/counts",
+         POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks",
     ),
     (
         "admin",
@@ -64,7 +64,8 @@ const ROUTES: [(&str, &str); 5] = [
          PUT /v1/policy/currency, POST /v1/cluster/members, POST /v1/cluster/maintenance, \
          POST /v1/orders/import, GET /v1/cluster/settings, PATCH /v1/cluster/settings, \
          GET /v1/cluster/machines, POST /v1/cluster/join-tokens, POST /v1/cluster/secret, \
-         DELETE /v1/cluster/join-tokens/{name}, \
+         DELETE /v1/cluster/join-tokens/{name}, PUT /v1/locations/{name}, \
+         DELETE /v1/locations/{name}, \
          POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
          PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
     ),
@@ -72,7 +73,7 @@ const ROUTES: [(&str, &str); 5] = [
 
 const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /v1/items, \
     GET /v1/items/{id}, GET /v1/items/{id}/prices, GET /v1/topics, GET /v1/policy/currency, \
-    GET /v1/policy/money, GET /v1/policy/stock";
+    GET /v1/policy/money, GET /v1/policy/stock, GET /v1/locations";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
 const NARROW: [(&str, [&str; 2]); 5] = [

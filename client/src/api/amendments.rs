@@ -168,6 +168,10 @@ pub struct ShipOrder {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl ShipOrder {
@@ -223,6 +227,10 @@ pub struct CancelBody {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 /// Refuses null, because a program that has found no lines must not cancel the whole order.
@@ -302,6 +310,10 @@ pub struct ReturnBody {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl ReturnBody {
@@ -376,6 +388,10 @@ pub struct RefundOrder {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl RefundOrder {
@@ -431,6 +447,10 @@ pub struct NewReturn {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl NewReturn {

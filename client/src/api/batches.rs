@@ -99,6 +99,10 @@ pub struct NewBatchOrderBody {
     /// With `already_sold`: the time of the sale, RFC 3339 with an offset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// With `handed_over`: the location of the goods; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl NewBatchOrderBody {
@@ -121,6 +125,7 @@ impl NewBatchOrderBody {
             unique_reference: order.unique_reference,
             channel: order.channel,
             happened_at: order.happened_at,
+            location: order.location,
         }
     }
 
@@ -142,6 +147,7 @@ impl NewBatchOrderBody {
             unique_reference: self.unique_reference,
             channel: self.channel,
             happened_at: self.happened_at,
+            location: self.location,
         };
         (order, self.idempotency_key)
     }

@@ -28,6 +28,9 @@ pub struct ChangeDetails {
     /// The SKU that the item has lost, if this change has deleted it or replaced its SKU.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_sku: Option<String>,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// `GET /v1/changes`.

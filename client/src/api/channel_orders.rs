@@ -92,6 +92,10 @@ pub struct ChannelReport {
     /// When the units have moved, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where the units move that this report changes; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl ChannelReport {
@@ -124,6 +128,10 @@ pub struct ChannelReportLine {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
     pub restocked: u64,
+    /// Where all shipped and restocked units of this line have moved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl ChannelReportLine {

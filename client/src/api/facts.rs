@@ -46,3 +46,13 @@ setter! {
         Self { channel: Some(channel.into()), ..self }
     }
 }
+
+setter! {
+    CancelBody, ChangeStockBody, CreateToken, NewOrderBody, NewReturn, RefundOrder, ReturnBody,
+    ShipOrder, StockSheet;
+    /// Sets the location.
+    #[must_use]
+    pub fn location(self, name: impl Into<String>) -> Self {
+        Self { location: Some(name.into()), ..self }
+    }
+}

@@ -84,6 +84,8 @@ pub struct PutItemBody {
     pub on_hand: Option<u64>,
     #[serde(default, skip_serializing)]
     committed: Computed,
+    #[serde(default, skip_serializing)]
+    locations: Computed,
     /// The most units that one customer may have in orders and reservations; 0 for no limit.
     /// Without it, or with null, an item that is replaced keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -123,6 +125,7 @@ impl PutItemBody {
             reorder_point: None,
             on_hand: None,
             committed: Computed,
+            locations: Computed,
             customer_limit: None,
         }
     }
@@ -381,6 +384,8 @@ pub struct PatchItemBody {
     pub on_hand: Option<u64>,
     #[serde(default, skip_serializing)]
     committed: Computed,
+    #[serde(default, skip_serializing)]
+    locations: Computed,
     /// The most units that one customer may have in orders and reservations; null or 0 removes the
     /// limit and its counts.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]

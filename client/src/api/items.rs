@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Metadata, is_zero};
+use super::{ItemLocation, Metadata, is_zero};
 
 /// An item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +24,8 @@ pub struct ItemDetails {
     pub stock: u64,
     /// Units held by reservations.
     pub reserved: u64,
-    /// `stock - reserved - committed`, but at least 0: units on hand that can be sold now.
+    /// Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but
+    /// at least 0.
     pub available: u64,
     /// Log index of the last change; the item's ETag.
     pub version: u64,
@@ -64,6 +65,9 @@ pub struct ItemDetails {
     /// It is to be reordered at this many available units, or fewer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
+    /// Its units by location. Missing if all are at `main`, without a safety stock.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub locations: Vec<ItemLocation>,
 }
 
 /// `GET /v1/topics`.

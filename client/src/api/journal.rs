@@ -38,6 +38,9 @@ pub struct JournalRow {
     /// When it has happened, RFC 3339 UTC, if the request has said so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// `GET /v1/journal`.

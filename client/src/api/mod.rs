@@ -18,6 +18,7 @@ mod files;
 mod item_writes;
 mod items;
 mod journal;
+mod locations;
 mod machines;
 mod metadata;
 mod new_orders;
@@ -58,6 +59,7 @@ pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRo
 pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
+pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer};
 pub use machines::{JoinToken, Machine, MachineRole, Machines, NewJoinToken};
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,

@@ -82,6 +82,10 @@ pub struct NewOrderBody {
     /// With `already_sold`: the time of the sale, RFC 3339 with an offset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// With `handed_over`: the location of the goods; without it, that of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl NewOrderBody {

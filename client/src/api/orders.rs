@@ -124,6 +124,9 @@ pub struct OrderDetails {
     /// `true`: it is a channel order, whose units only its reports change. Missing otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stock_only: bool,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// One line of an order or a reservation.
@@ -224,6 +227,9 @@ pub struct OrderShipment {
     /// When it has happened, RFC 3339 UTC, if the request has said so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// Units of a line in a shipment or a refund.
@@ -282,6 +288,9 @@ pub struct OrderReturn {
     /// When it has happened, RFC 3339 UTC, if the request has said so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 impl OrderReturn {

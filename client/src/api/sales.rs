@@ -63,4 +63,7 @@ pub struct SalesRow {
     /// The item's reorder point.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
+    /// By `location`: where it was sold or refunded. Missing for sales from the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }

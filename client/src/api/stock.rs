@@ -39,6 +39,10 @@ pub struct ChangeStockBody {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl ChangeStockBody {
@@ -71,8 +75,8 @@ pub struct LedgerDetailsPage {
 pub struct LedgerRowDetails {
     /// Added units; removed ones if negative.
     pub delta: i64,
-    /// `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or
-    /// `deleted`.
+    /// `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`,
+    /// `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`.
     pub reason: String,
     /// The reference in the request that changed the stock, or that of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -99,6 +103,12 @@ pub struct LedgerRowDetails {
     /// For a count: the units that it has found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counted: Option<u64>,
+    /// Where it has happened, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
+    /// For a transfer: the location at its other end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_location: Option<String>,
 }
 
 /// `/v1/policy/stock`: when sold units leave the shelf.

@@ -4,17 +4,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{ImportColumn, object};
 
-/// `POST /v1/deliveries` and `POST /v1/counts`.
+/// `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct StockSheet {
-    /// The units. Lines of one item add up.
+    /// The units. Lines of one item and location add up.
     #[serde(deserialize_with = "object::list")]
     #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100_000))]
     pub lines: Vec<StockSheetLine>,
-    /// The number of the delivery note, or a name for the count. Only a dry run needs none.
+    /// The number of the delivery note, or a name for the count. Dry runs and safety stocks need
+    /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
@@ -27,10 +28,14 @@ pub struct StockSheet {
     /// When it has happened, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// Where it has happened; without it, at the location of the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl StockSheet {
-    /// The most items in one request.
+    /// The most items in one request. An item counts once for each of its locations.
     pub const ITEMS_MAX: usize = 10_000;
 
     /// A sheet that is booked once.
@@ -68,6 +73,9 @@ pub struct StockSheetLine {
     /// Its row in a file, which an error then names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub row: Option<u64>,
+    /// The name or the title of its location; without it, that of the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 impl StockSheetLine {
@@ -89,7 +97,7 @@ impl StockSheetLine {
 pub struct StockReport {
     /// Whether nothing was changed.
     pub dry_run: bool,
-    /// One for each item, by item number.
+    /// One for each item and location, by item number.
     pub lines: Vec<StockReportLine>,
     /// The number of orders that have lost units, and now wait.
     pub waiting_count: u64,
@@ -124,10 +132,13 @@ pub struct StockReportLine {
     pub status: String,
     /// The units that this request has added, or removed if negative.
     pub difference: i64,
-    /// The units on hand now.
+    /// The units on hand at the location now.
     pub on_hand: u64,
     /// The sold and unshipped units now.
     pub committed: u64,
     /// The units that can be sold now.
     pub available: u64,
+    /// The location, for a transfer its start. Missing in a store with only one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }

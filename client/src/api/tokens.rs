@@ -157,6 +157,10 @@ pub struct CreateToken {
     /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
+    /// The location of its facts that name none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub location: Option<String>,
 }
 
 impl CreateToken {
@@ -175,6 +179,7 @@ impl CreateToken {
             narrow_scopes,
             ttl_seconds: None,
             channel: None,
+            location: None,
             channel_only,
         }
     }
@@ -228,6 +233,9 @@ pub struct Token {
     /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
+    /// The location of its facts that name none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 impl Token {
@@ -276,6 +284,9 @@ pub struct Identity {
     /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
+    /// The location of its facts that name none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 impl Identity {

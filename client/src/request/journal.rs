@@ -19,7 +19,7 @@ requests! {
         Parts::new(Method::GET, &["journal", "days"]).journal(filter)
     }
 
-    /// Reads a page of sold units and their money, by any of `item`, `channel` and `day`.
+    /// Reads a page of sold units and their money, by `item`, `channel`, `location` or `day`.
     GetSales<'a>(filter: &'a JournalFilter, by: &'a [&'a str]) -> SalesReport {
         let by = (!by.is_empty()).then(|| by.join(","));
         Parts::new(Method::GET, &["sales"]).journal(filter).query("by", by)

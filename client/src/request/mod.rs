@@ -10,6 +10,7 @@ mod channel_orders;
 mod cluster;
 mod items;
 mod journal;
+mod locations;
 mod machines;
 mod order_changes;
 mod orders;
@@ -37,6 +38,7 @@ pub use self::{
         UpdateItem, UpdateItemOfSku,
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
+    locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, Edit, EraseOrder, Refund, Return, Ship, Unship},
     orders::{

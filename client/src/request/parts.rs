@@ -68,8 +68,10 @@ impl<T> Parts<T> {
         self
     }
 
-    pub(super) fn source(self, SourceFilter { actor, channel }: &SourceFilter) -> Self {
-        self.query("actor", actor.as_ref()).query("channel", channel.as_ref())
+    pub(super) fn source(self, SourceFilter { actor, channel, location }: &SourceFilter) -> Self {
+        self.query("actor", actor.as_ref())
+            .query("channel", channel.as_ref())
+            .query("location", location.as_ref())
     }
 
     pub(crate) fn body(self, body: &impl Serialize) -> Self {

@@ -89,6 +89,11 @@ impl<'a> BookStock<'a> {
         Self { collection: "counts", sheet, dry_run: false }
     }
 
+    /// A request that sets the units which a location keeps out of the pool.
+    pub fn safety_stock(sheet: &'a StockSheet) -> Self {
+        Self { collection: "safety-stocks", sheet, dry_run: false }
+    }
+
     /// With `true` the store reports the effect, and changes nothing.
     #[must_use]
     pub fn dry_run(self, dry_run: bool) -> Self {

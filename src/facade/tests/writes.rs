@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 49] = [
+pub(super) const ALL: [Write; 53] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -89,6 +89,16 @@ pub(super) const ALL: [Write; 49] = [
     },
     |_, n| request("POST", "/v1/deliveries", &sheet(n)),
     |_, n| request("POST", "/v1/counts", &sheet(n)),
+    |_, n| request("POST", "/v1/safety-stocks", &sheet(n)),
+    |net, _| request("PUT", &location(net, "shop"), &json!({ "pooled": false })),
+    |net, _| request("DELETE", &location(net, "shop"), &Value::Null),
+    |net, n| {
+        location(net, "town");
+        let mut body = sheet(n);
+        (body["from"], body["to"], body["lines"]) =
+            ("main".into(), "town".into(), order(1)["lines"].take());
+        request("POST", "/v1/transfers", &body)
+    },
     |_, _| {
         let body = json!({ "lines": order(1)["lines"], "restock": true, "refund_cents": 5 });
         request("POST", "/v1/returns", &body)
@@ -200,4 +210,12 @@ fn placed(network: &Network) -> String {
 /// The path of a new reservation.
 fn held(network: &Network) -> String {
     format!("/v1/reservations/{}", send(network, "POST", "/v1/reservations", &order(1))["id"])
+}
+
+/// The path of a pooled location.
+fn location(network: &Network, name: &str) -> String {
+    let path = format!("/v1/locations/{name}");
+    send(network, "PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": true }));
+    send(network, "PUT", &path, &json!({ "pooled": true }));
+    path
 }

@@ -71,6 +71,12 @@ table! {
         write("POST", &[Stock], Shown, WithKey, &[Versioned]);
     DELIVERIES = "/v1/deliveries": write("POST", &[Stock], All, WithKey, &[Sheet]);
     COUNTS = "/v1/counts": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    TRANSFERS = "/v1/transfers": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    SAFETY_STOCKS = "/v1/safety-stocks": write("POST", &[Stock], All, WithKey, &[Sheet]);
+    LOCATIONS = "/v1/locations": read(&[Read, Catalog], ANY, NO, &[]);
+    LOCATION = "/v1/locations/{name}":
+        write("PUT", &[Admin], All, WithKey, &[]),
+        write("DELETE", &[Admin], All, WithKey, &[]);
     TOPICS = "/v1/topics":
         read(&[Read, Catalog], CATALOG, All, &[]);
 

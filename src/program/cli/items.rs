@@ -32,12 +32,18 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     let mut filter = ItemFilter::from(query);
     (filter.sku, filter.available_below) = (args.sku, args.available_below);
     (filter.active, filter.reorder) = (args.active, args.reorder.then_some(true));
+    filter.location = args.location;
     let client = args.reading.remote.client()?;
-    let page = client.items_details(&filter).await?;
+    let mut page = client.items_details(&filter).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
+    if let Some(name) = &filter.location {
+        for item in &mut page.items {
+            item.locations.retain(|at| at.location.eq_ignore_ascii_case(name));
+        }
+    }
     let text = show::items(&page.items, amounts::decimals(&client).await?);
     Ok(CommandOutput { text, note, exit: Exit::Ok })
 }
@@ -218,7 +224,8 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
     let mut change = api::ChangeStockBody::default();
     (change.delta, change.set, change.reason) = (args.delta, args.set, args.reason);
-    (change.reference, change.unique_reference, change.happened_at) = args.fact.into_fields();
+    (change.reference, change.unique_reference, change.happened_at, change.location) =
+        args.fact.into_fields();
     let adjust = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
         ItemName::Number(number) => request::AdjustStock::of_item(number, &change),
         ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, &change),

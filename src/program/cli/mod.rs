@@ -10,6 +10,7 @@ mod cluster;
 mod files;
 mod items;
 pub(crate) mod local;
+mod locations;
 mod orders;
 mod personal_data;
 mod prepare;
@@ -298,6 +299,9 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Stock(args) => items::stock(args).await,
         Command::Receive(args) => stock_sheets::receive(args).await,
         Command::Count(args) => stock_sheets::count(args).await,
+        Command::Location(command) => locations::run(command).await,
+        Command::Transfer(args) => stock_sheets::transfer(args).await,
+        Command::SafetyStock(args) => stock_sheets::safety_stock(args).await,
         Command::CreateItem(args) => items::create_item(args).await,
         Command::PatchItem(args) => items::patch_item(args).await,
         Command::DeleteItem(args) => items::delete_item(args).await,

@@ -97,7 +97,7 @@ pub(super) async fn patch(
         (status = 200, description = "The order after the shipment", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::FactConflictErrors,
+        openapi::StockConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -115,8 +115,12 @@ pub(crate) async fn ship(
         let OptionalJson(body) = body?;
         let mut validator = Validator::default();
         let lines = line_names::with_units(&body.lines, &mut validator);
-        let fact =
-            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
+        let fact = Fact::check(
+            &body.reference,
+            body.unique_reference,
+            (&body.happened_at, body.location),
+            &mut validator,
+        );
 
         validator.finish()?;
         let change = match body.already_shipped || fact.happened_ms.is_some() {
@@ -201,8 +205,12 @@ pub(super) async fn cancel(
         let lines = body.lines.map(|lines| line_names::with_units(&lines, &mut validator));
         let detail = "must have a line; leave it out to cancel the whole order";
         validator.check(!lines.as_ref().is_some_and(Vec::is_empty), "/lines", detail);
-        let fact =
-            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
+        let fact = Fact::check(
+            &body.reference,
+            body.unique_reference,
+            (&body.happened_at, body.location),
+            &mut validator,
+        );
         validator.finish()?;
         let change = match lines {
             Some(lines) => OrderChange::CancelUnits { lines, refund, reason: body.reason },
@@ -259,8 +267,12 @@ pub(super) async fn return_units(
         validator.check(!lines.is_empty() || body.refund_cents > Some(0), "/lines", detail);
         let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
         check_refund(refund, body.reason.as_deref(), &mut validator);
-        let fact =
-            Fact::check(&body.reference, body.unique_reference, &body.happened_at, &mut validator);
+        let fact = Fact::check(
+            &body.reference,
+            body.unique_reference,
+            (&body.happened_at, body.location),
+            &mut validator,
+        );
         validator.finish()?;
         let restock = body.restock == Some(true) && !lines.is_empty();
         Ok(fact.about(
@@ -310,8 +322,12 @@ pub(super) async fn refund(
         let detail = "must be at least 1; it may be left out with `lines` or `shipping`";
         validator.check(is_enough, "/refund_cents", detail);
         check_refund(refund, reason.as_deref(), &mut validator);
-        let fact =
-            Fact::check(&reference, body.unique_reference, &body.happened_at, &mut validator);
+        let fact = Fact::check(
+            &reference,
+            body.unique_reference,
+            (&body.happened_at, body.location),
+            &mut validator,
+        );
 
         validator.finish()?;
         Ok(fact.about(
@@ -323,21 +339,23 @@ pub(super) async fn refund(
     write(&api, &headers, change).await
 }
 
-/// Whether a change is booked once for its reference, and when it has happened.
+/// Whether a change is booked once for its reference, and when and where it has happened.
 struct Fact {
     is_unique: bool,
     happened_ms: Option<u64>,
+    location: Option<String>,
 }
 
 impl Fact {
     fn check(
         reference: &Option<String>,
         is_unique: bool,
-        happened_at: &Option<String>,
+        (happened_at, location): (&Option<String>, Option<String>),
         validator: &mut Validator,
     ) -> Self {
         validator.check_reference(reference.as_deref(), is_unique, "");
-        Self { is_unique, happened_ms: validator.happened_ms(happened_at.as_deref(), "") }
+        validator.check_location(location.as_deref(), "");
+        Self { is_unique, location, happened_ms: validator.happened_ms(happened_at.as_deref(), "") }
     }
 
     /// `reference` is for a change that has no field for it.
@@ -345,6 +363,7 @@ impl Fact {
         let mut request = ChangeOrder::new(id, None, change);
         (request.reference, request.is_unique, request.happened_ms) =
             (reference, self.is_unique, self.happened_ms);
+        request.location = self.location;
         request
     }
 }

@@ -71,7 +71,7 @@ pub(super) async fn changes(
     let after = params.number("after", 0..=u64::MAX);
     let wanted = Selection {
         kinds: requested_kinds(&mut params),
-        source: params.source(),
+        source: params.located_source(),
         id_suffix: String::new(),
     };
     let mut response = match event_stream::is_wanted(&headers) {

@@ -217,10 +217,25 @@ fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, 
             "must have `restocked` ≤ `shipped` ≤ `quantity`; returned units stay in all three",
         );
     }
+    validator.check_location(body.location.as_deref(), "");
+    for (n, line) in body.lines.iter().enumerate().take(LINES_MAX) {
+        if let Some(name) = &line.location {
+            validator.check_location(Some(name), &format!("/lines/{n}"));
+        }
+    }
     let happened_ms = validator.happened_ms(body.happened_at.as_deref(), "");
     validator.finish()?;
     let call = ChannelCall::Report { revision: body.revision, lines, is_baseline: body.baseline };
     let mut request = ChannelOrder::new(reference.to_owned(), call);
     (request.customer, request.happened_ms) = (body.customer, happened_ms);
+    request.location = body.location;
+    for line in body.lines {
+        let Some(name) = line.location else { continue };
+        // The limits of lines and units keep each sum within 32 bits.
+        let [shipped, restocked] = [line.shipped, line.restocked]
+            .map(|units| i32::try_from(units).expect("it was checked"));
+        *request.gone.entry(line.sku).or_default().entry(name.into()).or_default() +=
+            shipped - restocked;
+    }
     Ok(request)
 }

@@ -22,6 +22,7 @@ use crate::{
     blocking::compute,
     errors,
     extract::{Id, Json, MergePatch, Params, PathText, parse_write},
+    facts::check_known,
     item_fields,
     listing::{self, Cart},
     node_api::Api,
@@ -54,11 +55,13 @@ pub(crate) async fn list(
     }
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
     let [is_active, is_low] = ["active", "reorder"].map(|name| params.form_flag(name));
-    let is_narrowed = is_active.or(is_low).is_some();
+    let location = params.form_field("location");
+    let is_narrowed = is_active.or(is_low).is_some() || location.is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
     let reply = api.read(freshness).await?;
+    check_known(&reply.view, location.as_deref())?;
     let read = {
         let (view, listing) = (reply.view.clone(), listing.clone());
         move || {
@@ -66,6 +69,9 @@ pub(crate) async fn list(
             let holds = |item: &Item| {
                 is_active != Some(item.is_inactive)
                     && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
+                    && location.as_deref().is_none_or(|name| {
+                        item.shelf_at(name).is_some_and(|shelf| shelf.is_in_use())
+                    })
             };
             let condition = is_narrowed.then_some(&holds as _);
             let read = |limit| {

@@ -40,7 +40,8 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     read: fn(&View, PageQuery) -> pygmy_storage::Result<T>,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(headers, Consistency::Linearizable);
-    let ((period_ms, zone), limit, source) = (params.period(), params.limit(), params.source());
+    let ((period_ms, zone), limit, source) =
+        (params.period(), params.limit(), params.located_source());
     let position = params.form_field("cursor").and_then(|text| {
         let position = Cursor::parse(&text);
         if position.is_none() {
@@ -96,7 +97,7 @@ pub(super) fn row(entry: &Entry) -> api::JournalRow {
     let mut row = api::JournalRow::default();
     (row.id, row.kind) = (entry.id(), entry.kind.as_str().to_owned());
     (row.at, row.order, row.index) = (render::time(entry.at_ms), entry.order, entry.index);
-    [row.actor, row.channel, row.happened_at] = render::source(&entry.source);
+    [row.actor, row.channel, row.happened_at, row.location] = render::source(&entry.source);
     row.amount_cents = sign * i128::from(entry.money.cents);
     row.tax_cents = sign * i128::from(entry.money.tax_cents);
     row.currency = entry.currency.map(|currency| currency.as_str().to_owned());
@@ -119,7 +120,7 @@ pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
     summary = "Lists all sales, returns, refunds and cancellations, oldest first",
     description = "Each has its own date and amount. Rows are only added, so only an import of \
         orders changes the sums of a past period.",
-    params(openapi::Period, openapi::Source, openapi::Page, openapi::Read),
+    params(openapi::Period, openapi::Source, openapi::Location, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::JournalPage),
         openapi::WrongStateErrors,
@@ -156,7 +157,7 @@ pub(super) async fn list(
     tag = "orders",
     summary = "Adds up the journal by day and currency",
     description = "`limit` counts days. A page of busy days may have fewer, and still a next one.",
-    params(openapi::Period, openapi::Source, openapi::Page, openapi::Read),
+    params(openapi::Period, openapi::Source, openapi::Location, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::JournalDays),
         openapi::WrongStateErrors,

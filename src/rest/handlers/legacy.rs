@@ -122,7 +122,7 @@ fn fields(item: &Item, view: &View) -> Map<String, Value> {
         ("Title", item.title.to_string()),
         ("Topic", item.topic.to_string()),
         ("Cost", cost(item.price_cents, decimals)),
-        ("Stock", item.stock.to_string()),
+        ("Stock", item.stock.saturating_sub(item.kept()).to_string()),
         ("Time", now),
     ]
     .into_iter()

@@ -28,6 +28,7 @@ pub(crate) mod import;
 pub(crate) mod items;
 mod journal;
 mod legacy;
+mod locations;
 mod machines;
 mod members;
 mod metrics;
@@ -94,6 +95,7 @@ handlers! {
     items: list, create, get, put, patch, patch_of_sku, delete, prices, topics;
     journal: list, days;
     legacy: welcome, search, lookup, buy, invalidate, restock, heartbeat;
+    locations: list, put, delete;
     machines: get, create_join_token, revoke_join_token, rotate_secret;
     members: change;
     metrics: metrics;
@@ -110,7 +112,7 @@ handlers! {
     returns: create;
     sales: get;
     stock: change, change_of_sku, ledger, get_policy, put_policy;
-    stock_sheets: receive, count;
+    stock_sheets: receive, count, transfer, set_safety;
     tokens: identity, list, create, revoke;
     ui: page, file;
 }

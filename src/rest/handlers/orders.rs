@@ -157,6 +157,7 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
         channel: order.channel,
         happened_ms: Validator::default().happened_ms(order.happened_at.as_deref(), ""),
         credit: None,
+        location: order.location,
     }
 }
 
@@ -178,6 +179,12 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
     check_customer_and_reference(customer, None, place, validator);
     validator.check_reference(reference, order.unique_reference, place);
     validator.check_channel(order.channel.as_deref(), place);
+    validator.check_location(order.location.as_deref(), place);
+    validator.check(
+        order.handed_over || order.location.is_none(),
+        format_args!("{place}/location"),
+        "needs `handed_over`; other orders take units of the pool, and their shipments name it",
+    );
     let has_time = validator.happened_ms(order.happened_at.as_deref(), place).is_some();
     validator.check(
         order.already_sold || !has_time,
@@ -301,7 +308,7 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
     operation_id = "list_orders",
     tag = "orders",
     summary = "Lists orders by number",
-    params(openapi::Orders, openapi::Source, openapi::Page, openapi::Read),
+    params(openapi::Orders, openapi::Source, openapi::Location, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::OrderDetailsPage),
         openapi::ReadErrors,
@@ -317,7 +324,7 @@ pub(super) async fn list(
     let kind = if newest_first { 'n' } else { 'o' };
     let (limit, after) = (params.limit(), params.cursor(kind));
     let mut listing = OrderListing::from(order_filter(&mut params));
-    (listing.newest_first, listing.source) = (newest_first, params.source());
+    (listing.newest_first, listing.source) = (newest_first, params.located_source());
     listing.fulfillment = fulfillment(&mut params);
     listing.customer_contains = customer_contains(&mut params);
     let is_scan = listing.customer_contains.is_some();

@@ -68,6 +68,7 @@ fn to_command(body: api::NewReturn) -> Result<PlaceOrder, ApiError> {
     );
     validator.check_reference(body.reference.as_deref(), body.unique_reference, "");
     validator.check_channel(body.channel.as_deref(), "");
+    validator.check_location(body.location.as_deref(), "");
     let happened_ms = validator.happened_ms(body.happened_at.as_deref(), "");
     validator.finish()?;
     credit.restock = body.restock;
@@ -85,6 +86,7 @@ fn to_command(body: api::NewReturn) -> Result<PlaceOrder, ApiError> {
         recorded: Some(RecordedSale::HandedOver),
         unique: body.unique_reference.then(Default::default),
         channel: body.channel,
+        location: body.location,
         happened_ms,
         credit: Some(Box::new(credit)),
         ..PlaceOrder::default()

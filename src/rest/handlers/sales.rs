@@ -1,4 +1,4 @@
-//! `/v1/sales`: units and money of a period, by item, channel and day.
+//! `/v1/sales`: units and money of a period, by item, channel, location and day.
 
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 
@@ -25,7 +25,7 @@ use crate::{
 
 /// The most rows of a report. They are sorted in memory.
 const GROUPS_MAX: usize = 250_000;
-const GROUPINGS: [&str; 3] = ["item", "channel", "day"];
+const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
 
 /// `GET /v1/sales`
 #[utoipa::path(
@@ -33,11 +33,18 @@ const GROUPINGS: [&str; 3] = ["item", "channel", "day"];
     path = paths::SALES,
     operation_id = "get_sales",
     tag = "orders",
-    summary = "Adds up sold and returned units and their money, by item, channel and day",
+    summary = "Adds up sold and returned units and their money, by item, channel, location and day",
     description = "Each sale and each refund counts at the time at which it has happened, so a \
         late report changes a past period. Each page is computed again; `/v1/export?what=sales` \
         has all rows of one state.",
-    params(openapi::Period, openapi::Source, openapi::Groups, openapi::Page, openapi::Read),
+    params(
+        openapi::Period,
+        openapi::Source,
+        openapi::Location,
+        openapi::Groups,
+        openapi::Page,
+        openapi::Read,
+    ),
     responses(
         (status = 200, description = "A page", body = api::SalesReport),
         openapi::WrongStateErrors,
@@ -70,13 +77,14 @@ pub(super) struct SalesRequest {
     query: SalesQuery,
     zone: TimeZone,
     /// For each of [`GROUPINGS`].
-    by: [bool; 3],
+    by: [bool; 4],
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Key {
     date: Option<Date>,
     channel: Option<Arc<str>>,
+    location: Option<Arc<str>>,
     /// An item that is not in the catalog also has its title, because its number may be another's.
     item: Option<(ItemId, Option<Arc<str>>)>,
     currency: Option<Currency>,
@@ -93,7 +101,7 @@ pub(super) struct Group {
 impl SalesRequest {
     pub(super) fn of(params: &mut Params) -> Self {
         let (mut query, (period_ms, zone)) = (SalesQuery::default(), params.period());
-        (query.period_ms, query.source) = (period_ms, params.source());
+        (query.period_ms, query.source) = (period_ms, params.located_source());
         let names = params.form_field("by").unwrap_or_else(|| "item".to_owned());
         if let Some(name) = names.split(',').find(|name| !GROUPINGS.contains(name)) {
             params.refuse("by", format!("{name:?} is not one of {}", GROUPINGS.join(", ")));
@@ -132,9 +140,9 @@ impl SalesRequest {
     fn key(
         &self,
         view: &View,
-        SalesGroup { line, order, index, time_ms, .. }: SalesGroup<'_>,
+        SalesGroup { line, order, index, time_ms, location, .. }: SalesGroup<'_>,
     ) -> Key {
-        let [by_item, by_channel, by_day] = self.by;
+        let [by_item, by_channel, by_location, by_day] = self.by;
         let item = line.filter(|_| by_item).map(|line| {
             let is_gone = view.item(line.item).is_none_or(|item| item.created_index > index);
             (line.item, is_gone.then(|| Arc::clone(&line.title)))
@@ -145,19 +153,21 @@ impl SalesRequest {
             channel,
             item,
             currency: order.currency,
+            location: location.filter(|_| by_location).cloned(),
         }
     }
 }
 
 impl Group {
     fn rank(&self) -> impl Ord {
-        let Key { date, channel, item, currency } = &self.key;
+        let Key { date, channel, location, item, currency } = &self.key;
         (
             date,
             item.is_none(),
             Reverse(self.sums.sold),
             item,
             channel,
+            location,
             currency.as_ref().map(Currency::as_str),
             Currency::decimals_of(*currency),
         )
@@ -167,6 +177,7 @@ impl Group {
         let (mut row, Self { key, sums, sku }) = (api::SalesRow::default(), self);
         row.date = key.date.map(|date| date.to_string());
         row.channel = key.channel.as_deref().map(str::to_owned);
+        row.location = key.location.as_deref().map(str::to_owned);
         row.item = key.item.as_ref().map(|(id, _)| *id);
         if let Some((_, Some(title))) = &key.item {
             (row.title, row.sku) = (Some(title.to_string()), sku.clone());

@@ -134,10 +134,12 @@ fn check_change(
         "must be one of received, count, damaged, returned, correction",
     );
     validator.check_reference(change.reference.as_deref(), change.unique_reference, "");
-    let fact = StockFact::new(
+    validator.check_location(change.location.as_deref(), "");
+    let mut fact = StockFact::new(
         validator.happened_ms(change.happened_at.as_deref(), ""),
         change.unique_reference,
     );
+    fact.location.clone_from(&change.location);
     let kind = match (change.delta, change.set) {
         (Some(delta), None) => {
             validator.check(delta != 0, "/delta", "must not be 0");
@@ -146,15 +148,7 @@ fn check_change(
             let sign_fits = match reason {
                 Some(StockReason::Received | StockReason::Returned) => delta > 0,
                 Some(StockReason::Damaged) => delta < 0,
-                Some(
-                    StockReason::Count
-                    | StockReason::Correction
-                    | StockReason::Restock
-                    | StockReason::Deleted
-                    | StockReason::Sold
-                    | StockReason::Cancelled,
-                )
-                | None => true,
+                Some(_) | None => true,
             };
             validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
             StockChange::Delta(delta)
@@ -190,7 +184,7 @@ fn check_change(
     summary = "Lists the stock movements of an item, newest first; also of a deleted item",
     params(
         ("id" = u64, Path, description = "The item number"),
-        openapi::Ledger, openapi::Source, openapi::Page, openapi::Read,
+        openapi::Ledger, openapi::Source, openapi::Location, openapi::Page, openapi::Read,
     ),
     responses(
         (status = 200, description = "A page", body = api::LedgerDetailsPage),
@@ -205,12 +199,14 @@ pub(super) async fn ledger(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.source());
+    let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());
     let has_sales = params.choice("sales", &["true", "false"]) == "true";
     params.finish()?;
     // No sale is below row 0 of the orders.
     let without_sales = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
     let start = if has_sales { before } else { Some(without_sales) };
+    // The ledger of a shelf has its own rows for sold units.
+    let hides_sold = !has_sales && source.location.is_some();
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
     let page = read_blocking(move || view.ledger_rows((id, &source), start, limit)).await?;
@@ -220,6 +216,7 @@ pub(super) async fn ledger(
     }
     let mut shown = api::LedgerDetailsPage::default();
     shown.rows = page.rows.iter().map(render::movement).collect();
+    shown.rows.retain(|row| !(hides_sold && ["sold", "shipped"].contains(&&*row.reason)));
     shown.next_cursor = page.next.map(extract::ledger_cursor);
     Ok(reply.json(&shown))
 }

@@ -69,6 +69,7 @@ pub(super) async fn list(
     let tokens = tokens.map(|token| {
         let mut shown = api::Token::new(token.name.clone(), scopes(token), time(token.created_ms));
         shown.channel.clone_from(&token.channel);
+        shown.location.clone_from(&token.location);
         shown.expires_at = token.expires_ms.map(time);
         shown
     });
@@ -99,37 +100,43 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (CreateToken { name, scopes, ttl_seconds, channel, .. }, timeout) = parse_write(|| {
-        params.finish()?;
-        let Json(mut new) = body?;
-        new.scopes.append(&mut new.narrow_scopes);
-        new.scopes.extend(new.channel_only.then_some(Scope::Channel));
-        // A program may ask for all scopes that its client knows.
-        if new.channel.is_none() && new.scopes.contains(&Scope::Order) {
-            new.scopes.retain(|scope| *scope != Scope::Channel);
-        }
-        let mut validator = Validator::default();
-        validator.check_channel(new.channel.as_deref(), "");
-        if new.scopes.contains(&Scope::Channel) {
-            validator.check(new.channel.is_some(), "/channel", "is needed with the scope channel");
-            validator.check(
-                new.scopes.iter().all(|scope| Scope::Channel.includes(*scope)),
-                "/scopes",
-                "cannot have others beside channel, which they would widen",
-            );
-        }
-        validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
-        validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
-        let max = CreateToken::TTL_SECONDS_MAX;
-        let is_valid = new.ttl_seconds.is_none_or(|seconds| (1..=max).contains(&seconds));
-        validator.check(is_valid, "/ttl_seconds", format_args!("must be from 1 to {max}"));
-        validator.finish()?;
-        if new.scopes.iter().any(|scope| scope.is_narrow()) {
-            // Members of earlier versions would not enforce the limits of `checkout`.
-            api.require_level(REGISTRY, None)?;
-        }
-        Ok((new, api.timeout(&headers)?))
-    })?;
+    let (CreateToken { name, scopes, ttl_seconds, channel, location, .. }, timeout) =
+        parse_write(|| {
+            params.finish()?;
+            let Json(mut new) = body?;
+            new.scopes.append(&mut new.narrow_scopes);
+            new.scopes.extend(new.channel_only.then_some(Scope::Channel));
+            // A program may ask for all scopes that its client knows.
+            if new.channel.is_none() && new.scopes.contains(&Scope::Order) {
+                new.scopes.retain(|scope| *scope != Scope::Channel);
+            }
+            let mut validator = Validator::default();
+            validator.check_channel(new.channel.as_deref(), "");
+            validator.check_location(new.location.as_deref(), "");
+            if new.scopes.contains(&Scope::Channel) {
+                validator.check(
+                    new.channel.is_some(),
+                    "/channel",
+                    "is needed with the scope channel",
+                );
+                validator.check(
+                    new.scopes.iter().all(|scope| Scope::Channel.includes(*scope)),
+                    "/scopes",
+                    "cannot have others beside channel, which they would widen",
+                );
+            }
+            validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
+            validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
+            let max = CreateToken::TTL_SECONDS_MAX;
+            let is_valid = new.ttl_seconds.is_none_or(|seconds| (1..=max).contains(&seconds));
+            validator.check(is_valid, "/ttl_seconds", format_args!("must be from 1 to {max}"));
+            validator.finish()?;
+            if new.scopes.iter().any(|scope| scope.is_narrow()) {
+                // Members of earlier versions would not enforce the limits of `checkout`.
+                api.require_level(REGISTRY, None)?;
+            }
+            Ok((new, api.timeout(&headers)?))
+        })?;
     // The default generator is cryptographically secure, and seeded by the operating system.
     let [high, low]: [u128; 2] = rand::random();
     let secret = format!("{TOKEN_PREFIX}{high:032x}{low:032x}");
@@ -144,6 +151,7 @@ pub(super) async fn create(
             hash,
             ttl_ms,
             channel: channel.clone(),
+            location: location.clone(),
         })
     };
     // Each attempt has another secret.

@@ -63,6 +63,7 @@ fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
     }
     let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
     client.channel.clone_from(&token.channel);
+    client.location.clone_from(&token.location);
     client.expires_at = token.expires_ms.map(time);
     let client = Arc::new(client);
     api.identities.insert(hash, (token, Arc::clone(&client)));
@@ -84,9 +85,14 @@ impl Api {
         let mut author = Author::default();
         match find(self, headers) {
             None if self.requires_token() => return Err(unauthenticated(headers)),
-            Some((client, _)) if self.node.level() >= FACTS || client.channel.is_some() => {
+            Some((client, _))
+                if self.node.level() >= FACTS
+                    || client.channel.is_some()
+                    || client.location.is_some() =>
+            {
                 author.actor = client.name.as_deref().map(Arc::from);
                 author.channel = client.channel.as_deref().map(Arc::from);
+                author.location = client.location.as_deref().map(Arc::from);
                 author.is_confined = client.channel_only;
             }
             _ => {}

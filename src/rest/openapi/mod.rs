@@ -7,8 +7,8 @@ mod shapes;
 pub(super) use self::{
     parameters::{
         Changes, DryRun, Export, Groups, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import,
-        Items, Ledger, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet, Source,
-        WAIT_MS_MAX, Write,
+        Items, Ledger, Location, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet,
+        SheetLocation, Source, Transfer, WAIT_MS_MAX, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,

@@ -46,6 +46,16 @@ parameters! {
     Source:
         query("actor", "Only what the token with this name has written.", text()),
         query("channel", "Only what belongs to this sales channel.", text());
+    /// The filter by place.
+    Location:
+        query("location", "Only what is at this location; in a ledger, its movements.", text());
+    /// The location of a file's rows.
+    SheetLocation: query("location", "For a file: the field `location`.", text());
+    /// A transfer in a file.
+    Transfer:
+        query("from", "For a file: the field `from`.", text()),
+        query("to", "For a file: the field `to`.", text()),
+        query("already_moved", "For a file: the field `already_moved`.", flag());
     /// The rows of an item's ledger.
     Ledger: query("sales", "`false`: leave out the rows of sales.", flag());
     /// The rows of a report of sales.
@@ -53,7 +63,7 @@ parameters! {
         query(
             "by",
             "What sales are grouped by, separated by commas. Default: `item`.",
-            text().pattern(Some("^(item|channel|day)(,(item|channel|day))*$")),
+            text().pattern(Some("^(item|channel|location|day)(,(item|channel|location|day))*$")),
         );
     /// A delivery or a count in a file.
     Sheet:
@@ -105,6 +115,7 @@ parameters! {
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
         query("reorder", "Only items at or below their reorder point, or only the others.", flag()),
+        query("location", "Only items with units or a safety stock at this location.", text()),
         query("in_stock", "Only items that have available units, or only those without.", flag()),
         query(
             "available_below",
@@ -228,7 +239,7 @@ parameters! {
             "what",
             "The exported collection.",
             text()
-                .enum_values(Some(["items", "orders", "journal", "ledger", "sales"]))
+                .enum_values(Some(["items", "orders", "journal", "ledger", "sales", "stock"]))
                 .default(Some(json!("items"))),
         ),
         query("from", "Only orders, or rows of journal or ledger, from this time on.", time()),

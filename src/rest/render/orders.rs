@@ -54,7 +54,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     };
     let mut details = api::OrderDetails::default();
     details.id = order.id;
-    [details.actor, details.channel, details.happened_at] = source(&order.source);
+    [details.actor, details.channel, details.happened_at, details.location] = source(&order.source);
     details.total_cents = order.total_cents;
     details.status = status.as_str().to_owned();
     details.customer = row.customer().map(str::to_owned);
@@ -104,7 +104,7 @@ fn addition(one: &Addition, end: u32) -> api::OrderAddition {
     shown.lines = (0..end).skip(end as usize - one.lines.len()).collect();
     (shown.total_cents, shown.tax_cents) = (one.paid().cents, one.paid().tax_cents);
     shown.reference = one.reference.as_deref().map(str::to_owned);
-    [shown.actor, _, _] = source(&one.source);
+    [shown.actor, _, _, _] = source(&one.source);
     (shown.at, shown.index) = (time(one.at_ms), one.index);
     shown
 }
@@ -126,7 +126,7 @@ fn line_units(order: &Order, lines: &[(u32, u64)]) -> Vec<api::OrderShipmentLine
 fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
     let mut shown = api::OrderShipment::default();
     shown.lines = line_units(order, &one.lines);
-    [shown.actor, _, shown.happened_at] = source(&one.source);
+    [shown.actor, _, shown.happened_at, shown.location] = source(&one.source);
     shown.taken_back_at = one.taken_back.map(|(_, at_ms)| time(at_ms));
     shown.reference = one.reference.as_deref().map(str::to_owned);
     (shown.shipped_at, shown.index) = (time(one.at_ms), one.index);
@@ -141,7 +141,7 @@ fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
     if let (Some(cancellation), Some(refund)) = (&row.cancellation, row.cancel_refund()) {
         details.cancelled_at = Some(time(cancellation.date_ms()));
         details.cancel_reason = cancellation.reason.as_deref().map(str::to_owned);
-        [details.cancel_actor, _, details.cancel_happened_at] = source(&cancellation.source);
+        [details.cancel_actor, _, details.cancel_happened_at, _] = source(&cancellation.source);
         details.cancel_reference = row
             .amendment
             .as_ref()
@@ -162,7 +162,7 @@ fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
         shown.reason = one.reason.as_deref().map(str::to_owned);
         shown.id = EntryKind::of_return(number, !one.lines.is_empty()).id(row.order.id);
         shown.index = one.index;
-        [shown.actor, _, shown.happened_at] = source(&one.source);
+        [shown.actor, _, shown.happened_at, shown.location] = source(&one.source);
         shown.cancelled_lines = line_units(&row.order, &one.subject.cancelled);
         shown.refunded_lines = line_units(&row.order, &one.subject.refunded);
         shown.shipping = one.subject.has_shipping;
@@ -215,7 +215,7 @@ fn line(line: &OrderLine) -> api::OrderLineDetails {
 pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails {
     let mut details = api::ReservationDetails::default();
     details.id = reservation.id;
-    [details.actor, details.channel, _] = source(&reservation.source);
+    [details.actor, details.channel, _, _] = source(&reservation.source);
     details.lines = reservation.lines.iter().map(line).collect();
     for (line, missing) in details.lines.iter_mut().zip(reservation.missing_by_line()) {
         [line.backordered, line.short] = [missing.waiting, missing.lost].map(if_any);

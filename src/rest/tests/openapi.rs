@@ -217,7 +217,8 @@ async fn example_of_each_body_is_accepted() {
                 let store = Store::start().await;
                 store.set_up_machines().await;
                 let sku = request("PATCH", "/v1/items/1").json(r#"{"sku":"RR-1"}"#);
-                let policy = json!({ "commit_until_shipped": path.ends_with("ship") });
+                let commits = ["ship", "town", "transfers"].iter().any(|end| path.ends_with(end));
+                let policy = json!({ "commit_until_shipped": commits });
                 for first in [sku, put("/v1/policy/stock", &policy)] {
                     assert_eq!(store.send(first).await.status, 200);
                 }
@@ -231,8 +232,14 @@ async fn example_of_each_body_is_accepted() {
                     let index = store.send(request("POST", "/v1/orders/1/ship")).await.index();
                     body = body.replace("40", &index.to_string());
                 }
-                let is_sheet = ["/v1/deliveries", "/v1/counts"].contains(&path.as_str());
-                let query = if is_sheet && kind == "text/csv" { "?reference=note" } else { "" };
+                if path == "/v1/transfers" {
+                    store.send(put("/v1/locations/town", &json!({ "pooled": true }))).await;
+                }
+                let query = match (path.as_str(), kind.as_str()) {
+                    ("/v1/deliveries" | "/v1/counts", "text/csv") => "?reference=note",
+                    ("/v1/transfers", "text/csv") => "?reference=note&from=main&to=town",
+                    _ => "",
+                };
                 let sent = request(&method.to_uppercase(), &format!("{path}{query}"))
                     .header(CONTENT_TYPE, kind);
                 let reply = store.send(sent.body(body)).await;

@@ -20,7 +20,7 @@ async fn shelf() -> Store {
     store
 }
 
-fn file(path: &str, text: &str) -> TestRequest {
+pub(super) fn file(path: &str, text: &str) -> TestRequest {
     request("POST", path).header("content-type", "text/csv").body(text.to_owned())
 }
 

@@ -430,7 +430,7 @@ impl Columns {
             format!("Existing items keep their titles. To replace them, add map='{name}=title'.")
         });
         let notes = left_out.into_iter().chain(assumed).chain(topic).chain(titles);
-        notes.chain(self.stock_commands()).collect()
+        notes.chain(self.stock_commands()).chain(self.count_by_location()).collect()
     }
 
     /// The columns as a report has them.

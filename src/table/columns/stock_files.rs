@@ -4,7 +4,7 @@ use super::{Columns, TableColumn, names::NAMES};
 use crate::{
     advice::{Question, quoted},
     fields::Field,
-    profiles::{Origin, is_in},
+    profiles::{Origin, Role, is_in},
     quantities::Units,
 };
 
@@ -67,6 +67,14 @@ impl Columns {
                 Units::Other => false,
             });
         (looks_so && self.profile.is_generic()).then(|| STOCK_COMMANDS.to_owned())
+    }
+
+    /// The advice for a shop's export that has a row for each location.
+    pub(super) fn count_by_location(&self) -> Option<String> {
+        let advice = "An import adds up the locations. To keep them apart, add them with pygmy \
+                      location set, and use pygmy count FILE instead.";
+        let has_column = self.all.iter().any(|it| it.role == Some(Role::Location));
+        (has_column && self.profile.origin == Origin::Shop).then(|| advice.to_owned())
     }
 
     /// Stops a delivery note, whose names and prices are those of the supplier.

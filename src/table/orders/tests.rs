@@ -523,8 +523,8 @@ fn export_with_sources_needs_no_map() {
     let at = "2025-01-31T09:30:00Z";
     let file = format!(
         "order,status,placed_at,line,item,title,quantity,unit_price_cents,total_cents,index,\
-         returned,refunded_cents,actor,channel,happened_at\n\
-         1,placed,{at},1,5,Mug,1,0,0,7,1,700,till-1,town,2025-01-30T08:00:00Z"
+         returned,refunded_cents,actor,channel,happened_at,location\n\
+         1,placed,{at},1,5,Mug,1,0,0,7,1,700,till-1,town,2025-01-30T08:00:00Z,outlet"
     );
     let order = orders(&file, "").remove(0);
     assert!(order["placed_at"] == at && order["credit_note"] == true, "{order}");

@@ -23,6 +23,7 @@ mod woocommerce;
 pub(crate) use self::{
     products::Products,
     row::{Remark, SourceRow},
+    shopify::{is_shopify_inventory, shopify_sku},
     variants::{LastProduct, SharedTitles},
 };
 use crate::fields::Field;

@@ -1,8 +1,11 @@
-//! The two columns that matter in a delivery note or a count sheet, and the questions about them.
+//! The columns that matter in a delivery note or a count sheet, and the questions about them.
 
 use pygmy_client::api::ImportColumn;
 
-use super::Purpose;
+use super::{
+    Purpose,
+    shopify::{self, Shopify},
+};
 use crate::{
     Refusal,
     advice::{likeliest, quoted},
@@ -29,18 +32,26 @@ const SKU_PARTS: &str = "sku code item product arti part ref";
 /// Parts of the names of numbers that are no units on a shelf.
 const NO_UNITS: &str = "price preis prix cost value wert sku code ean gtin upc isbn location \
                         lagerort warehouse aisle bin reorder minimum lowstock date size weight";
+const LOCATION_NAMES: &str = "location locationname stocklocation warehouse branch store outlet \
+                              lagerort standort filiale emplacement entrepot ubicacion almacen \
+                              locatie magazijn";
+const SAFETY_NAMES: &str = "safety safetystock sicherheitsbestand";
+/// The columns of Pygmy's export of the stock, except for `on_hand`.
+const EXPORTED: &str = "item sku title location pooled unbooked safetystock";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
     Sku,
     Quantity,
+    Location,
 }
 
 impl Field {
-    const ALL: [Self; 2] = [Self::Sku, Self::Quantity];
+    const ALL: [Self; 3] = [Self::Sku, Self::Quantity, Self::Location];
+    const NEEDED: [Self; 2] = [Self::Sku, Self::Quantity];
 
     fn name(self) -> &'static str {
-        ["sku", "quantity"][self as usize]
+        ["sku", "quantity", "location"][self as usize]
     }
 }
 
@@ -62,6 +73,7 @@ pub(super) fn is_known(name: &str, map: &Map<Field>) -> bool {
         || is_in("item product productid itemid itemno code name description", &folded(&name))
         || Units::of(&name).is_some_and(|units| units != Units::Other)
         || is_in("available expected ordered cases", &folded(&name))
+        || is_in(SAFETY_NAMES, &folded(&name))
 }
 
 fn sku_rank(name: &str) -> Option<usize> {
@@ -73,6 +85,8 @@ pub(super) struct Header<'a> {
     pub(super) names: Vec<String>,
     pub(super) purpose: Purpose,
     pub(super) map: &'a Map<Field>,
+    pub(super) reads_locations: bool,
+    pub(super) shopify: Option<Shopify>,
 }
 
 /// The place of a column, or the places between which the user must choose.
@@ -81,23 +95,40 @@ type Choice = Result<usize, Vec<usize>>;
 impl Header<'_> {
     /// The places of the SKU and of the quantity. Examples can only add doubts.
     pub(super) fn places(&self, examples: &Examples) -> Result<[usize; 2], Refusal> {
-        let choices = Field::ALL.map(|field| self.choose(field, examples));
+        let choices = Field::NEEDED.map(|field| self.choose(field, examples));
         let names: Vec<_> = self.names.iter().map(|name| folded(name)).collect();
         let missing = self.map.missing(&names).map(|name| {
             format!("The file does not have the column {:?}; remove it from the map.", short(name))
         });
         let mut questions: Vec<_> = missing.collect();
+        let rivals = self.choose(Field::Location, examples).err().unwrap_or_default();
+        if self.reads_locations && !rivals.is_empty() {
+            questions.push(self.ask(Field::Location, &rivals, examples));
+        }
+        if self.shopify.is_some() && self.purpose == Purpose::Count && choices[1].is_err() {
+            questions.push(shopify::NEEDS_ALL_STATES.to_owned());
+        }
         if let ([Ok(sku), Ok(quantity)], true) = (&choices, questions.is_empty()) {
             return Ok([*sku, *quantity]);
         }
-        for (field, choice) in Field::ALL.into_iter().zip(&choices) {
+        for (field, choice) in Field::NEEDED.into_iter().zip(&choices) {
             questions.extend(choice.as_ref().err().map(|places| self.ask(field, places, examples)));
         }
         let columns = self.reported(choices.map(Result::ok));
         Err(Refusal { columns, ..Refusal::malformed(questions.join(" ")) })
     }
 
-    pub(super) fn reported(&self, places: [Option<usize>; 2]) -> Vec<ImportColumn> {
+    /// The place of the location, also if it is left out.
+    pub(super) fn location(&self) -> Option<usize> {
+        self.choose(Field::Location, &Examples::default()).ok()
+    }
+
+    pub(super) fn is_own_export(&self) -> bool {
+        EXPORTED.split(' ').all(|own| self.names.iter().any(|name| folded(name) == own))
+    }
+
+    pub(super) fn reported(&self, [sku, units]: [Option<usize>; 2]) -> Vec<ImportColumn> {
+        let places = [sku, units, self.location().filter(|_| self.reads_locations)];
         let report = |(at, name): (usize, &String)| {
             let mut column = ImportColumn::default();
             let field = Field::ALL.into_iter().find(|field| places[*field as usize] == Some(at));
@@ -119,6 +150,8 @@ impl Header<'_> {
         mapped.unwrap_or_else(|| match field {
             Field::Sku => self.choose_sku(),
             Field::Quantity => self.choose_quantity(examples),
+            Field::Location => only(self.open(|_, name| is_in(LOCATION_NAMES, &folded(name))))
+                .unwrap_or(Err(Vec::new())),
         })
     }
 
@@ -132,16 +165,25 @@ impl Header<'_> {
     }
 
     fn choose_quantity(&self, examples: &Examples) -> Choice {
-        let (certain, alone): (_, &[_]) = match self.purpose {
-            Purpose::Delivery => (Units::Delivered, &[Units::Plain]),
-            Purpose::Count => (Units::Counted, &[Units::Plain, Units::OnHand]),
-        };
-        if let Some(choice) = only(self.open(|_, name| Units::of(name) == Some(certain))) {
+        let is_count = self.purpose == Purpose::Count;
+        let alone: &[Units] =
+            if is_count { &[Units::Plain, Units::OnHand] } else { &[Units::Plain] };
+        let certain = self.open(|_, name| match self.purpose {
+            Purpose::Delivery | Purpose::Transfer => Units::of(name) == Some(Units::Delivered),
+            Purpose::Count => Units::of(name) == Some(Units::Counted),
+            Purpose::Safety => is_in(SAFETY_NAMES, &folded(name)),
+        });
+        let current =
+            self.open(|_, name| is_count && self.shopify.is_some() && shopify::is_current(name));
+        if let Some(choice) = only(certain).or(only(current)) {
             return choice;
         }
+        let is_own_export = self.is_own_export();
         let is_other = |name: &str| {
             let is_pack = likeliest(&[name], "packsize casesize").is_some();
             sku_rank(name).is_some()
+                || is_own_export && is_in(EXPORTED, &folded(name))
+                || self.reads_locations && is_in(LOCATION_NAMES, &folded(name))
                 || is_in("id no nr pos line row", &folded(name))
                 || likeliest(&[name], NO_UNITS).is_some() && !is_pack
         };
@@ -151,7 +193,7 @@ impl Header<'_> {
         let unknown =
             self.open(|at, name| has_numbers(at) && !named.contains(&at) && !is_other(name));
         // A count may stand beside the figure of the books under any name, such as `Anna`.
-        let has_rival = self.purpose == Purpose::Count && !unknown.is_empty();
+        let has_rival = is_count && !unknown.is_empty();
         let suffices = |at: usize| Units::of(&self.names[at]).is_some_and(|it| alone.contains(&it));
         match named[..] {
             [at] if suffices(at) && !has_rival => Ok(at),
@@ -164,6 +206,9 @@ impl Header<'_> {
             (Field::Sku, _) => "the SKUs of this store",
             (Field::Quantity, Purpose::Delivery) => "the single units that were delivered",
             (Field::Quantity, Purpose::Count) => "the single units that were counted on the shelf",
+            (Field::Quantity, Purpose::Transfer) => "the single units to move",
+            (Field::Quantity, Purpose::Safety) => "the safety stocks",
+            (Field::Location, _) => "the locations of this store",
         };
         let field = field.name();
         let offer = |at: &usize| {

@@ -4,16 +4,18 @@
 
 mod columns;
 mod rows;
+mod shopify;
 #[cfg(test)]
 mod tests;
 
 use encoding_rs::Encoding;
 use pygmy_client::api::ImportColumn;
 
-use self::{columns::Field, rows::Table};
+use self::{columns::Field, rows::Table, shopify::Shopify};
 use crate::{
     DecimalMark, Refusal,
     cells::Cell,
+    folded,
     map::Map,
     records::{self, Record},
 };
@@ -31,6 +33,10 @@ pub enum Purpose {
     Delivery,
     /// They are on the shelf.
     Count,
+    /// They move between two locations, which the file does not name.
+    Transfer,
+    /// They are kept out of the pool.
+    Safety,
 }
 
 /// The fields that the client gives to columns.
@@ -56,12 +62,21 @@ pub struct StockOptions {
     pub rows_max: usize,
     /// The most bytes of a gzip file once it is unpacked.
     pub bytes_max: u64,
+    /// Whether the store has several locations. Otherwise a column of locations is left out.
+    pub has_locations: bool,
 }
 
 impl Default for StockOptions {
     fn default() -> Self {
         let map = StockColumnMap::default();
-        Self { map, encoding: None, decimal: None, rows_max: ROWS_MAX, bytes_max: BYTES_MAX }
+        Self {
+            map,
+            encoding: None,
+            decimal: None,
+            rows_max: ROWS_MAX,
+            bytes_max: BYTES_MAX,
+            has_locations: false,
+        }
     }
 }
 
@@ -74,6 +89,8 @@ pub struct StockRow {
     pub sku: String,
     /// It can be 0, also in a delivery.
     pub quantity: u64,
+    /// The name or the title of its location, as the file has it.
+    pub location: Option<String>,
 }
 
 /// The content of a file.
@@ -97,6 +114,37 @@ pub struct StockFile {
 
 /// Reads a whole file. That can take seconds, so a server calls it on a blocking thread.
 pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<StockFile, Refusal> {
+    let mut file = read_table(bytes, purpose, options)?;
+    if let Some(current) = unedited_export(&file).filter(|_| purpose == Purpose::Count)
+        && [&current, &file.quantity_column].iter().all(|name| options.map.0.get(name).is_none())
+    {
+        let mut options = options.clone();
+        options.map.0.push(&current, Some(Field::Quantity));
+        file = read_table(bytes, purpose, &options)?;
+    }
+    match file.rows.is_empty() {
+        true => Err(Refusal::malformed(
+            "The file has no row with a SKU and a quantity. Fill in the units, and save it again.",
+        )),
+        false => Ok(file),
+    }
+}
+
+/// The column of the current units, if this is Shopify's export without any new count. Beside new
+/// counts, the current units are only what the books expected.
+fn unedited_export(file: &StockFile) -> Option<String> {
+    let names: Vec<_> = file.columns.iter().map(|column| column.name.clone()).collect();
+    let is_unedited = file.rows.is_empty()
+        && folded(&file.quantity_column) == "onhandnew"
+        && Shopify::of(&names).is_some();
+    names.into_iter().find(|name| is_unedited && shopify::is_current(name))
+}
+
+fn read_table(
+    bytes: &[u8],
+    purpose: Purpose,
+    options: &StockOptions,
+) -> Result<StockFile, Refusal> {
     let known = |cells: &[Cell<'_>]| {
         cells.iter().filter(|cell| columns::is_known(&cell.text, &options.map.0)).count()
     };
@@ -115,10 +163,5 @@ pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<St
     let note = records::read(bytes, options.bytes_max, options.encoding, &known, &mut take)?;
     let mut file = table.map(Table::finish).transpose()?.unwrap_or_default();
     file.notes.extend(note);
-    match file.rows.is_empty() {
-        true => Err(Refusal::malformed(
-            "The file has no row with a SKU and a quantity. Fill in the units, and save it again.",
-        )),
-        false => Ok(file),
-    }
+    Ok(file)
 }

@@ -7,6 +7,7 @@ use pygmy_client::api::SKU_BYTES_MAX;
 use super::{
     Purpose, StockFile, StockOptions, StockRow,
     columns::{Header, is_known},
+    shopify::{self, Shopify},
 };
 use crate::{
     DecimalMark, Refusal,
@@ -21,6 +22,17 @@ use crate::{
 
 /// The most digits of a quantity in a list without a header. A longer number is a code or a time.
 const LISTED_DIGITS_MAX: usize = 5;
+/// The longest title of a location.
+const LOCATION_CHARS_MAX: usize = 200;
+
+const ADDED_UP: &str = "The file names several locations. They were added up, because the store \
+                        has only one. To keep them apart, first add them with pygmy location set.";
+
+const SEVERAL_STARTS: &str = "The file names several locations, and a transfer has one start. Keep \
+                              only its rows. If they are shelves, leave the column out with a map.";
+
+/// The line of a row without a quantity, by its SKU and its location in lower case.
+type Blanks = HashMap<(String, Option<String>), u64>;
 
 /// A file while it is read.
 pub(super) struct Table<'a> {
@@ -33,8 +45,12 @@ pub(super) struct Table<'a> {
     places: Option<[usize; 2]>,
     examples: Examples,
     marks: DecimalMarks,
-    /// The line, SKU and quantity of each row. A later row may show what `1.000` means.
-    rows: Vec<(u64, String, Cell<'static>)>,
+    /// The line, SKU, location and quantity of each row. A later row may show what `1.000` means.
+    rows: Vec<(u64, String, Option<String>, Cell<'static>)>,
+    location: Option<usize>,
+    reads_locations: bool,
+    is_own_export: bool,
+    first_line_without_sku: Option<u64>,
     first_closing_line: Option<u64>,
 }
 
@@ -56,13 +72,19 @@ impl<'a> Table<'a> {
         if !is_row && !has_names && cells.iter().any(|cell| cell.text.parse::<f64>().is_ok()) {
             return Err(bad(line, NEEDS_HEADER));
         }
-        let names = cells.iter().map(|cell| short(cell.text.trim())).collect();
-        let header = (!is_row).then_some(Header { names, purpose, map });
+        let reads_locations = options.has_locations && purpose != Purpose::Transfer;
+        let names: Vec<_> = cells.iter().map(|cell| short(cell.text.trim())).collect();
+        let shopify = Shopify::of(&names);
+        let header = (!is_row).then_some(Header { names, purpose, map, reads_locations, shopify });
         let mut table = Self {
             options,
             purpose,
             width: cells.len(),
             places: header.as_ref().map_or(Some([0, 1]), |header| header.places(&examples).ok()),
+            location: header.as_ref().and_then(Header::location),
+            reads_locations,
+            is_own_export: header.as_ref().is_some_and(Header::is_own_export),
+            first_line_without_sku: None,
             header,
             examples,
             marks: DecimalMarks::default(),
@@ -97,7 +119,20 @@ impl<'a> Table<'a> {
         if self.header.is_none() && !is_listed(text) {
             return Err(bad(line, NEEDS_HEADER));
         }
-        let Some(sku) = read_sku(sku).map_err(|why| bad(line, &format!("the SKU {why}")))? else {
+        let export = self.header.as_ref().and_then(|header| header.shopify.as_ref());
+        let text = match export.is_some() && shopify::is_not_stocked(text, cells) {
+            false => text,
+            // The books may still have these goods there, as at `main` before the first count.
+            true if self.reads_locations && !text.is_empty() => "0",
+            true => return Ok(()),
+        };
+        let completed = export.map(|export| export.sku(sku, cells));
+        let sku = completed.as_ref().map_or_else(|| read_sku(sku), read_sku);
+        let Some(sku) = sku.map_err(|why| bad(line, &format!("the SKU {why}")))? else {
+            if self.is_own_export {
+                self.first_line_without_sku.get_or_insert(line);
+                return Ok(());
+            }
             let why = "it has a quantity and no SKU; enter the SKU, or remove the row";
             return if text.is_empty() { Ok(()) } else { Err(bad(line, why)) };
         };
@@ -109,7 +144,8 @@ impl<'a> Table<'a> {
         }
         // As for an amount, `1.250` shows nothing, because it may be a weight.
         self.marks.note(text, 2);
-        self.rows.push((line, sku, Cell { text: short(text).into(), kind: units.kind }));
+        let location = self.location.and_then(|at| read_location(cell(at)));
+        self.rows.push((line, sku, location, Cell { text: short(text).into(), kind: units.kind }));
         Ok(())
     }
 
@@ -126,8 +162,29 @@ impl<'a> Table<'a> {
             file.notes.push(format!("The file has no header, so each line was read as {what}."));
         }
         let decimal = self.options.decimal.or(self.marks.decided());
-        for (line, sku, Cell { text, kind }) in self.rows {
+        let is_count = self.purpose == Purpose::Count;
+        let mut locations = self.rows.iter().filter_map(|row| row.2.as_ref());
+        let has_several = locations.next().is_some_and(|first| locations.any(|it| it != first));
+        if is_count && has_several && !self.reads_locations {
+            file.notes.push(ADDED_UP.to_owned());
+        }
+        if self.purpose == Purpose::Transfer && has_several {
+            return Err(Refusal::malformed(SEVERAL_STARTS));
+        }
+        let may_be_oversold = is_count
+            && self.header.as_ref().is_some_and(|header| header.shopify.is_some())
+            && shopify::is_current(&file.quantity_column);
+        let (mut blanks, mut first_negative_line) = (Blanks::new(), None);
+        for (line, sku, location, Cell { mut text, kind }) in self.rows {
+            let location = location.filter(|_| self.reads_locations);
+            if may_be_oversold
+                && text.trim_start_matches('\'').parse::<i64>().is_ok_and(i64::is_negative)
+            {
+                first_negative_line.get_or_insert(line);
+                text = "0".into();
+            }
             if text.is_empty() {
+                blanks.insert((sku.clone(), location.as_deref().map(str::to_lowercase)), line);
                 file.blank.push((line, sku));
                 continue;
             }
@@ -137,11 +194,19 @@ impl<'a> Table<'a> {
                 let why = format!("in {column:?}, {why}. Enter whole units for {sku}, 0 or more");
                 Refusal { columns: file.columns.clone(), ..bad(line, &why) }
             })?;
-            file.rows.push(StockRow { line, sku, quantity });
+            file.rows.push(StockRow { line, sku, quantity, location });
         }
-        if self.purpose == Purpose::Count {
-            refuse_partial_count(&file)?;
+        if is_count {
+            refuse_partial_count(&file.rows, &blanks)?;
         }
+        file.notes.extend(first_negative_line.map(|line| {
+            format!("Negative units on hand were counted as 0, the first on line {line}.")
+        }));
+        file.notes.extend(
+            self.first_line_without_sku.map(|line| {
+                format!("Items without a SKU were left out, the first on line {line}.")
+            }),
+        );
         file.notes.extend(self.first_closing_line.map(closing::note));
         file.notes.extend(file.blank.first().map(|(line, sku)| {
             let count = file.blank.len();
@@ -177,10 +242,18 @@ fn read_sku(cell: &Cell<'_>) -> Result<Option<String>, String> {
     }
 }
 
-/// The sum of an item that was counted in only some of its places would write off the rest.
-fn refuse_partial_count(file: &StockFile) -> Result<(), Refusal> {
-    let blank: HashMap<_, _> = file.blank.iter().map(|(line, sku)| (sku, *line)).collect();
-    let partial = file.rows.iter().find_map(|row| Some((blank.get(&row.sku)?, row)));
+/// A text that is cut stays too long for any location, so that the store refuses it.
+fn read_location(cell: &Cell<'_>) -> Option<String> {
+    let text: String = unmarked(&cell.text).trim().chars().take(LOCATION_CHARS_MAX + 1).collect();
+    (!text.is_empty()).then_some(text)
+}
+
+/// The sum of an item that was counted on only some shelves of a location would write off the rest.
+fn refuse_partial_count(rows: &[StockRow], blanks: &Blanks) -> Result<(), Refusal> {
+    let partial = rows.iter().find_map(|row| {
+        let key = (row.sku.clone(), row.location.as_deref().map(str::to_lowercase));
+        Some((blanks.get(&key)?, row))
+    });
     partial.map_or(Ok(()), |(at, StockRow { line, sku, .. })| {
         let remedy = "enter the units or 0, or remove the row";
         Err(bad(*at, &format!("it has no count for {sku}, although line {line} has one; {remedy}")))

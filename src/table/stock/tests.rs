@@ -1,7 +1,7 @@
 //! Delivery notes, count sheets and the lists of scanners.
 
 use super::{
-    Purpose::{Count, Delivery},
+    Purpose::{Count, Delivery, Safety, Transfer},
     *,
 };
 use crate::{input::tests::gzip, xlsx::tests::workbook};
@@ -111,4 +111,67 @@ fn rows_and_unpacked_bytes_are_limited() {
     for file in [b"A\nB\nC\n".to_vec(), gzip(&[b'\n'; 1000])] {
         assert!(read(&file, Count, &options).unwrap_err().is_too_large);
     }
+}
+
+/// The rows in a store with locations as `SKU@location=units`, or the refusal.
+fn located(file: &str, purpose: Purpose, map: &str) -> String {
+    let map = StockColumnMap::parse(map).unwrap();
+    let options = StockOptions { map, has_locations: true, ..Default::default() };
+    let show = |row: StockRow| {
+        format!("{}@{}={}", row.sku, row.location.unwrap_or_default(), row.quantity)
+    };
+    match read(file.as_bytes(), purpose, &options) {
+        Ok(file) => file.rows.into_iter().map(show).collect::<Vec<_>>().join(" "),
+        Err(refusal) => refusal.detail,
+    }
+}
+
+#[test]
+fn location_column_needs_store_with_locations() {
+    let file = "SKU,Filiale,Qty\nA, Town ,1\nA,van,2\nB,,3\n";
+    assert_eq!(located(file, Count, ""), "A@Town=1 A@van=2 B@=3");
+    assert_eq!(located(file, Count, "Filiale="), "A@=1 A@=2 B@=3");
+    assert!(located(file, Transfer, "").contains("one start"));
+    assert_eq!(located(file, Transfer, "Filiale="), "A@=1 A@=2 B@=3");
+    let plain = read(file.as_bytes(), Count, &StockOptions::default()).unwrap();
+    assert!(plain.rows[0].location.is_none() && plain.notes[0].contains("added up"));
+    assert_eq!(plain.left_out, ["Filiale"]);
+}
+
+#[test]
+fn two_location_columns_need_a_map() {
+    let file = "SKU,Warehouse,Location,Qty\nA,town,R4,1\n";
+    assert!(located(file, Count, "").contains("Warehouse=location"));
+    assert_eq!(located(file, Count, "Warehouse=location"), "A@town=1");
+}
+
+#[test]
+fn partial_count_is_refused_per_location() {
+    let file = "SKU,Location,Counted\nA,town,1\nA,van,\n";
+    assert_eq!(located(file, Count, ""), "A@town=1");
+    assert!(located(&file.replace("van", "Town"), Count, "").contains("although line 2"));
+}
+
+#[test]
+fn shopify_inventory_needs_no_map() {
+    let file = "Handle,Option1 Value,SKU,Location,Available,On hand (current),On hand (new)\n\
+                cap,Default Title,'70412,Shop,9,10,\n\
+                cap,Default Title,'70412,Van,not stocked,not stocked,\n\
+                vase,Small,,Van,-2,-2,";
+    assert_eq!(located(file, Count, ""), "70412@Shop=10 70412@Van=0 vase/Small@Van=0");
+    assert_eq!(located(&format!("{file}4"), Count, ""), "vase/Small@Van=4");
+    let older = "Handle,SKU,Location,Committed,Available,On hand\ncap,A,Shop,1,2,3";
+    assert_eq!(located(older, Count, ""), "A@Shop=3");
+    assert!(located("Handle,SKU,COO,Shop,Van\ncap,A,,1,2", Count, "").contains("All states"));
+}
+
+#[test]
+fn own_export_needs_no_map() {
+    let header = "item,sku,title,location,pooled,on_hand,unbooked,safety_stock";
+    let row = "5,A,1984,town,true,3,0,1";
+    let file = format!("{header}\n{row}\n6,,Mug,town,true,3,0,1");
+    assert_eq!(located(&file, Count, ""), "A@town=3");
+    assert_eq!(located(&file, Safety, ""), "A@town=1");
+    assert_eq!(located(&format!("{header},Counted\n{row},2"), Count, ""), "A@town=2");
+    assert!(located(&format!("{header},Anna\n{row},2"), Count, "").contains("unclear"));
 }

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use super::{
     customer_limits,
-    item_change::update_item,
+    item_change::{update_copy, update_item},
     reservations::{finish, release_units},
+    shelves,
 };
 use crate::{
     model::{
@@ -42,11 +43,17 @@ impl Taking {
         lines: impl IntoIterator<Item = (OpenLine, u64)>,
     ) {
         let mut rest = self.hold.as_deref().cloned();
+        let is_at_till =
+            state.source().location.is_some() && !amendment.commits && amendment.open.is_empty();
         for (line, units) in lines {
             let held = rest.as_mut().map_or((0, 0), |rest| draw(rest, &line, units));
             let commits = amendment.commits && !line.skips_shipment;
             let waiting = match line.is_untracked {
                 true => 0,
+                false if is_at_till => {
+                    self.hand_over(state, (&line, units), held.0);
+                    0
+                }
                 false => self.sell_tracked(state, (&line, units), held, commits),
             };
             let allocated = if commits { units - waiting } else { 0 };
@@ -55,6 +62,26 @@ impl Taking {
         if let Some((hold, rest)) = self.hold.as_deref().zip(rest) {
             store_rest(state, hold, rest, amendment.order);
         }
+    }
+
+    /// Units that are added to the sale of a till leave its shelf.
+    fn hand_over(&self, state: &mut State, (line, units): (&OpenLine, u64), held: u64) {
+        self.push_row(state, (line, units), 0);
+        update_copy(state, line.item, Event::Sold, |state, item| {
+            release_units(item, held);
+            item.sold += units;
+            shelves::depart(state, item, units, StockReason::Sold);
+            shelves::settle_pool(state, item);
+            item.deliver(0);
+        });
+    }
+
+    fn push_row(&self, state: &mut State, (line, units): (&OpenLine, u64), left_shelf: u64) {
+        state.catalog.push_ledger(LedgerRow {
+            reference: self.reference.clone(),
+            shelf: Some(-left_shelf.cast_signed()),
+            ..state.ledger_row(line.item, -units.cast_signed(), StockReason::Sold)
+        });
     }
 
     /// Returns the units that wait.
@@ -66,17 +93,16 @@ impl Taking {
         commits: bool,
     ) -> u64 {
         let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
+        if item.shelves.is_none() && shelves::are_needed(state, &item) {
+            item.shelves_mut(state.index());
+        }
         release_units(&mut item, held);
         let own = SaleTerms { commits, is_queued: true, spares_reserved: false, withheld: 0 };
         let further = SaleTerms { spares_reserved: !self.is_recorded, ..own };
         let waiting = item.sell(on_shelf, own) + item.sell(units - on_shelf, further);
         item.admit_backorders();
-        let left_shelf = if commits { 0 } else { units - waiting };
-        state.catalog.push_ledger(LedgerRow {
-            reference: self.reference.clone(),
-            shelf: Some(-left_shelf.cast_signed()),
-            ..state.ledger_row(item.id, -units.cast_signed(), StockReason::Sold)
-        });
+        let left_shelf = if commits || item.shelves.is_some() { 0 } else { units - waiting };
+        self.push_row(state, (line, units), left_shelf);
         update_item(state, item, Event::Sold);
         waiting
     }

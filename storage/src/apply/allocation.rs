@@ -2,7 +2,7 @@
 //! and the newest one loses missing units first.
 
 use crate::{
-    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, OrderId, QueuePlace, SaleTerms},
+    model::{ChangeKind, Event, Fulfillment, Item, MAIN, OpenLine, OrderId, QueuePlace, SaleTerms},
     state::State,
 };
 
@@ -23,7 +23,7 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
             if amendment.commits && !line.skips_shipment {
                 line.allocated += units;
                 item.allocate(units);
-            } else {
+            } else if item.shelves.is_none() {
                 left_shelf += i128::from(units);
             }
         }
@@ -33,7 +33,9 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
         state.push_change_in(&amendment.channel, (ChangeKind::Order, order), event);
         state.amend(amendment);
     }
-    state.note_shelf(item.id, -left_shelf, None);
+    // Without shelves, the item lies at `main`, wherever the current fact is.
+    let main = state.source().location.as_ref().map(|_| &*MAIN);
+    state.at(main, |state| state.note_shelf(item.id, -left_shelf, None));
 }
 
 /// Takes allocated units back into the stock, for a count or a sale that removes them. Their orders

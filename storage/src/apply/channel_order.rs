@@ -4,6 +4,7 @@
 mod difference;
 mod hold;
 mod movements;
+mod route;
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -77,7 +78,7 @@ fn report(
     Known { order, report: last, hold }: Known,
     (revision, lines, is_baseline): (u64, &BTreeMap<&str, ReportedUnits>, bool),
 ) -> Result<Outcome, Rejection> {
-    let fingerprint = codec::hash64(0, &codec::encode(lines));
+    let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));
     if let Some(order) = order.as_ref().filter(|_| revision <= last.revision) {
         let is_repeated = revision == last.revision;
         if is_repeated && fingerprint != last.fingerprint {
@@ -89,7 +90,8 @@ fn report(
     }
     facts::check_time(state, request.happened_ms, FACT_AGE_DAYS)?;
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
-    let Difference { report, moves } = Difference::of(state, (last, held), lines, is_baseline)?;
+    let Difference { report, moves } =
+        Difference::of(state, (last, held), (lines, &request.gone), is_baseline)?;
     let amendment = order.as_ref().and_then(|order| state.amendment(order.id));
     if amendment.is_none_or(|row| row.open.is_empty()) && moves.iter().any(|one| one.opens()) {
         check_open_orders(state)?;

@@ -9,7 +9,10 @@
 use super::{ApplyState, overdue::OverdueIndex, reservations::expire};
 use crate::{
     disk::level::{PACED_EXPIRY, PACED_FOR_ALL},
-    model::{ChangeStock, Command, ItemId, RefusedLine, Rejection, ReservationId, WrongState},
+    model::{
+        ChangeStock, Command, ItemId, LocationRefusal, RefusedLine, Rejection, ReservationId,
+        WrongState,
+    },
     state::State,
 };
 
@@ -79,6 +82,7 @@ pub(super) fn after(
         | Rejection::CustomerLimit { item, .. }
         | Rejection::NotShippable { item, .. }
         | Rejection::StockTooLow { item, .. }
+        | Rejection::Location(LocationRefusal::Claimed { item, .. })
         | Rejection::WrongState(WrongState::ItemReserved { item, .. }) => vec![*item],
         Rejection::Lines { lines } | Rejection::RefundRequired { lines, .. } => {
             lines.iter().filter_map(short).collect()

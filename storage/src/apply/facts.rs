@@ -1,10 +1,12 @@
-//! What all writes share: who may make them, in which channel, and at which time.
+//! What all writes share: who may make them, in which channel, at which time, and where.
 
-use super::fetch::Fetched;
+use std::sync::Arc;
+
+use super::fetch::{Fetched, check_reference};
 use crate::{
     model::{
-        CLOCK_SKEW_MS, DAY_MS, FACT_AGE_DAYS, LogTimeMs, Order, Proposal, Rejection, Source,
-        TimeRefusal,
+        Author, CLOCK_SKEW_MS, Command, DAY_MS, FACT_AGE_DAYS, LogTimeMs, Order, OrderChange,
+        Proposal, Rejection, Source, TimeRefusal,
     },
     state::State,
 };
@@ -35,8 +37,34 @@ pub(super) fn begin(
         command.order().or_else(|| command.new_order().map(|_| state.next_order_number())),
     );
     let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
-    state.set_source(Source { actor: author.actor.clone(), channel, happened_ms });
+    let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
+    let location = match location_of(state, (command, author), sale) {
+        Ok(location) => location,
+        // A repeated sale is recognized, even if its location was removed since.
+        Err(unknown) if sale.is_none() => return check_reference(fetched).and(Err(unknown)),
+        Err(unknown) => return Err(unknown),
+    };
+    state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
     Ok(())
+}
+
+/// The location of a fact. A cancellation, a refund or an edit changes its sale, so it has the
+/// sale's location, and not the token's. An order outlives the location of its sale.
+#[inline]
+pub(crate) fn location_of(
+    state: &State,
+    (command, author): (&Command, &Author),
+    sale: Option<&Order>,
+) -> Result<Option<Arc<str>>, Rejection> {
+    let Some(named) = command.location() else { return Ok(None) };
+    let changes_sale = matches!(command, Command::ChangeOrder(request) if !matches!(
+        request.change,
+        OrderChange::Ship { .. } | OrderChange::RecordShipment { .. } | OrderChange::Return { .. }
+    ));
+    let of_sale = sale.and_then(|sale| sale.source.location.as_deref());
+    let name = named.as_deref().or(if changes_sale { of_sale } else { author.location.as_deref() });
+    let name = name.filter(|name| Some(*name) != of_sale || state.locations().find(name).is_ok());
+    Ok(name.map(|name| state.locations().find(name)).transpose()?.cloned())
 }
 
 /// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized

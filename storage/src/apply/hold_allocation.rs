@@ -124,7 +124,7 @@ pub(super) fn plan_missing(
         let own = held.get(&item).unwrap_or(&0) - earlier.waiting;
         let waiting = units
             .saturating_sub(own)
-            .saturating_sub(state.item(item).map_or(0, |item| item.available()));
+            .saturating_sub(state.item(item).map_or(0, |item| item.free()));
         MissingUnits { item, waiting, lost: earlier.lost.min(waiting) }
     });
     missing.filter(|one| one.waiting > 0).collect()

@@ -61,7 +61,10 @@ fn replace(
         Some(_) => (StockReason::Count, Event::Edited),
         None => (StockReason::Received, Event::Created),
     };
-    if let Some(stock) = stock {
+    // An item that lies in several places can still be sent back as it was read.
+    let only_at_main = item.check_only_at_main();
+    if let Some(stock) = stock.filter(|units| only_at_main.is_ok() || *units != item.on_hand()) {
+        only_at_main?;
         StockMove::count(state, &item, stock, shortage, reason)?
             .in_edit()
             .apply(state, &mut item)?;
@@ -143,17 +146,24 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
         let (item, reserved) = (before.id, before.reserved);
         return Err(WrongState::ItemReserved { item, reserved }.into());
     }
-    if before.owed > 0 {
-        return Err(WrongState::ItemOwed { item: before.id, owed: before.owed }.into());
+    if let owed @ 1.. = before.committed() - before.allocated {
+        return Err(WrongState::ItemOwed { item: before.id, owed }.into());
     }
     if before.allocated > 0 {
         return Err(WrongState::ItemCommitted { item: before.id, units: before.allocated }.into());
     }
-    let mut last = Item::clone(&before);
+
     // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
     // number over time.
-    StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
-        .apply(state, &mut last)?;
+    let rest = before.used_shelves().filter(|shelf| shelf.units > 0).map(|shelf| {
+        let delta = i64::try_from(-shelf.units).map_err(|_| Rejection::Overflow)?;
+        let mut row = state.ledger_row(before.id, delta, StockReason::Deleted);
+        row.source.location = before.shelves.as_ref().map(|_| shelf.location);
+        Ok(row)
+    });
+    for row in rest.collect::<Result<Vec<_>, Rejection>>()? {
+        state.catalog.push_ledger(row);
+    }
     if before.sku.is_some() && state.level() >= FORMER_SKUS {
         // Readers do not see a row without units. Exports take the SKU of earlier rows from it.
         let row = state.ledger_row(before.id, 0, StockReason::Deleted);

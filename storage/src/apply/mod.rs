@@ -28,6 +28,7 @@ mod hold_allocation;
 mod idempotency;
 mod item_change;
 mod items;
+mod locations;
 mod order_change;
 mod orders;
 mod overdue;
@@ -36,11 +37,13 @@ mod refund;
 mod refused_lines;
 mod reservations;
 mod returns;
+mod shelves;
 mod ship;
 mod skip_time;
 mod stock;
 pub(crate) mod stock_search;
 mod taken_back;
+mod transfer;
 
 use std::sync::Arc;
 
@@ -56,9 +59,9 @@ use crate::{
         level::{DATED_CLAIMS, JOURNAL, WAITING_HOLDS},
     },
     model::{
-        Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS, LogIndex,
-        Outcome, PlaceOrderOfBatch, Policy, Proposal, Rejection, ReservationChange, ReservationId,
-        SKIPPED_NUMBER_MAX, Sale, Source,
+        Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS,
+        LocationRefusal, LogIndex, Outcome, PlaceOrderOfBatch, Policy, Proposal, Rejection,
+        ReservationChange, ReservationId, SKIPPED_NUMBER_MAX, Sale, Source,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -253,6 +256,10 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
             let known = fetched.map_or(&[][..], |fetched| &fetched.imported);
             Ok(past_orders::import(state, orders, known))
         }
+        Command::SetLocation { name, location } => locations::set(state, name, location.as_ref()),
+        Command::SetStockPolicy(policy) if !policy.commits && state.locations().are_several() => {
+            Err(LocationRefusal::NeedsShipments.into())
+        }
         Command::SetStockPolicy(policy) => {
             state.cluster.set_stock_policy(*policy);
             state.push_change(ChangeKind::Policy, 0, Event::Edited);
@@ -284,7 +291,10 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
             Ok(Outcome::PurgeStarted(()))
         }
         Command::SkipTime(to_ms) => Ok(skip_time::skip(state, *to_ms)),
-        Command::Tick => Ok(Outcome::Ticked),
+        Command::Tick => {
+            locations::sweep(state);
+            Ok(Outcome::Ticked)
+        }
         Command::RaiseLevel(level) => Ok(raise_level(state, *level)),
         Command::ReserveNodeId { at_least } => {
             Ok(Outcome::NodeId(state.cluster.take_node_id(*at_least)))

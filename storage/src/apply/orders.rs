@@ -7,13 +7,15 @@ use super::{
     customer_limits::{BatchCounts, Buyer, NewCounts},
     item_change::{update_counts, update_item},
     refused_lines::RefusedLines,
+    shelves,
 };
 use crate::{
     disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
         OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RecordedSale,
-        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes, units_of,
+        RefusedLine, Rejection, SaleTerms, StockReason, check_total, text_bytes, title_bytes,
+        units_of,
     },
     state::{Owner, State},
 };
@@ -78,8 +80,15 @@ impl Shortfall {
         let terms = SaleTerms { spares_reserved: false, ..terms };
         let has_left =
             how == RecordedSale::HandedOver || state.stock_policy().commits && !terms.commits;
+        let is_counted = has_left && state.is_before_count(&item);
         match how {
-            _ if has_left && state.is_before_count(&item) && item.has_room_for(line.quantity) => {
+            _ if (is_counted || how == RecordedSale::HandedOver)
+                && shelves::are_needed(state, &item) =>
+            {
+                item.sold += line.quantity;
+                shelves::depart(state, &mut item, line.quantity, StockReason::Sold);
+            }
+            _ if is_counted && item.has_room_for(line.quantity) => {
                 item.sell_counted(line.quantity);
                 state.correct_count(&item, line.quantity.cast_signed());
             }

@@ -5,19 +5,24 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{
     allocation::hand_over,
     changing::{Changing, Purpose},
-    item_change::{update_counts, update_item},
+    item_change::{update_copy, update_counts, update_item},
     orders::check_open_orders,
+    shelves::{self, Parts},
     stock::StockMove,
     taken_back::Restocked,
 };
 use crate::{
     disk::level::ONE_QUEUE,
     model::{
-        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, LogTimeMs, OpenLine,
-        Rejection, SHIPMENTS_MAX, Shipment, StockReason, WrongState,
+        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, LogTimeMs, MAIN,
+        OpenLine, Rejection, SHIPMENTS_MAX, Shipment, Source, StockReason, WrongState,
     },
     state::State,
 };
+
+/// The most shelves that the shipments of an order remember. If a shipment is taken back, its
+/// further units arrive at `main`.
+const DRAWN_MAX: usize = 1000;
 
 /// A parcel that `has_left` takes its waiting units as a sale at a till would.
 pub(super) fn ship(
@@ -66,6 +71,9 @@ pub(super) fn ship(
     amendment.open.retain(OpenLine::is_open);
     let (index, at_ms) = (changing.state.index(), changing.state.log_time_ms());
     let reference = reference.map(Arc::from);
+    let mut drawn = find_shelves(changing.state, &items, has_left)?;
+    drawn
+        .truncate(DRAWN_MAX - amendment.shipments.iter().map(|one| one.drawn.len()).sum::<usize>());
     // Most orders have one shipment.
     amendment.shipments.reserve_exact(1);
     amendment.shipments.push(Shipment {
@@ -74,6 +82,7 @@ pub(super) fn ship(
         index,
         at_ms,
         taken_back: None,
+        drawn,
         source: changing.state.source().clone(),
     });
     // The shipment that completes an order may exceed the limits.
@@ -84,12 +93,53 @@ pub(super) fn ship(
     // Nothing is refused from here on.
     changing.store();
     for (&id, &units) in &items {
-        take_from_shelf(changing.state, id, units);
+        take_from_shelf(changing.state, id, units, &[(None, units.0 + units.1)]);
     }
     Ok(Event::Shipped)
 }
 
-pub(super) fn take_from_shelf(state: &mut State, id: ItemId, (allocated, waiting): (u64, u64)) {
+/// Checks the location of a planned shipment. Without a location, returns [`Shipment::drawn`].
+fn find_shelves(
+    state: &State,
+    items: &BTreeMap<ItemId, (u64, u64)>,
+    has_left: bool,
+) -> Result<Vec<(ItemId, Arc<str>, u64)>, Rejection> {
+    let mut drawn = Vec::new();
+    if !state.locations().are_several() {
+        return Ok(drawn);
+    }
+    for (&id, (allocated, waiting)) in items {
+        let (item, units) = (state.item(id).expect("it has committed units"), allocated + waiting);
+        if state.source().location.is_none() {
+            let origins = shelves::origins(state, item, units).into_iter();
+            let further = origins.filter(|(location, _)| *location != *MAIN);
+            drawn.extend(further.map(|(location, units)| (id, location, units)));
+        } else if !has_left {
+            shelves::check_units(state, item, units)?;
+        }
+    }
+    Ok(drawn)
+}
+
+pub(super) fn take_from_shelf(
+    state: &mut State,
+    id: ItemId,
+    (allocated, waiting): (u64, u64),
+    parts: &[(Option<Arc<str>>, u64)],
+) {
+    if state.item(id).is_some_and(|item| shelves::are_needed(state, item)) {
+        return update_copy(state, id, Event::Shipped, |state, item| {
+            // The order gives up its claim, and the pool loses what its shelves give.
+            item.shelves_mut(state.index()).gained += i128::from(allocated);
+            item.close(allocated, waiting);
+            item.owed -= waiting;
+            for (location, units) in parts {
+                state.at(location.as_ref(), |state| {
+                    shelves::depart(state, item, *units, StockReason::Shipped)
+                });
+            }
+        });
+    }
     let (units, happened_ms) = (allocated + waiting, state.source().happened_ms);
     if happened_ms.is_some() {
         state.note_shelf(id, -i128::from(units), happened_ms);
@@ -135,6 +185,7 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     let mut arrived =
         Shipment { lines: Vec::new(), reference: None, index: state.index(), ..found.clone() };
     let shipped_ms = found.source.time(found.at_ms);
+    let origins = (found.source.shelf().clone(), std::mem::take(&mut arrived.drawn));
     found.taken_back = Some((state.index(), state.log_time_ms()));
     if amendment.open.is_empty() {
         check_open_orders(state)?;
@@ -166,7 +217,14 @@ pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     // Nothing is refused from here on.
     changing.store();
     for (item, units) in restocked.into_items() {
-        store_unshipped(changing.state, item, (units, shipped_ms));
+        let (mut parts, mut left) = (Parts::new(), units.unsigned_abs());
+        let drawn = origins.1.iter().filter(|(id, ..)| *id == item.id);
+        for (name, most) in drawn.map(|(_, name, most)| (name, *most)).chain([(&origins.0, left)]) {
+            let location = Arc::clone(changing.state.locations().or_main(name));
+            parts.extend((left > 0).then_some((Some(location), most.min(left))));
+            left = left.saturating_sub(most);
+        }
+        store_unshipped(changing.state, item, (&parts, shipped_ms));
     }
     Ok(Event::Unshipped)
 }
@@ -180,8 +238,20 @@ fn is_counted(item: &Item, shipped_ms: LogTimeMs) -> bool {
 pub(super) fn store_unshipped(
     state: &mut State,
     mut item: Item,
-    (units, shipped_ms): (i64, LogTimeMs),
+    (parts, shipped_ms): (&Parts, LogTimeMs),
 ) {
+    if item.shelves.is_some() {
+        for (location, units) in parts {
+            let (location, happened_ms) = (location.clone(), Some(shipped_ms));
+            let own = state.set_source(Source { location, happened_ms, ..state.source().clone() });
+            state.note_sold_units(item.id, (*units).into(), StockReason::Unshipped);
+            shelves::shift(state, &mut item, (*units).into());
+            state.set_source(own);
+        }
+        update_item(state, item, Event::Unshipped);
+        return;
+    }
+    let units = parts.iter().map(|(_, units)| units.cast_signed()).sum::<i64>();
     state.note_shelf(item.id, units.into(), Some(shipped_ms));
     if is_counted(&item, shipped_ms) {
         StockMove::by(-units, StockReason::Count).reported().move_units(state, &mut item);
@@ -199,6 +269,15 @@ pub(super) fn put_on_shelf(
 ) -> Option<u64> {
     let has_queue = item.waiting > 0 && state.level() >= ONE_QUEUE && !is_counted(item, shipped_ms);
     let waiting = item.unship(units)?;
+    if item.shelves.is_some() {
+        // The pool gains these units only when their shelf does.
+        if has_queue {
+            item.unallocate(units);
+            item.lose(units);
+            return Some(units);
+        }
+        item.shelves_mut(state.index()).gained -= i128::from(units);
+    }
     if !has_queue {
         return Some(waiting);
     }

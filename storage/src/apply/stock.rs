@@ -5,10 +5,11 @@ use std::sync::Arc;
 use super::{
     allocation::withdraw,
     item_change::{existing, update_item},
+    shelves,
 };
 use crate::{
     disk::level::{FACTS, TRUE_COUNTS},
-    model::{Event, Item, LedgerRow, Outcome, Rejection, StockReason},
+    model::{Event, Item, LedgerRow, Outcome, Rejection, StockReason, clamped},
     state::State,
 };
 
@@ -49,6 +50,10 @@ impl StockMove {
         }
     }
 
+    pub(super) fn units(&self) -> u64 {
+        self.delta.unsigned_abs()
+    }
+
     pub(super) fn with_reference(self, reference: Option<Arc<str>>) -> Self {
         Self { reference, ..self }
     }
@@ -79,7 +84,7 @@ impl StockMove {
         Ok(Self { counted: Some(counted), ..plain.reported() })
     }
 
-    /// The change after which an item has these units on hand.
+    /// The change after which an item has these units on hand at the location of the fact.
     pub(super) fn count(
         state: &State,
         item: &Item,
@@ -87,7 +92,9 @@ impl StockMove {
         shortage: Shortage,
         reason: StockReason,
     ) -> Result<Self, Rejection> {
-        let mut delta = i128::from(on_hand) - i128::from(item.on_hand());
+        let shelf = item.units_at(state.location());
+        let before = if reason == StockReason::Restock { item.pooled() } else { clamped(shelf) };
+        let (mut delta, unbooked) = (i128::from(on_hand) - i128::from(before), (-shelf).max(0));
         // An automatic restock delivers the sold units, too. Earlier versions take that for granted
         // in any count that changes the stock.
         if reason == StockReason::Restock {
@@ -96,9 +103,9 @@ impl StockMove {
         // An item that is sent back as it was read was not counted.
         let is_total = delta != 0 || shortage == Shortage::Owed;
         if delta != 0 && (reason == StockReason::Restock || state.level() < TRUE_COUNTS) {
-            delta += i128::from(item.owed);
+            delta += i128::from(item.owed - item.unbooked) + unbooked;
         } else if is_total {
-            delta += i128::from(item.unbooked);
+            delta += unbooked;
         }
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
         let is_count = is_total && matches!(reason, StockReason::Count | StockReason::Correction);
@@ -110,6 +117,11 @@ impl StockMove {
     pub(super) fn check(&self, state: &State, item: &Item) -> Result<(), Rejection> {
         let units = self.delta.unsigned_abs();
         let fits = if self.is_reported || state.is_before_count(item) {
+            item.has_room_for(units)
+        } else if shelves::are_needed(state, item) {
+            if self.delta < 0 && self.shortage == Shortage::Refused {
+                shelves::check_removal(state, item, (units, None))?;
+            }
             item.has_room_for(units)
         } else if self.delta >= 0 {
             item.clone().receive(units).is_some()
@@ -129,25 +141,42 @@ impl StockMove {
     /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
     pub(super) fn apply(self, state: &mut State, item: &mut Item) -> Result<(), Rejection> {
         self.check(state, item)?;
+        self.book(state, item);
+        Ok(())
+    }
+
+    /// The same after its check.
+    pub(super) fn book(self, state: &mut State, item: &mut Item) {
         let (delta, counted) = (self.delta, self.counted);
-        let row = LedgerRow {
+        let has_shelves = shelves::are_needed(state, item);
+        let mut row = LedgerRow {
             reference: self.reference.clone(),
             counted,
             ..state.ledger_row(item.id, delta, self.reason)
         };
+        if has_shelves {
+            row.source.location = Some(Arc::clone(state.location()));
+        }
         let is_count = counted.is_some() || delta != 0 && row.is_count();
         let count_ms = (is_count && state.level() >= FACTS).then(|| row.source.time(row.at_ms));
         if delta != 0 || self.is_reported {
             state.catalog.push_ledger(row);
         }
-        if !state.is_before_count(item) {
+        if has_shelves {
+            if delta != 0 {
+                shelves::shift(state, item, delta.into());
+                item.add_to_history(delta);
+            }
+            if let Some(ms) = count_ms {
+                shelves::change(state, item, |shelf| shelf.counted_ms = shelf.counted_ms.max(ms));
+            }
+        } else if !state.is_before_count(item) {
             self.move_units(state, item);
             item.counted_ms = count_ms.or(item.counted_ms);
         } else if delta != 0 {
             item.explain_count(delta.unsigned_abs());
             state.correct_count(item, -delta);
         }
-        Ok(())
     }
 
     pub(super) fn move_units(&self, state: &mut State, item: &mut Item) {

@@ -4,11 +4,13 @@
 //! The proposer reads nearly all of it. `apply` reads the rows that were added since, so no
 //! concurrent write refuses the change, and none is missed.
 
+use std::sync::Arc;
+
 use crate::{
     Result,
     model::{
-        Command, ItemId, LedgerRow, LogTimeMs, Order, StockChange, StockReason, StockSearch,
-        reference_keys,
+        BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
+        StockChange, StockReason, StockSearch, reference_keys,
     },
     packed::{History, Summary},
     state::State,
@@ -16,7 +18,10 @@ use crate::{
 
 /// What a command asks of the history.
 pub(crate) struct Question<'a> {
-    pub(crate) items: Vec<ItemId>,
+    /// The items, each with the location of its line.
+    pub(crate) lines: Vec<(ItemId, Option<Arc<str>>)>,
+    /// The end of a transfer.
+    to: Option<&'a str>,
     /// The reason and the reference, if they are to be unique.
     unique: Option<(StockReason, &'a str)>,
     /// The time of a count that has one.
@@ -36,10 +41,14 @@ impl<'a> Question<'a> {
     pub(crate) fn of(state: &State, command: &'a Command) -> Option<Self> {
         let fact = command.stock_fact()?;
         let (lines, reason, reference) = match command {
-            Command::ChangeStock(one) => (vec![(one.item, one.change)], one.reason, &one.reference),
-            Command::ChangeStockOfSku { sku, change: one } => {
-                (vec![(state.item_with_sku(sku)?.id, one.change)], one.reason, &one.reference)
+            Command::ChangeStock(one) => {
+                (vec![((one.item, None), one.change)], one.reason, &one.reference)
             }
+            Command::ChangeStockOfSku { sku, change: one } => (
+                vec![((state.item_with_sku(sku)?.id, None), one.change)],
+                one.reason,
+                &one.reference,
+            ),
             Command::BookStock(all) => {
                 (all.lines.clone().into_iter().collect(), all.reason, &all.reference)
             }
@@ -47,7 +56,13 @@ impl<'a> Question<'a> {
         };
         let counts = lines.iter().any(|(_, change)| matches!(change, StockChange::Set(_)));
         Some(Self {
-            items: lines.into_iter().map(|(item, _)| item).collect(),
+            lines: lines.into_iter().map(|(line, _)| line).collect(),
+            to: match command {
+                Command::BookStock(BookStock { booking: Booking::Transfer { to, .. }, .. }) => {
+                    Some(to)
+                }
+                _ => None,
+            },
             unique: reference.as_deref().filter(|_| fact.is_unique).map(|text| (reason, text)),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
@@ -77,7 +92,12 @@ impl<'a> Question<'a> {
                 let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
                 let sign = replay.sign(own_ms.unwrap_or(order.placed_ms) >= count_ms);
                 leaving_at_sale(order).for_each(|(item, units)| {
-                    search.add(state, (item, order.index), -sign * i128::from(units))
+                    search.add_sold(
+                        state,
+                        (item, order.index),
+                        order.index,
+                        -sign * i128::from(units),
+                    )
                 });
                 Ok(())
             })?;
@@ -87,11 +107,13 @@ impl<'a> Question<'a> {
     }
 
     fn add_row(&self, state: &State, row: &LedgerRow, replay: Replay, search: &mut StockSearch) {
-        let Some(past) = search.items.get_mut(&row.item) else { return };
+        let shelf = (row.item, Arc::clone(row.source.shelf()));
+        let Some(past) = search.shelves.get_mut(&shelf) else { return };
         let Some(item) = state.item(row.item).filter(|item| item.created_index <= row.index) else {
             return;
         };
         if self.unique.is_some()
+            && self.to == row.other_location.as_deref().filter(|_| row.delta < 0)
             && self.unique == row.reference.as_deref().map(|text| (row.reason, text))
         {
             past.delivered_ms = (!row.is_count()).then(|| row.source.time(row.at_ms));
@@ -113,7 +135,9 @@ impl<'a> Question<'a> {
         // Cancellations below the level `FACTS` do not say where their units were.
         let stays = row.reason == StockReason::Cancelled && state.stock_policy().commits;
         let units = row.shelf.unwrap_or(if stays { 0 } else { row.delta });
-        search.add(state, (row.item, row.index), replay.sign(is_later) * i128::from(units));
+        if let Some(shelf) = past.shelf.as_mut().filter(|_| row.reason != StockReason::Committed) {
+            *shelf += replay.sign(is_later) * i128::from(units);
+        }
     }
 }
 
@@ -128,10 +152,18 @@ impl Replay {
 }
 
 impl StockSearch {
-    /// Adds to the shelf of an item, unless the record with this index is of a deleted namesake.
-    pub(crate) fn add(&mut self, state: &State, (item, index): (ItemId, u64), units: i128) {
-        if let Some(shelf) = self.items.get_mut(&item).and_then(|past| past.shelf.as_mut())
-            && state.item(item).is_some_and(|item| item.created_index <= index)
+    /// Adds units that an order has moved in an entry, unless it has sold a deleted namesake, or
+    /// the ledger has that movement.
+    pub(crate) fn add_sold(
+        &mut self,
+        state: &State,
+        (item, sold_index): (ItemId, LogIndex),
+        index: LogIndex,
+        units: i128,
+    ) {
+        if let Some(past) = self.shelves.get_mut(&(item, Arc::clone(&MAIN)))
+            && let Some(shelf) = &mut past.shelf
+            && state.item_since(item, sold_index).is_some_and(|item| !item.had_shelves_at(index))
         {
             *shelf += units;
         }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::item_change::update_item;
+use super::{item_change::update_item, shelves};
 use crate::{
     disk::level::FACTS,
     model::{Event, Item, ItemId, LedgerRow, LogIndex, LogTimeMs, Rejection, Sale, StockReason},
@@ -41,7 +41,12 @@ impl TakenBack {
         self.unshipped += (allocated + waiting).cast_signed();
         self.item.write_off_sold(counted).ok_or(Rejection::Overflow)?;
         self.item.close(allocated, waiting);
-        self.item.take_back(units - counted).ok_or(Rejection::Overflow)
+        // With shelves, the units that come back reach the pool through theirs.
+        let pooled =
+            if self.item.shelves.is_some() { allocated + waiting } else { units - counted };
+        self.item.sold = self.item.sold.checked_sub(units - counted).ok_or(Rejection::Overflow)?;
+        self.item.gain(pooled);
+        Ok(())
     }
 }
 
@@ -65,11 +70,16 @@ impl Restocked {
     ) -> Result<Option<&mut TakenBack>, Rejection> {
         let Some(sold) = state.item_since(id, sold_index) else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
+            let mut item = Item::clone(sold);
+            if item.shelves.is_none() && shelves::are_needed(state, &item) {
+                item.shelves_mut(state.index());
+            }
             self.items.push(TakenBack {
-                item: Item::clone(sold),
+                item,
                 units: 0,
                 unshipped: 0,
-                is_counted: state.is_before_count(sold) && Some(self.earliest_ms) < sold.counted_ms,
+                is_counted: state.is_before_count(sold)
+                    && Some(self.earliest_ms) < sold.counted_at(state.location()),
             });
             self.items.len() - 1
         });
@@ -82,7 +92,7 @@ impl Restocked {
     pub(super) fn store(self, state: &mut State, reason: StockReason, is_sellable: bool) {
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
-        for TakenBack { item, units, unshipped, is_counted } in self.items {
+        for TakenBack { mut item, units, unshipped, is_counted } in self.items {
             let mut arrived = units - unshipped;
             if is_sellable && state.source().happened_ms.is_some_and(|ms| ms < self.earliest_ms) {
                 state.note_shelf(
@@ -101,6 +111,10 @@ impl Restocked {
                 state.catalog.push_ledger(state.ledger_row(item.id, -units, StockReason::Damaged));
             } else if is_counted && units > unshipped {
                 state.correct_count(&item, unshipped - units);
+            } else if item.shelves.is_some() && units > unshipped {
+                shelves::change(state, &mut item, |shelf| {
+                    shelf.units += i128::from(units - unshipped)
+                });
             }
             update_item(state, item, event);
         }

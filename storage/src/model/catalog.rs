@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId, Source};
+use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves, Source, clamped};
 use crate::disk::Since;
 
 /// An item.
@@ -16,6 +16,9 @@ use crate::disk::Since;
 ///   stock.
 /// - `waiting + unbooked <= owed` and `allocated + owed - unbooked <= sold`.
 /// - With unbooked units, none are on hand.
+///
+/// If it lies at several locations, its counters describe the pool. The first invariant then also
+/// has the units outside the pool, and the unbooked ones of each location.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     /// The item's number.
@@ -94,11 +97,20 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub has_split_hash: bool,
+    /// Its units by location. They replace `unbooked` and `counted_ms`.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub shelves: Option<Arc<Shelves>>,
 }
 
 impl Item {
     /// Units on the shelf, including reserved and allocated ones.
     pub fn on_hand(&self) -> u64 {
+        self.shelves.as_ref().map_or(self.pooled(), |all| clamped(all.sums().on_hand))
+    }
+
+    /// Those of them at pooled locations.
+    pub(crate) fn pooled(&self) -> u64 {
         self.stock.saturating_add(self.allocated)
     }
 
@@ -109,12 +121,24 @@ impl Item {
 
     /// Sold units that have not left the shelf, or have not arrived on it.
     pub fn committed(&self) -> u64 {
-        self.allocated.saturating_add(self.owed)
+        self.allocated.saturating_add(self.owed).saturating_add(self.of_shelves(|all| all.unbooked))
     }
 
-    /// The shelf according to the books; negative with unbooked units.
-    pub(crate) fn shelf(&self) -> i128 {
-        i128::from(self.on_hand()) - i128::from(self.unbooked)
+    #[inline]
+    fn of_shelves(&self, sum: impl FnOnce(&ShelfSums) -> i128) -> u64 {
+        self.shelves.as_ref().map_or(0, |all| clamped(sum(all.sums())))
+    }
+
+    /// The units in the pool that are safety stocks.
+    #[doc(hidden)]
+    pub fn kept(&self) -> u64 {
+        self.of_shelves(|all| all.kept)
+    }
+
+    /// The units that have left the pool at their sale, and are still on its shelves.
+    #[inline]
+    pub(crate) fn left_without_shipment(&self) -> u64 {
+        self.of_shelves(|all| all.pooled - i128::from(self.pooled()))
     }
 
     /// Whether it is for sale, and has reached its reorder point.
@@ -132,6 +156,11 @@ impl Item {
 
     /// Units in stock that can be sold now.
     pub fn available(&self) -> u64 {
+        self.free().saturating_sub(self.kept())
+    }
+
+    /// The units in the pool that no reservation or order has.
+    pub(crate) fn free(&self) -> u64 {
         self.stock.saturating_sub(self.reserved)
     }
 
@@ -158,8 +187,15 @@ impl Item {
     pub fn is_consistent(&self) -> bool {
         let sum = |counts: &[u64]| counts.iter().copied().map(u128::from).sum::<u128>();
         let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
-        sum(&[self.received, self.owed]) == sum(&[self.stock, self.sold, self.written_off])
-            && (self.available() == 0 || self.owed == 0)
+        let (outside, unbooked) =
+            (self.of_shelves(|all| all.on_hand - all.pooled), self.of_shelves(|all| all.unbooked));
+        let has_pool = |all: &Arc<Shelves>| {
+            all.is_consistent() && (all.sums().pooled, self.unbooked) == (self.pooled().into(), 0)
+        };
+        sum(&[self.received, self.owed, unbooked])
+            == sum(&[self.stock, outside, self.sold, self.written_off])
+            && self.shelves.as_ref().is_none_or(has_pool)
+            && (self.free() == 0 || self.owed == 0)
             && sum(&[self.waiting, self.unbooked]) <= sum(&[self.owed])
             && (self.unbooked == 0 || self.on_hand() == 0)
             && sum(&[self.allocated, self.owed]) <= sum(&[self.sold, self.unbooked])
@@ -188,7 +224,7 @@ impl Item {
 
     /// Removes units other than by a sale. `None` if fewer are available.
     pub(crate) fn write_off(&mut self, units: u64) -> Option<()> {
-        if units > self.available() {
+        if units > self.free() {
             return None;
         }
         self.stock -= units;
@@ -217,14 +253,15 @@ impl Item {
 
     /// Whether its counters, and a row of the ledger, can take a movement of these units.
     pub(crate) fn has_room_for(&self, units: u64) -> bool {
-        let total = self.received.saturating_add(self.owed);
+        let unbooked = self.of_shelves(|all| all.unbooked);
+        let total = self.received.saturating_add(self.owed).saturating_add(unbooked);
         total.checked_add(units).is_some() && i64::try_from(units).is_ok()
     }
 
     /// Sells units: those in stock, then those to be delivered later. Returns the number of the
     /// latter.
     pub(crate) fn sell(&mut self, units: u64, terms: SaleTerms) -> u64 {
-        let takeable = if terms.spares_reserved { self.available() } else { self.stock };
+        let takeable = if terms.spares_reserved { self.free() } else { self.stock };
         let in_stock = (units - terms.withheld).min(takeable);
         let owed = units - in_stock;
         self.stock -= in_stock;
@@ -268,11 +305,27 @@ impl Item {
     /// Returns sold units to the stock, after those that are owed. `None` if fewer were sold.
     pub(crate) fn take_back(&mut self, units: u64) -> Option<()> {
         self.sold = self.sold.checked_sub(units)?;
+        self.gain(units);
+        Some(())
+    }
+
+    /// Adds units to the pool, after those that are owed.
+    pub(crate) fn gain(&mut self, units: u64) {
         let owed = units.min(self.owed);
         self.owed -= owed;
-        // Never more than `received`, so it cannot overflow.
-        self.stock += units - owed;
-        Some(())
+        self.stock = self.stock.saturating_add(units - owed);
+    }
+
+    /// Takes unsold units out of the pool, even if they are reserved.
+    pub(crate) fn lose(&mut self, units: u64) {
+        self.stock -= units;
+        self.admit_backorders();
+    }
+
+    /// Counts units as received, or as written off if they are negative. Moves none.
+    pub(crate) fn add_to_history(&mut self, units: i64) {
+        let counter = if units < 0 { &mut self.written_off } else { &mut self.received };
+        *counter += units.unsigned_abs();
     }
 
     /// Writes off sold units that were returned but cannot be sold again. `None` if fewer were
@@ -288,7 +341,8 @@ impl Item {
 
     /// Sold units that customers have.
     pub(crate) fn delivered(&self) -> u64 {
-        self.sold.saturating_sub(self.committed().saturating_sub(self.unbooked))
+        let unshipped = self.allocated.saturating_add(self.owed).saturating_sub(self.unbooked);
+        self.sold.saturating_sub(unshipped)
     }
 
     /// Reserves units. `None` if fewer are sellable.
@@ -332,7 +386,7 @@ impl Item {
     /// Gives available units to the customers that wait for them, and these `freed` ones even if
     /// reservations lack some.
     pub(crate) fn deliver(&mut self, freed: u64) {
-        let units = self.available().max(freed.min(self.stock)).min(self.owed);
+        let units = self.free().max(freed.min(self.stock)).min(self.owed);
         self.stock -= units;
         self.owed -= units;
     }
@@ -384,6 +438,18 @@ pub enum StockReason {
     /// Units that an order has got after its sale.
     #[doc(hidden)]
     Sold,
+    /// One end of a transfer.
+    #[doc(hidden)]
+    Transfer,
+    /// Sold units have left a shelf.
+    #[doc(hidden)]
+    Shipped,
+    /// Their shipment was taken back.
+    #[doc(hidden)]
+    Unshipped,
+    /// The sold and unshipped units of an item at the start of its shelves.
+    #[doc(hidden)]
+    Committed,
 }
 
 impl StockReason {
@@ -399,6 +465,10 @@ impl StockReason {
             Self::Deleted => "deleted",
             Self::Cancelled => "cancelled",
             Self::Sold => "sold",
+            Self::Transfer => "transfer",
+            Self::Shipped => "shipped",
+            Self::Unshipped => "unshipped",
+            Self::Committed => "committed",
         }
     }
 
@@ -441,9 +511,18 @@ pub struct LedgerRow {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub shelf: Option<i64>,
+    /// The other end of a transfer.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub other_location: Option<Arc<str>>,
 }
 
 impl LedgerRow {
+    /// The change of the shelf at its location.
+    pub(crate) fn moved(&self) -> i64 {
+        self.shelf.unwrap_or(self.delta)
+    }
+
     /// Whether readers see it. The other rows date a movement of units that stay sold, or keep the
     /// SKU of a deleted item.
     pub(crate) fn is_listed(&self) -> bool {

@@ -29,12 +29,12 @@ pub use self::{
         Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     },
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
-    stock::{BookStock, ChangeStock, StockBooked, StockChange, StockFact},
+    stock::{BookStock, Booking, ChangeStock, StockBooked, StockChange, StockFact},
     unique::ReferenceSearch,
 };
 pub(crate) use self::{items::*, searched::*, stock::*};
 use super::{
-    Author, Charges, Credit, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId,
+    Author, Charges, Credit, Currency, ItemId, Location, LogIndex, LogTimeMs, Metadata, OrderId,
     PersonalFields, Policy, RegistryChange, ReservationId, StockPolicy, TokenChange,
 };
 use crate::{
@@ -169,6 +169,7 @@ pub enum Command {
     /// Switches maintenance on or off. During maintenance, clients' commands are refused.
     SetMaintenance(bool),
     /// Advances log time and expires reservations, also without other writes.
+    /// Continues the change of a location.
     Tick,
     /// Replaces the policy if it was not changed in the meantime.
     SetPolicyIf {
@@ -249,12 +250,19 @@ pub enum Command {
     /// Moves log time forward to this time after a jump of the clocks. Reservations and idempotency
     /// keys do not age by that.
     SkipTime(#[serde(with = "Added::<15>")] LogTimeMs),
-    /// Books a delivery or a count of many items: all, or none.
+    /// Books a delivery, a count, a transfer or the safety stocks of many items: all, or none.
     #[doc(hidden)]
     BookStock(#[serde(with = "Added::<15>")] BookStock),
     /// Holds or reports the units of an order that another system keeps.
     #[doc(hidden)]
     ChannelOrder(#[serde(with = "Added::<15>")] ChannelOrder),
+    /// Creates or replaces a location, or removes it with `None`.
+    #[doc(hidden)]
+    SetLocation {
+        #[serde(with = "Added::<15>")]
+        name: String,
+        location: Option<Location>,
+    },
 }
 
 impl Command {
@@ -297,6 +305,7 @@ impl Command {
             | Self::ChangeStockOfSku { .. }
             | Self::PatchItemOfSku { .. }
             | Self::BookStock(_)
+            | Self::SetLocation { .. }
             | Self::ChannelOrder(_)
             | Self::ImportOrders(_)
             | Self::ReplaceLines(_)
@@ -334,6 +343,31 @@ impl Command {
             Self::PlaceOrder(order) => Some(order),
             Self::PlaceOrderOfBatch(one) => Some(&one.order),
             _ => None,
+        }
+    }
+
+    /// The field for its location, if it is a fact that has a place.
+    #[inline]
+    pub(crate) fn location(&self) -> Option<&Option<String>> {
+        match self {
+            Self::ChangeOrder(request) => {
+                let has_none = matches!(
+                    request.change,
+                    OrderChange::Patch { .. } | OrderChange::Unship { .. }
+                );
+                (!has_none).then_some(&request.location)
+            }
+            Self::ChannelOrder(request) => {
+                matches!(request.call, ChannelCall::Report { .. }).then_some(&request.location)
+            }
+            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => {
+                Some(&change.fact.location)
+            }
+            Self::BookStock(book) => Some(&book.fact.location),
+            _ => {
+                let order = self.new_order()?;
+                (order.recorded == Some(RecordedSale::HandedOver)).then_some(&order.location)
+            }
         }
     }
 
@@ -387,6 +421,10 @@ pub struct PlaceOrder {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub credit: Option<Box<Credit>>,
+    /// Where it has happened; `None` for the author's location.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub location: Option<String>,
 }
 
 /// A sale that has happened elsewhere. No rule of an item refuses it.

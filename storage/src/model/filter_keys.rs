@@ -36,3 +36,7 @@ pub(crate) fn actor_key(actor: &str) -> u64 {
 pub(crate) fn channel_key(channel: &str) -> u64 {
     codec::hash64(18, channel.as_bytes())
 }
+
+pub(crate) fn location_key(location: &str) -> u64 {
+    codec::hash64(19, location.as_bytes())
+}

@@ -98,6 +98,9 @@ pub struct Shipment {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
+    /// Without a location: the units that it has taken from others than `main`.
+    #[serde(with = "Since::<15>")]
+    pub(crate) drawn: Vec<(ItemId, Arc<str>, u64)>,
 }
 
 /// How far an order is on its way.

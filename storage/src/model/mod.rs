@@ -15,8 +15,10 @@ mod growth;
 mod idempotency;
 mod ids;
 mod imported;
+mod item_shelves;
 mod line_accounts;
 mod lines;
+mod locations;
 mod metadata;
 mod money;
 mod order_numbers;
@@ -29,6 +31,7 @@ mod registry;
 mod rejection;
 mod reports;
 mod reservations;
+mod shelves;
 mod source;
 mod state_hash;
 mod tokens;
@@ -37,7 +40,7 @@ mod used_fields;
 pub(crate) use self::{
     amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*, growth::*,
     idempotency::*, imported::*, lines::*, money::proportion, order_numbers::*, refunds::*,
-    reports::*, source::*, state_hash::*,
+    rejection::describe_item, reports::*, shelves::*, source::*, state_hash::*,
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
@@ -46,13 +49,13 @@ pub use self::{
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
     command::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
-        BookStock, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder, Command,
-        ConfirmCharged, CreateItem, DeleteItem, EditOrder, Erase, ErasedOrder, ImportOutcome,
-        ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim, KeyHash, LineName,
-        OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal,
-        PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders, Precondition,
-        Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReferenceSearch, ReplaceLines,
-        ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
+        BookStock, Booking, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder,
+        Command, ConfirmCharged, CreateItem, DeleteItem, EditOrder, Erase, ErasedOrder,
+        ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim, KeyHash,
+        LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder,
+        PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders,
+        Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReferenceSearch,
+        ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
     },
     currency::Currency,
     filter_keys::{customer_key, item_key, reference_key},
@@ -63,6 +66,7 @@ pub use self::{
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
     lines::{LineSku, OrderLine},
+    locations::{Location, LocationRefusal, Locations, MAIN},
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
     money::{EntryKind, Money, RefundAmounts},
     order_numbers::SKIPPED_NUMBER_MAX,
@@ -73,8 +77,9 @@ pub use self::{
     refunds::{Sold, SoldLine},
     registry::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
-    reports::{Report, ReportedLine, ReportedUnits},
+    reports::{GoneUnits, Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},
+    shelves::{Shelf, Shelves},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,
     tokens::{Token, TokenChange, TokenHash, Tokens},

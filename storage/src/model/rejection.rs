@@ -5,8 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ADDITIONS_MAX, GROWN_LINES_MAX, ItemId, LISTED_LINES_MAX, LogIndex, METADATA_BYTES_MAX,
-    METADATA_ENTRIES_MAX, OrderId, RETURNS_MAX, ReservationId, ReservationStatus, SHIPMENTS_MAX,
+    ADDITIONS_MAX, GROWN_LINES_MAX, ItemId, LISTED_LINES_MAX, LocationRefusal, LogIndex,
+    METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, OrderId, RETURNS_MAX, ReservationId,
+    ReservationStatus, SHIPMENTS_MAX,
 };
 use crate::disk::Added;
 
@@ -400,6 +401,7 @@ pub enum Rejection {
         requested: i64,
         /// The time of the earlier delivery; `None` for a count.
         delivered_ms: Option<u64>,
+        location: Option<Arc<str>>,
     },
     /// The time of a fact cannot be right.
     #[doc(hidden)]
@@ -427,6 +429,14 @@ pub enum Rejection {
     #[doc(hidden)]
     #[error("another channel uses this reference")]
     OtherChannel(#[serde(with = "Added::<15>")] ()),
+    /// A location does not allow it.
+    #[doc(hidden)]
+    #[error(transparent)]
+    Location(
+        #[from]
+        #[serde(with = "Added::<15>")]
+        LocationRefusal,
+    ),
 }
 
 impl Rejection {
@@ -541,7 +551,7 @@ fn describe_span(minutes: u64) -> String {
     }
 }
 
-fn describe_item(item: ItemId, sku: Option<&str>) -> String {
+pub(crate) fn describe_item(item: ItemId, sku: Option<&str>) -> String {
     sku.map_or_else(|| format!("item {item}"), str::to_owned)
 }
 

@@ -46,6 +46,10 @@ impl ReportedUnits {
     }
 }
 
+/// The shipped less the restocked units at each location that the lines of a SKU name.
+#[doc(hidden)]
+pub type GoneUnits = BTreeMap<Arc<str>, i32>;
+
 /// The newest report of a channel order.
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,6 +86,9 @@ pub struct ReportedLine {
     pub(crate) baseline: u64,
     /// When units have last left.
     pub(crate) shipped_ms: LogTimeMs,
+    pub(crate) gone: GoneUnits,
+    /// Where units without a location of their own have last left, unless that is `main`.
+    pub(crate) shipped_from: Option<Arc<str>>,
 }
 
 /// The units of a SKU that no item has.

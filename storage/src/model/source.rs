@@ -1,10 +1,10 @@
-//! Who has written a record, in which channel, and when its fact has happened.
+//! Who has written a record, in which channel, and when and where its fact has happened.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogTimeMs, actor_key, channel_key};
+use super::{LogTimeMs, MAIN, actor_key, channel_key, location_key};
 
 /// How far the clock of a client may differ from log time.
 pub(crate) const CLOCK_SKEW_MS: u64 = 5 * 60_000;
@@ -25,6 +25,8 @@ pub struct Author {
     pub channel: Option<Arc<str>>,
     /// Whether reservations and orders outside that channel are unknown to it.
     pub is_confined: bool,
+    /// The location of its facts that name none.
+    pub location: Option<Arc<str>>,
 }
 
 #[doc(hidden)]
@@ -46,16 +48,23 @@ pub struct Source {
     pub channel: Option<Arc<str>>,
     /// The time of the fact, if the client has given one. Never after the log time of the record.
     pub happened_ms: Option<LogTimeMs>,
+    /// The location of the fact, if the client or its token has given one.
+    pub location: Option<Arc<str>>,
 }
 
 impl Source {
+    /// The location of the shelf that its record has moved.
+    pub(crate) fn shelf(&self) -> &Arc<str> {
+        self.location.as_ref().unwrap_or(&MAIN)
+    }
+
     /// The time of the fact, for a record with this log time.
     pub(crate) fn time(&self, at_ms: LogTimeMs) -> LogTimeMs {
         self.happened_ms.unwrap_or(at_ms)
     }
 
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
-        keys(self.actor.as_deref(), self.channel.as_deref())
+        keys([&self.actor, &self.channel, &self.location].map(Option::as_deref))
     }
 }
 
@@ -66,6 +75,7 @@ impl Source {
 pub struct SourceFilter {
     pub actor: Option<Arc<str>>,
     pub channel: Option<Arc<str>>,
+    pub location: Option<Arc<str>>,
 }
 
 #[doc(hidden)]
@@ -74,13 +84,18 @@ impl SourceFilter {
     pub fn matches(&self, source: &Source) -> bool {
         (self.actor.is_none() || self.actor == source.actor)
             && (self.channel.is_none() || self.channel == source.channel)
+            && (self.location.is_none() || self.location == source.location)
     }
 
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
-        keys(self.actor.as_deref(), self.channel.as_deref())
+        keys([&self.actor, &self.channel, &self.location].map(Option::as_deref))
     }
 }
 
-fn keys(actor: Option<&str>, channel: Option<&str>) -> impl Iterator<Item = u64> + use<> {
-    actor.map(actor_key).into_iter().chain(channel.map(channel_key))
+fn keys([actor, channel, location]: [Option<&str>; 3]) -> impl Iterator<Item = u64> + use<> {
+    actor
+        .map(actor_key)
+        .into_iter()
+        .chain(channel.map(channel_key))
+        .chain(location.map(location_key))
 }

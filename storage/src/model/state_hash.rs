@@ -135,8 +135,12 @@ impl Hashed for Item {
         }
         let mut rest = self.clone();
         let counters = rest.counter_hash();
+        let shelves = rest.shelves.take().map_or(0, |all| {
+            let words = [all.sums().hash.0, all.since.into(), self.id.into()];
+            codec::hash128(Self::KIND as u8, words.map(u128::to_le_bytes).as_flattened())
+        });
         rest.counters().into_iter().for_each(|counter| *counter = 0);
-        record_hash(Self::KIND, &rest).wrapping_add(counters)
+        record_hash(Self::KIND, &rest).wrapping_add(counters).wrapping_add(shelves)
     }
 }
 

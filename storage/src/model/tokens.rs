@@ -35,6 +35,10 @@ pub struct Token {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
+    /// The location of its facts that name none.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub location: Option<String>,
 }
 
 /// See [`Command::ChangeToken`](crate::model::Command::ChangeToken).
@@ -55,6 +59,10 @@ pub enum TokenChange {
         #[doc(hidden)]
         #[serde(with = "Since::<15>")]
         channel: Option<String>,
+        /// See [`Token::location`].
+        #[doc(hidden)]
+        #[serde(with = "Since::<15>")]
+        location: Option<String>,
     },
     /// Removes the token with this name.
     Revoke(String),
@@ -92,13 +100,14 @@ impl Tokens {
             (TokenChange::Revoke(_), Some(hash)) => self.0.remove(&hash),
             (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
             _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
-            (TokenChange::Create { scopes, hash, ttl_ms, channel, .. }, None) => {
+            (TokenChange::Create { scopes, hash, ttl_ms, channel, location, .. }, None) => {
                 let expires_ms = ttl_ms.map(|ttl_ms| now.saturating_add(ttl_ms));
                 let token = Token {
                     name: name.clone(),
                     scopes: scopes.clone(),
                     created_ms: now,
                     channel: channel.clone(),
+                    location: location.clone(),
                     expires_ms,
                 };
                 self.0.insert(*hash, Arc::new(token))
@@ -119,6 +128,7 @@ mod tests {
             hash: TokenHash::of(name),
             ttl_ms: None,
             channel: None,
+            location: None,
         }
     }
 

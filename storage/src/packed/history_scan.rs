@@ -243,6 +243,7 @@ mod tests {
             order: None,
             counted: None,
             shelf: None,
+            other_location: None,
             source: Default::default(),
         })
     }

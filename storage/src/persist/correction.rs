@@ -210,6 +210,11 @@ impl Dated for Item {
     fn correct(&mut self, times: Times) {
         self.created_ms = times.event(self.created_ms);
         times.optional(&mut self.counted_ms);
+        if let Some(shelves) = &mut self.shelves {
+            let mut all = shelves.all().to_vec();
+            all.iter_mut().for_each(|shelf| shelf.counted_ms = times.event(shelf.counted_ms));
+            *shelves = Arc::new((all, shelves.since).into());
+        }
         self.updated_ms = times.event(self.updated_ms);
     }
 }

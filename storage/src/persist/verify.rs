@@ -12,6 +12,7 @@ mod customer_counts;
 mod growth;
 mod history;
 mod keys;
+mod shelves;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,6 +23,7 @@ use self::{
     amendments::{OrderChecks, check_refunds},
     customer_counts::CountChecks,
     history::{check_cancellations, check_changes, check_ledger, check_orders},
+    shelves::ShelfChecks,
 };
 use crate::{
     Result,
@@ -79,6 +81,7 @@ struct Derived {
     channel_orders: BTreeSet<OrderId>,
     /// The orders with additions. Like channel orders, they can use up reservations.
     grown: BTreeSet<OrderId>,
+    shelves: ShelfChecks,
 }
 
 /// Changes by the object that they belong to.
@@ -166,9 +169,10 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         findings.expect(item.is_consistent(), || {
             format!("item {id}: received + owed is not stock + sold + written off: {item:?}")
         });
-        let [received, sold, written_off, stock, owed] =
-            [item.received, item.sold, item.written_off, item.unsold(), item.owed].map(i128::from);
-        let stored = [received, sold, written_off, stock - owed];
+        let [received, sold, written_off, on_hand, committed] =
+            [item.received, item.sold, item.written_off, item.on_hand(), item.committed()]
+                .map(i128::from);
+        let stored = [received, sold, written_off, on_hand - committed];
         let counted = [tally.received, tally.sold, tally.written_off, tally.left];
         findings.expect(stored == counted, || {
             format!(
@@ -180,6 +184,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         findings.expect(stored.map(i128::from) == open, || {
             format!("item {id} has (allocated, waiting) {stored:?}, its open orders give {open:?}")
         });
+        derived.shelves.check(&view.state, item, &mut findings);
         let change = derived.changes.items.remove(id);
         let reported =
             change.filter(|change| change.action != ChangeAction::Deleted).map(|c| c.index);
@@ -193,6 +198,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         let hash = record_hash(RecordKind::DeletedItem, id);
         derived.hash.items = derived.hash.items.wrapping_add(hash);
     }
+    derived.shelves.finish(&mut findings);
     for (id, tally) in &derived.tallies {
         findings.expect([tally.left, tally.allocated, tally.waiting] == [0; 3], || {
             format!("the history leaves {} units of item {id}, which does not exist", tally.left)

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
-use super::{View, rows::Rows};
+use super::{View, ledger_selection::Selection, rows::Rows};
 use crate::{
     Result,
     model::{
@@ -82,6 +82,8 @@ pub struct MovementRow {
     pub source: Source,
     /// The units that a count has found.
     pub counted: Option<u64>,
+    /// The other end of a transfer.
+    pub other_location: Option<Arc<str>>,
 }
 
 impl View {
@@ -110,8 +112,9 @@ impl View {
         limit: usize,
     ) -> Result<LedgerPage<MovementRow>> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
+        let selection = Selection::of(&self.state, filter);
         let criteria = Criteria {
-            keys: filter.keys().chain([item_key(item)]).collect(),
+            keys: selection.source.keys().chain([item_key(item)]).collect(),
             ..Criteria::default()
         };
         let (state, history) = (&self.state, &*self.history);
@@ -134,12 +137,12 @@ impl View {
         let mut budget = ChunkBudget::of_page(limit);
         let mut rows = Vec::new();
         let more = loop {
-            let sold =
-                |order: &Order| sold_units(order, item).is_some() && filter.matches(&order.source);
+            let sold = |order: &Order| {
+                sold_units(order, item).is_some() && selection.has_sale(item, order)
+            };
             let within_budget = sales.fill(&mut budget, sold)?
-                && changes.fill(&mut budget, |row| {
-                    row.item == item && row.is_listed() && filter.matches(&row.source)
-                })?;
+                && changes
+                    .fill(&mut budget, |row| row.item == item && selection.delta(row).is_some())?;
             if !within_budget {
                 break true;
             }
@@ -157,7 +160,7 @@ impl View {
                     .row
                     .take()
                     .and_then(|(_, order)| Some(sale_of(&order, sold_units(&order, item)?))),
-                false => changes.row.take().map(|(_, row)| change_of(&row)),
+                false => changes.row.take().and_then(|(_, row)| change_of(&row, &selection)),
             };
             rows.extend(movement);
         };
@@ -173,7 +176,8 @@ impl View {
         from: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<(Movements, Option<LedgerCursor>)> {
-        let LedgerPage { rows, next } = self.movement_rows(period_ms, from, limit)?;
+        let LedgerPage { rows, next } =
+            self.movement_rows((period_ms, &SourceFilter::default()), from, limit)?;
         Ok((rows.into_iter().map(|(item, row)| (item, row.movement)).collect(), next))
     }
 
@@ -198,7 +202,7 @@ impl View {
     #[doc(hidden)]
     pub fn movement_rows(
         &self,
-        period_ms: Range<LogTimeMs>,
+        (period_ms, filter): (Range<LogTimeMs>, &SourceFilter),
         from: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<LedgerPage<(ItemId, MovementRow)>> {
@@ -213,16 +217,21 @@ impl View {
         sales.skip(|order| order.placed_ms < period_ms.start)?;
         changes.skip(|row| row.at_ms < period_ms.start)?;
         let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
-        while rows.len() < limit && sales.next < last_sale {
+        let (selection, mut read) = (Selection::of(&self.state, filter), 0);
+        while read < limit && sales.next < last_sale {
             let sale = sales.peek()?.filter(|order| order.placed_ms < period_ms.end);
             let change = changes.peek()?.filter(|row| row.at_ms < period_ms.end);
             if let Some(row) =
                 change.filter(|row| sale.as_ref().is_none_or(|sale| row.index <= sale.index))
             {
-                rows.extend(row.is_listed().then(|| (row.item, change_of(&row))));
+                let shown = change_of(&row, &selection);
+                read += usize::from(shown.is_some() || row.is_listed());
+                rows.extend(shown.map(|shown| (row.item, shown)));
                 changes.next += 1;
             } else if let Some(order) = sale {
                 let sold = tracked_units(&order.lines).into_iter();
+                read += sold.len();
+                let sold = sold.filter(|(item, _)| selection.has_sale(*item, &order));
                 rows.extend(sold.map(|(item, units)| (item, sale_of(&order, units))));
                 sales.next += 1;
             } else {
@@ -282,12 +291,12 @@ fn sale_of(order: &Order, units: u64) -> MovementRow {
         index: order.index,
         at_ms: order.placed_ms,
     };
-    MovementRow { movement, source: order.source.clone(), counted: None }
+    MovementRow { movement, source: order.source.clone(), counted: None, other_location: None }
 }
 
-fn change_of(row: &LedgerRow) -> MovementRow {
+fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<MovementRow> {
     let movement = Movement {
-        delta: row.delta,
+        delta: selection.delta(row)?,
         reason: match row.reason {
             StockReason::Sold => MovementReason::Sold,
             other => MovementReason::Stock(other),
@@ -298,5 +307,6 @@ fn change_of(row: &LedgerRow) -> MovementRow {
         index: row.index,
         at_ms: row.at_ms,
     };
-    MovementRow { movement, source: row.source.clone(), counted: row.counted }
+    let (source, other_location) = (row.source.clone(), row.other_location.clone());
+    Some(MovementRow { movement, source, counted: row.counted, other_location })
 }

@@ -4,6 +4,7 @@ mod erasure_parts;
 mod erasure_plan;
 pub mod journal;
 mod ledger;
+mod ledger_selection;
 mod order_listing;
 mod orders;
 mod past_orders;

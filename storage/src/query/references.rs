@@ -40,7 +40,7 @@ impl View {
         for (command, found) in commands.iter_mut().zip(searches) {
             match command.reference_search() {
                 Some(search) => *search = found,
-                None => self.search_stock(command)?,
+                None => self.search_stock(command, author)?,
             }
         }
         Ok(())

@@ -35,6 +35,7 @@ pub struct SalesGroup<'a> {
     /// The log index of the line's sale. An item that was created later only has its number.
     pub index: LogIndex,
     pub time_ms: LogTimeMs,
+    pub location: Option<&'a Arc<str>>,
 }
 
 /// Units and money, with the signs of the journal.
@@ -62,8 +63,8 @@ impl std::ops::AddAssign for SalesSums {
 
 type Visit<'a> = &'a mut dyn FnMut(SalesGroup<'_>, SalesSums);
 
-/// A change of the stock of an item, with its log index and its time.
-type Moved = (ItemId, i64, LogIndex, LogTimeMs);
+/// A change of the stock of an item, with its log index, its time and its location.
+type Moved = (ItemId, i64, LogIndex, LogTimeMs, Option<Arc<str>>);
 
 impl SalesQuery {
     /// The time of a fact, if the report has it.
@@ -134,7 +135,13 @@ impl View {
             if let (Some(order), Some(_), Some(time_ms)) =
                 (row.order, &row.reference, query.time_of(&row.source, row.at_ms))
             {
-                found.entry(order).or_default().push((row.item, row.delta, row.index, time_ms));
+                found.entry(order).or_default().push((
+                    row.item,
+                    row.delta,
+                    row.index,
+                    time_ms,
+                    row.source.location.clone(),
+                ));
             }
             Ok(())
         })?;
@@ -177,18 +184,27 @@ fn visit_sale(order: &Arc<Order>, time_ms: LogTimeMs, visit: Visit<'_>) {
             ..SalesSums::default()
         };
         if sums != SalesSums::default() {
-            visit(SalesGroup { line, order, index: order.index, time_ms }, sums);
+            visit(
+                SalesGroup {
+                    line,
+                    order,
+                    index: order.index,
+                    time_ms,
+                    location: order.source.location.as_ref(),
+                },
+                sums,
+            );
         }
     }
 }
 
 fn visit_moved(order: &Order, moved: &[Moved], visit: Visit<'_>) {
-    for &(item, delta, index, time_ms) in moved {
+    for &(item, delta, index, time_ms, ref location) in moved {
         let dropped = OrderLine { item, ..OrderLine::default() };
         let line = order.lines.iter().find(|line| line.item == item).or(Some(&dropped));
         let [sold, returned] = [delta.min(0), delta.max(0)].map(i64::unsigned_abs);
         visit(
-            SalesGroup { line, order, index, time_ms },
+            SalesGroup { line, order, index, time_ms, location: location.as_ref() },
             SalesSums { sold, returned, ..SalesSums::default() },
         );
     }
@@ -207,7 +223,7 @@ fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
         shares.refund(
             (&units, is_undone),
             row.refund_of(one),
-            query.time_of(&one.source, one.at_ms),
+            (query.time_of(&one.source, one.at_ms), one.source.location.as_ref()),
         );
     }
     if let Some((one, money)) = row.cancellation.as_ref().zip(row.cancel_refund()) {
@@ -218,7 +234,11 @@ fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
         let mut units: Vec<_> =
             lines.map(|(at, line)| (at, sale.cancelled_units(at, line))).collect();
         units.push((shipping, u64::from(!has_shipped)));
-        shares.refund((&units, true), money, Some(one.source.time(one.date_ms())));
+        shares.refund(
+            (&units, true),
+            money,
+            (Some(one.source.time(one.date_ms())), one.source.location.as_ref()),
+        );
     }
 }
 
@@ -248,7 +268,7 @@ impl Shares<'_> {
         &mut self,
         (units, is_undone): (&[(usize, u64)], bool),
         mut left: Money,
-        time_ms: Option<LogTimeMs>,
+        (time_ms, location): (Option<LogTimeMs>, Option<&Arc<str>>),
     ) {
         let weights: Vec<_> = units.iter().map(|&(at, units)| self.weight(at, units)).collect();
         let mut all = weights.iter().copied().fold(Money::default(), Money::plus);
@@ -271,7 +291,10 @@ impl Shares<'_> {
             };
             if let Some(time_ms) = time_ms.filter(|_| sums != SalesSums::default()) {
                 let index = self.sale.index_of(at);
-                (self.visit)(SalesGroup { line, order: self.order, index, time_ms }, sums);
+                (self.visit)(
+                    SalesGroup { line, order: self.order, index, time_ms, location },
+                    sums,
+                );
             }
         }
     }

@@ -7,32 +7,29 @@ use crate::{
     Result,
     apply::{
         book_stock,
-        facts::age_days,
+        facts::{age_days, location_of},
         stock_search::{Question, Replay},
     },
     model::{
-        Amendment, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, Rejection, Sale,
-        Shipment, Source, StockBooked, StockPast, StockSearch,
+        Amendment, Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, MAIN, Rejection,
+        Sale, Shipment, Source, StockBooked, StockPast, StockSearch,
     },
 };
 
 impl View {
-    pub(super) fn search_stock(&self, command: &mut Command) -> Result<()> {
+    pub(super) fn search_stock(&self, command: &mut Command, author: &Author) -> Result<()> {
         let state = &self.state;
         let Some(mut question) = Question::of(state, command) else { return Ok(()) };
         // `apply` refuses such a count, unless it is a repetition.
         question.count_ms.take_if(|ms| age_days(state, *ms) > COUNT_AGE_DAYS);
-        let items = question.items.iter().filter_map(|id| state.item(*id));
-        let items = items.map(|item| {
-            (
-                item.id,
-                StockPast {
-                    shelf: question.count_ms.map(|_| item.shelf()),
-                    ..StockPast::default()
-                },
-            )
+        let own = location_of(state, (command, author), None).unwrap_or_default();
+        let shelves = question.lines.iter().filter_map(|(id, named)| {
+            let (item, location) =
+                (state.item(*id)?, named.as_ref().or(own.as_ref()).unwrap_or(&MAIN));
+            let shelf = question.count_ms.map(|_| item.units_at(location));
+            Some(((*id, Arc::clone(location)), StockPast { shelf, ..StockPast::default() }))
         });
-        let mut search = StockSearch { items: items.collect(), ..StockSearch::default() };
+        let mut search = StockSearch { shelves: shelves.collect(), ..StockSearch::default() };
         question.read(state, Some(&self.history), Replay::Backward, &mut search)?;
         if let Some(count_ms) = question.count_ms {
             self.undo_shipments(count_ms, &mut search)?;
@@ -61,9 +58,10 @@ impl View {
                     if let Some(line) =
                         order.lines.get(at as usize).filter(|line| !line.is_untracked)
                     {
-                        search.add(
+                        search.add_sold(
                             &self.state,
                             (line.item, sale.index_of(at as usize)),
+                            one.index,
                             units.into(),
                         );
                     }
@@ -88,30 +86,39 @@ impl View {
     #[doc(hidden)]
     pub fn preview_stock(
         &self,
-        request: &BookStock,
+        (request, author): (&BookStock, &Author),
         now_ms: LogTimeMs,
     ) -> Result<Result<(StockBooked, Self), Rejection>> {
         let (mut command, mut state) = (Command::BookStock(request.clone()), self.state.clone());
-        self.search_stock(&mut command)?;
+        self.search_stock(&mut command, author)?;
         state.begin_entry(self.index() + 1, now_ms);
         let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
-        state.set_source(Source { happened_ms, ..Source::default() });
+
         state.set_current_order(None);
         let search = command.stock_fact().and_then(|fact| fact.search.as_deref());
-        let booked = book_stock::many(&mut state, request, search);
+        let booked = location_of(&state, (&command, author), None).and_then(|location| {
+            state.set_source(Source { happened_ms, location, ..Source::default() });
+            book_stock::many(&mut state, request, search)
+        });
         Ok(booked.map(|booked| (booked, Self { state, history: Arc::clone(&self.history) })))
     }
 
-    /// How much a delivery or a count has changed each item that it has booked.
+    /// How much a delivery or a count has changed each shelf that it has booked.
     #[doc(hidden)]
-    pub fn stock_differences(&self, booked: &StockBooked) -> Result<BTreeMap<ItemId, i64>> {
+    pub fn stock_differences(
+        &self,
+        booked: &StockBooked,
+    ) -> Result<BTreeMap<(ItemId, Arc<str>), i64>> {
         let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
         let mut rows = Rows::new(self, self.state.catalog.ledger(), read, booked.rows.start);
         let mut differences = BTreeMap::new();
         while rows.next < booked.rows.end
             && let Some(row) = rows.peek()?
         {
-            *differences.entry(row.item).or_default() += row.delta;
+            if row.is_listed() {
+                let shelf = (row.item, Arc::clone(row.source.shelf()));
+                *differences.entry(shelf).or_default() += row.delta;
+            }
             rows.next += 1;
         }
         Ok(differences)

@@ -4,7 +4,10 @@ use std::{num::Wrapping, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, table::RowLog};
+use super::{
+    ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, stocked::Stocked,
+    table::RowLog,
+};
 use crate::{
     disk::{Level, Since, level::RETIRED_ITEM_IDS},
     model::{
@@ -41,6 +44,7 @@ pub(crate) struct Catalog {
     /// Derived: the items that changed recently in more than their stock. The search index catches
     /// up from it.
     changed_items: ChangedItems,
+    stocked: Stocked,
 }
 
 /// The items of a page, with the price histories of those that have one.
@@ -117,6 +121,10 @@ impl Catalog {
         &self.sold_out
     }
 
+    pub(crate) fn stocked(&self) -> &Stocked {
+        &self.stocked
+    }
+
     pub(crate) fn changed_items(&self) -> &ChangedItems {
         &self.changed_items
     }
@@ -170,6 +178,7 @@ impl Catalog {
         if before.is_none() {
             self.id_runs.update(&self.items, id);
         }
+        self.stocked.update(before.as_deref(), Some(&item));
         let is_listed_as = |before: &Item| {
             (before.price_cents, &before.title, &before.topic)
                 == (item.price_cents, &item.title, &item.topic)
@@ -228,6 +237,7 @@ impl Catalog {
         }
         self.changed_items.push(id);
         self.sold_out.remove(&id);
+        self.stocked.update(Some(&before), None);
         if let Some(prices) = self.prices.remove(&id) {
             self.prices_sum -= prices.hash(id);
         }
@@ -311,6 +321,11 @@ impl Catalog {
         });
         findings.expect(self.id_runs == IdRuns::of(&self.items), || {
             "the runs of item numbers do not match the items".to_owned()
+        });
+        let mut stocked = Stocked::default();
+        self.items.values().for_each(|item| stocked.update(None, Some(item)));
+        findings.expect(stocked == self.stocked, || {
+            "the numbers of items by location do not match the items".to_owned()
         });
         findings.into_check("topics and sold-out items", format!("{} topics", self.topics.len()))
     }

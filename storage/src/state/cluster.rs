@@ -1,4 +1,4 @@
-//! The settings that all members share: policies, tokens, the registry and the feature level.
+//! The settings that all members share: policies, locations, tokens, registry and feature level.
 
 use std::sync::Arc;
 
@@ -6,8 +6,8 @@ use super::{Meta, State};
 use crate::{
     disk::Level,
     model::{
-        Currency, LogIndex, LogTimeMs, Policy, Registry, RegistryChange, Rejection, StockPolicy,
-        TokenChange, Tokens,
+        Currency, ItemId, Locations, LogIndex, LogTimeMs, Policy, Registry, RegistryChange,
+        Rejection, StockPolicy, TokenChange, Tokens,
     },
 };
 
@@ -26,6 +26,7 @@ pub(crate) struct Cluster {
     purge_index: Option<LogIndex>,
     /// The log times before and after the newest skip.
     skipped: Option<(LogTimeMs, LogTimeMs)>,
+    locations: Arc<Locations>,
 }
 
 impl State {
@@ -57,6 +58,18 @@ impl State {
     /// The settings and the machines of the cluster.
     pub fn registry(&self) -> &Arc<Registry> {
         &self.cluster.registry
+    }
+
+    /// The places of its goods.
+    #[doc(hidden)]
+    pub fn locations(&self) -> &Arc<Locations> {
+        &self.cluster.locations
+    }
+
+    /// The item with which a tick would continue the change of a location.
+    #[doc(hidden)]
+    pub fn next_swept_item(&self) -> Option<ItemId> {
+        self.locations().sweep_from()
     }
 
     /// The access tokens.
@@ -108,6 +121,7 @@ impl Cluster {
             level: meta.level,
             purge_index: meta.purge_index,
             skipped: meta.skipped,
+            locations: meta.locations.clone(),
         }
     }
 
@@ -137,6 +151,10 @@ impl Cluster {
         self.stock_policy = policy;
     }
 
+    pub(crate) fn locations_mut(&mut self) -> &mut Locations {
+        Arc::make_mut(&mut self.locations)
+    }
+
     pub(crate) fn set_maintenance(&mut self, is_on: bool) {
         self.maintenance = is_on;
     }
@@ -146,6 +164,9 @@ impl Cluster {
         change: &TokenChange,
         now_ms: LogTimeMs,
     ) -> Result<(), Rejection> {
+        if let TokenChange::Create { location: Some(name), .. } = change {
+            self.locations.find(name)?;
+        }
         Arc::make_mut(&mut self.tokens).apply(change, now_ms)
     }
 

@@ -12,8 +12,9 @@ use crate::{
         draft::{self, Late},
     },
     model::{
-        ItemId, KeyCounters, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool, RecordKind, Registry,
-        ReservationId, StateHash, StockPolicy, Tokens, UsedFields, record_hash,
+        ItemId, KeyCounters, Locations, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool,
+        RecordKind, Registry, ReservationId, StateHash, StockPolicy, Tokens, UsedFields,
+        record_hash,
     },
 };
 
@@ -61,6 +62,8 @@ pub(crate) struct Meta {
     pub(crate) order_numbers: OrderNumbers,
     #[serde(with = "Since::<15>")]
     pub(crate) skipped: Option<(LogTimeMs, LogTimeMs)>,
+    #[serde(with = "Since::<15>")]
+    pub(crate) locations: Arc<Locations>,
 }
 
 impl Meta {
@@ -122,6 +125,7 @@ impl Meta {
             registry: state.registry().clone(),
             order_numbers: state.orders.numbers().clone(),
             skipped: state.cluster.skipped(),
+            locations: state.locations().clone(),
         }
     }
 }
@@ -160,6 +164,8 @@ struct AddedFields {
     order_numbers: OrderNumbers,
     #[serde(with = "Since::<15>")]
     skipped: Option<(LogTimeMs, LogTimeMs)>,
+    #[serde(with = "Since::<15>")]
+    locations: Arc<Locations>,
 }
 
 impl Meta {
@@ -183,6 +189,7 @@ impl Meta {
                 registry: self.registry,
                 order_numbers: self.order_numbers,
                 skipped: self.skipped,
+                locations: self.locations,
             },
         );
         record_hash(RecordKind::Fields, &fields)

@@ -20,6 +20,7 @@ mod keys;
 mod meta;
 mod orders;
 mod source;
+mod stocked;
 mod table;
 mod walk;
 

@@ -36,8 +36,27 @@ impl State {
         std::mem::replace(&mut self.source.whole, source)
     }
 
-    pub(crate) fn set_current_order(&mut self, order: Option<OrderId>) {
-        self.source.order = order;
+    pub(crate) fn set_current_order(&mut self, order: Option<OrderId>) -> Option<OrderId> {
+        std::mem::replace(&mut self.source.order, order)
+    }
+
+    /// The location whose shelves the current fact moves.
+    pub(crate) fn location(&self) -> &Arc<str> {
+        self.source().shelf()
+    }
+
+    /// Books a part of the current fact, at its own location if it has one.
+    pub(crate) fn at<R>(
+        &mut self,
+        location: Option<&Arc<str>>,
+        book: impl FnOnce(&mut Self) -> R,
+    ) -> R {
+        let Some(location) = location else { return book(self) };
+        let before = self.source.whole.location.replace(Arc::clone(location));
+        self.source.is_inherited = false;
+        let result = book(self);
+        (self.source.whole.location, self.source.is_inherited) = (before, false);
+        result
     }
 
     /// The source for a row of the change history, unless it inherits that of the row before.
@@ -58,17 +77,21 @@ impl State {
         if actor.is_none()
             && channel.is_none()
             && whole.happened_ms.is_none()
+            && whole.location.is_none()
             && *written_at != index
         {
             return None;
         }
         *written_at = index;
         self.orders.note_source();
-        if (&written.actor, &written.channel) != (actor, channel) {
+        if (&written.actor, &written.channel, &written.location)
+            != (actor, channel, &whole.location)
+        {
             *written = Arc::new(Source {
                 actor: actor.clone(),
                 channel: channel.clone(),
                 happened_ms: None,
+                location: whole.location.clone(),
             });
         }
         Some(Arc::clone(written))
@@ -87,18 +110,19 @@ impl State {
             source: self.source().clone(),
             counted: None,
             shelf: None,
+            other_location: None,
         }
     }
 
     /// Whether the last count of an item has seen the fact of the current entry.
     pub(crate) fn is_before_count(&self, item: &Item) -> bool {
-        self.source().happened_ms.is_some_and(|ms| Some(ms) < item.counted_ms)
+        self.source().happened_ms.is_some_and(|ms| Some(ms) < item.counted_at(self.location()))
     }
 
     /// Adds the row by which a late report explains a difference of the last count.
     pub(crate) fn correct_count(&mut self, item: &Item, delta: i64) {
         let mut row = self.ledger_row(item.id, delta, StockReason::Count);
-        row.source.happened_ms = item.counted_ms;
+        row.source.happened_ms = item.counted_at(self.location());
         self.catalog.push_ledger(row);
     }
 
@@ -108,6 +132,14 @@ impl State {
             let mut row = self.ledger_row(item, 0, StockReason::Correction);
             (row.shelf, row.source.happened_ms) = (i64::try_from(units).ok(), happened_ms);
             self.catalog.push_ledger(LedgerRow { order: None, ..row });
+        }
+    }
+
+    /// Adds a row that only the ledger of a shelf lists, because the item's has booked the sale.
+    pub(crate) fn note_sold_units(&mut self, item: ItemId, units: i128, reason: StockReason) {
+        if units != 0 {
+            let shelf = i64::try_from(units).ok();
+            self.catalog.push_ledger(LedgerRow { shelf, ..self.ledger_row(item, 0, reason) });
         }
     }
 

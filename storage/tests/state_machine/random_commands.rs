@@ -10,13 +10,14 @@ use pygmy_storage::{
         level::{FACTS, STOCK_AND_MONEY},
     },
     model::{
-        AbsentFields, AmendOrder, Author, ChangeOrder, ChangeStock, Changes, ChannelCall, Charges,
-        Command, ConfirmCharged, CreateItem, Currency, DeleteItem, EditOrder, ImportStock, Item,
-        ItemFlags, KeyClaim, LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange,
-        OrderCharge, Outcome, PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy,
-        Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, RefundAmounts,
-        RegistryChange, Rejection, ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold,
-        StockChange, StockFact, StockPolicy, StockReason, TokenChange, TokenHash,
+        AbsentFields, AmendOrder, Author, Booking, ChangeOrder, ChangeStock, Changes, ChannelCall,
+        Charges, Command, ConfirmCharged, CreateItem, Currency, DeleteItem, EditOrder, ImportStock,
+        Item, ItemFlags, KeyClaim, LineCharge, LineName, Metadata, MetadataPatch, Order,
+        OrderChange, OrderCharge, Outcome, PatchItem, PersonalFields, PlaceOrder, PlaceOrders,
+        Policy, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
+        RefundAmounts, RegistryChange, Rejection, ReplaceLines, ReservationChange, Reserve,
+        ReturnUnits, Sold, StockChange, StockFact, StockPolicy, StockReason, TokenChange,
+        TokenHash,
     },
     persist::store,
     query::{OrderFilter, View, search::Listing},
@@ -25,8 +26,9 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{
-    Machine, batch, cancel, channel_orders, fingerprint, order, plain_order, put, reserve,
-    stock_policy,
+    Machine, batch, cancel, channel_orders, fingerprint,
+    locations::{self, NAMES},
+    order, plain_order, put, reserve, stock_policy,
 };
 
 /// A random command and the event after it. The numbers are small, so that commands affect each
@@ -269,6 +271,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
                     scopes,
                     ttl_ms: (other % 4 == 0).then_some(1000),
                     channel: None,
+                    location: None,
                 },
             })
         }
@@ -464,6 +467,10 @@ fn add_facts(
     author.actor = (wait_ms % 3 > 0).then(|| format!("token {item}").into());
     author.channel = (wait_ms % 3 > 1).then(|| format!("channel {}", item % 2).into());
     author.is_confined = author.channel.is_some() && units == 2;
+    if m.state().locations().are_several() {
+        author.location =
+            NAMES.get(usize::try_from((wait_ms + other) % 5).unwrap()).map(|&name| name.into());
+    }
     m.view().search_facts(std::slice::from_mut(command), &author).unwrap();
     author
 }
@@ -626,10 +633,26 @@ proptest! {
     }
 }
 
-/// Long runs on a stocked shop, so that reports and edits meet the other commands often.
+/// A command that needs several locations.
+fn of_branches(item: u64, units: u64, random: &mut ChaCha8Rng) -> Command {
+    let [name, to] = [(); 2].map(|()| NAMES[random.random_range(0..3usize)]);
+    let book = |change, booking| Command::BookStock(locations::sheet(item, name, change, booking));
+    match random.random_range(0..8) {
+        0 => stock_policy(true),
+        1 => Command::SetLocation { name: name.to_owned(), location: None },
+        2..5 => locations::set(name, units > 2),
+        5 => book(StockChange::Set(units - 1), Booking::SafetyStock),
+        kind => book(
+            StockChange::Delta(-units.cast_signed()),
+            Booking::Transfer { to: to.to_owned(), has_moved: kind == 6 },
+        ),
+    }
+}
+
+/// Long runs on a stocked shop, so that reports, edits and locations meet the other commands often.
 #[test]
 fn growing_orders_keep_invariants() {
-    for seed in 0..300 {
+    for seed in 0..600 {
         let (mut m, mut random) = (Machine::latest(), ChaCha8Rng::seed_from_u64(seed));
         m.run(stock_policy(seed % 4 > 0));
         for _ in 0..200 {
@@ -639,6 +662,9 @@ fn growing_orders_keep_invariants() {
                 kind => kind,
             };
             let [item, units, other] = [1..4, 1..6, 0..20].map(|range| random.random_range(range));
+            if seed >= 300 && random.random_bool(0.2) {
+                m.run(of_branches(item, units, &mut random));
+            }
             let proposal = propose(
                 &m,
                 Step {

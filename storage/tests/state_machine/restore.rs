@@ -90,8 +90,14 @@ fn restored() -> Machine {
     m.apply(&keyed("cart", 1000, Command::Reserve(held)));
     for name in ["kept", "revoked"] {
         let (name, hash) = (name.to_owned(), TokenHash::of(name));
-        let create =
-            TokenChange::Create { name, scopes: Vec::new(), hash, ttl_ms: None, channel: None };
+        let create = TokenChange::Create {
+            name,
+            scopes: Vec::new(),
+            hash,
+            ttl_ms: None,
+            channel: None,
+            location: None,
+        };
         m.run(Command::ChangeToken(create));
     }
     m

@@ -4,6 +4,7 @@
 //! Commands are retried at random, also much later. Orders grow old, so that they are changed in
 //! the archive, and the store is restarted from checkpoints and snapshots.
 
+mod branches;
 mod late_reports;
 mod order_changes;
 mod shop;

@@ -59,6 +59,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         order: Some(1),
         counted: None,
         shelf: None,
+        other_location: None,
         source: Default::default(),
     };
     seeds.push(seed(4, &Chunk { first: 1024, rows: vec![Arc::new(row)] }));

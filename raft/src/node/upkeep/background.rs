@@ -173,16 +173,18 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// Proposes ticks while a reservation is due to expire. Each one ends some, and the writes of
-    /// clients are applied between them.
+    /// Proposes ticks while a reservation is due to expire, or the change of a location has not
+    /// reached all items. Each one does a part, and the writes of clients are applied between them.
     ///
     /// A tick has the time of an expiry, and announces no jump. So a clock that is wrong while no
     /// client writes leaves log time no further ahead than the reservations last.
     async fn tick(&self) {
         let until = TypeConfig::<E>::now() + TICKING_MAX;
         while let Some(time) = self.log_time()
-            && let Some(Some(due_ms)) =
-                self.read_views.peek(|s| s.last_expiry_ms(time.before_jump_ms))
+            && let Some(Some(due_ms)) = self.read_views.peek(|s| {
+                s.last_expiry_ms(time.before_jump_ms)
+                    .or(s.next_swept_item().map(|_| s.log_time_ms()))
+            })
             && TypeConfig::<E>::now() < until
             && self.check_disk_space().is_ok()
         {

@@ -70,6 +70,9 @@ pub(in crate::cli) struct Items {
     /// Only items at or below their reorder point
     #[arg(long)]
     pub(in crate::cli) reorder: bool,
+    /// Only items with units or a safety stock at this location
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) location: Option<String>,
     /// Sort by id, title, price or updated; a leading - reverses the order
     #[arg(long, default_value = "id", allow_hyphen_values = true)]
     #[arg(value_parser = parse_sort)]
@@ -383,7 +386,7 @@ pub(in crate::cli) struct Import {
 pub(in crate::cli) struct Export {
     /// Data to export
     #[arg(long, default_value = "items")]
-    #[arg(value_parser = ["items", "orders", "journal", "ledger", "sales"])]
+    #[arg(value_parser = ["items", "orders", "journal", "ledger", "sales", "stock"])]
     pub(in crate::cli) what: String,
     /// Only orders or rows from this time; a date means its first moment
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]

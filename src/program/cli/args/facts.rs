@@ -1,4 +1,4 @@
-//! The flags that facts share: reference, time, channel and actor.
+//! The flags that facts share: reference, time, location, channel and actor.
 
 use clap::Args;
 use jiff::{Timestamp, fmt::temporal::Pieces, tz::TimeZone};
@@ -15,12 +15,16 @@ pub(in crate::cli) struct Fact {
     unique_reference: bool,
     #[command(flatten)]
     time: FactTime,
+    #[command(flatten)]
+    place: FactPlace,
 }
 
 impl Fact {
-    /// The values of `reference`, `unique_reference` and `happened_at` in a request.
-    pub(in crate::cli) fn into_fields(self) -> (Option<String>, bool, Option<String>) {
-        (self.reference, self.unique_reference, self.time.happened_at)
+    /// The values of `reference`, `unique_reference`, `happened_at` and `location` in a request.
+    pub(in crate::cli) fn into_fields(
+        self,
+    ) -> (Option<String>, bool, Option<String>, Option<String>) {
+        (self.reference, self.unique_reference, self.time.happened_at, self.place.location)
     }
 }
 
@@ -40,7 +44,23 @@ pub(in crate::cli) struct SalesChannel {
 }
 
 #[derive(Debug, Args)]
+pub(in crate::cli) struct FactPlace {
+    /// Location of the goods, in a store with several [default: that of the token]
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) location: Option<String>,
+}
+
+#[derive(Debug, Args)]
 pub(in crate::cli) struct Source {
+    #[command(flatten)]
+    author: Author,
+    /// Only what belongs to this location
+    #[arg(long, value_name = "NAME")]
+    location: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Author {
     /// Only what the token with this name has written
     #[arg(long, value_name = "NAME")]
     actor: Option<String>,
@@ -50,7 +70,15 @@ pub(in crate::cli) struct Source {
 }
 
 impl From<Source> for SourceFilter {
-    fn from(Source { actor, channel }: Source) -> Self {
+    fn from(Source { author, location }: Source) -> Self {
+        let mut filter = Self::from(author);
+        filter.location = location;
+        filter
+    }
+}
+
+impl From<Author> for SourceFilter {
+    fn from(Author { actor, channel }: Author) -> Self {
         let mut filter = Self::default();
         (filter.actor, filter.channel) = (actor, channel);
         filter

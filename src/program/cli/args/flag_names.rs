@@ -5,12 +5,14 @@ use super::Command;
 /// A field, and the argument that sets it.
 type Name = (&'static str, &'static str);
 
-const OF_FACTS: [Name; 6] = [
+const OF_FACTS: [Name; 8] = [
     ("reference", "--reference"),
     ("unique_reference", "--unique-reference"),
     ("happened_at", "--happened-at"),
     ("channel", "--channel"),
     ("already_sold", "--already-sold"),
+    ("handed_over", "--handed-over"),
+    ("location", "--location"),
     ("tax_cents", "--tax"),
 ];
 
@@ -23,7 +25,11 @@ impl FlagNames {
             Command::Cancel(_) | Command::Return(_) => &[("refund_cents", "--refund")],
             Command::Refund(_) => &[("refund_cents", "AMOUNT")],
             Command::Token(_) => &[("scopes", "--scope")],
+            Command::Transfer(_) => {
+                &[("from", "--from"), ("to", "--to"), ("already_moved", "--already-moved")]
+            }
             Command::Buy(_)
+            | Command::SafetyStock(_)
             | Command::Reserve(_)
             | Command::Ship(_)
             | Command::Stock(_)

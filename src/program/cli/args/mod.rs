@@ -7,6 +7,7 @@ mod flag_names;
 mod item_name;
 mod join;
 mod local;
+mod locations;
 mod operate;
 mod order_changes;
 mod order_history;
@@ -35,6 +36,7 @@ pub(super) use self::{
     item_name::ItemName,
     join::{Init, Invitation, JoinCommand, MachineFlags, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
+    locations::{LocationCommand, SetLocation},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
         MaintenanceCommand, Manual, Own, Policy, PolicyCommand, Purge, RaiseLevel, Restart,
@@ -48,7 +50,7 @@ pub(super) use self::{
     },
     prices::RestorePrices,
     relay::Relay,
-    stock_sheets::{Count, Receive, Sheet},
+    stock_sheets::{Count, Receive, SafetyStock, Sheet, Transfer},
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -163,8 +165,8 @@ If the command is repeated with the same key, the order is still placed only onc
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
 A CSV file has the columns item or sku, and optionally quantity, unit_price, customer, reference,
-channel, happened_at, already_sold, handed_over and unique_reference; rows with the same reference
-are one order. Without --atomic, a large file is sent in several requests.
+channel, location, happened_at, already_sold, handed_over and unique_reference; rows with the same
+reference are one order. Without --atomic, a large file is sent in several requests.
 Exits with 1 if an order was not placed, also if its unique reference was booked before.")]
     OrderBatch(OrderBatch),
     /// List or search items
@@ -228,7 +230,7 @@ The store pays nothing itself. All refunds of an order together are at most its 
   pygmy journal --days --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
 Refunds are negative. Rows are only added, so the sums of a past day never change.")]
     Journal(Journal),
-    /// Show the sold units and their money by item, channel or day
+    /// Show the sold units and their money by item, channel, location or day
     #[command(after_help = "Examples:
   pygmy sales --from 2025-01-20 --to 2025-01-27
   pygmy sales --by channel,day --time-zone Europe/Berlin
@@ -361,6 +363,23 @@ the policy has `commit_until_shipped`, or if they are in channel orders.
 The same file changes nothing a second time. Without
 --reference and --happened-at, a file that was saved again is a new count, and so is a pipe.")]
     Count(Count),
+    /// List, add, change or remove the places at which goods lie
+    #[command(subcommand)]
+    Location(LocationCommand),
+    /// Move units from one location to another
+    #[command(after_help = "Examples:
+  pygmy transfer --from main --to town --reference T-1 --sku RR-1:3 --sku RR-2:1
+  pygmy transfer --from van --to town --reference T-2 --already-moved scanned.csv
+The file is read as by `pygmy receive`. Without --already-moved or --happened-at, it exits with 1 if
+the units are missing, or if a customer would have to wait.")]
+    Transfer(Transfer),
+    /// Keep the last units of a location back from orders and reservations
+    #[command(after_help = "Examples:
+  pygmy safety-stock --location town --sku RR-1:1
+  pygmy safety-stock stock.csv
+The file has the columns sku, safety_stock and optionally location, like that of
+`pygmy export --what stock`. 0 removes a safety stock.")]
+    SafetyStock(SafetyStock),
     /// Create an item; the store assigns its number
     #[command(after_help = "Example:
   pygmy create-item --title 'Raft in Rhymes' --topic Misc --price 12.50 --stock 40")]
@@ -444,7 +463,7 @@ continues an interrupted one. Invalid orders are shown and skipped; then it exit
 Only prices change, and the shop sells meanwhile. `pygmy prices 5` shows when a price has changed.
 Exits with 1 if the price history of an item is too short, and names it.")]
     RestorePrices(RestorePrices),
-    /// Write all items, all orders, the journal, the ledger or the sales to a file
+    /// Write all items, all orders, the stock, journal, ledger or sales to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv
   pygmy export --what orders --format ndjson | head
@@ -453,6 +472,7 @@ Exits with 1 if the price history of an item is too short, and names it.")]
   pygmy export --what journal --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
   pygmy export --what ledger --from 2025-01-01 --to 2025-02-01 -o movements.csv
   pygmy export --what sales --by item,channel --from 2025-01-01 -o sales.csv
+  pygmy export --what stock --location town -o shelf.csv
 The export shows the store at one point in time. Exported items can be imported again. An existing
 file is replaced once the new one is complete. A table for spreadsheets has amounts in place of
 cents, and ' before texts that a spreadsheet would change, such as 00042. Its columns can be added

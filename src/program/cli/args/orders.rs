@@ -7,7 +7,7 @@ use pygmy_storage::model::{OrderStatus, ReservationStatus};
 
 use super::{
     Page, Reading, Writing,
-    facts::{FactTime, SalesChannel, Source},
+    facts::{Author, FactPlace, FactTime, SalesChannel, Source},
     item_name::{ItemName, LINES_HELP, parse_line},
     values::{GROUPINGS, parse_entry, parse_local_time},
 };
@@ -45,6 +45,8 @@ pub(in crate::cli) struct Buy {
     pub(in crate::cli) separate_lines: bool,
     #[command(flatten)]
     pub(in crate::cli) report: SaleReport,
+    #[command(flatten)]
+    pub(in crate::cli) place: FactPlace,
     #[command(flatten)]
     pub(in crate::cli) time: FactTime,
     #[command(flatten)]
@@ -161,6 +163,8 @@ pub(in crate::cli) struct OrderBatch {
     pub(in crate::cli) atomic: bool,
     #[command(flatten)]
     pub(in crate::cli) report: SaleReport,
+    #[command(flatten)]
+    pub(in crate::cli) place: FactPlace,
     #[command(flatten)]
     pub(in crate::cli) sales: SalesChannel,
     #[command(flatten)]
@@ -403,7 +407,7 @@ pub(in crate::cli) struct Reservations {
     #[arg(long, value_parser = ReservationStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) source: Source,
+    pub(in crate::cli) source: Author,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]

@@ -59,6 +59,9 @@ The secret is shown only once.")]
         /// changes no others; with other scopes, this is only a label
         #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
         channel: Option<String>,
+        /// Location of its sales, counts and other facts that name none
+        #[arg(long, value_name = "NAME")]
+        location: Option<String>,
         /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]
         #[arg(long, value_name = "DURATION", value_parser = parse_lifetime)]
         expires_in: Option<u64>,

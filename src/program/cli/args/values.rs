@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use pygmy_rest::timestamp;
 
 /// What a report of sales can be grouped by.
-pub(super) const GROUPINGS: [&str; 3] = ["item", "channel", "day"];
+pub(super) const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
 
 /// Parses `colour=red`.
 pub(super) fn parse_entry(text: &str) -> Result<(String, String), String> {

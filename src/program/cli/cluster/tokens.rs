@@ -17,9 +17,9 @@ use crate::{
 
 pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
     match command {
-        TokenCommand::Create { name, scope, channel, expires_in, mut admin } => {
+        TokenCommand::Create { name, scope, channel, location, expires_in, mut admin } => {
             let mut new = CreateToken::new(name, scope);
-            (new.ttl_seconds, new.channel) = (expires_in, channel);
+            (new.ttl_seconds, new.channel, new.location) = (expires_in, channel, location);
             let created = client(&mut admin)?.create_token(&new).await;
             let created = created.map_err(admin_error)?;
             if admin.reading.json {
@@ -44,10 +44,11 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
                     token.created_at,
                     expires,
                     show::cell(token.channel),
+                    show::cell(token.location),
                 ]
             });
             let headings = ["token", "scopes", "created", "expires"];
-            Ok(CommandOutput::ok(show::sparse_table(&headings, &["channel"], rows)))
+            Ok(CommandOutput::ok(show::sparse_table(&headings, &["channel", "location"], rows)))
         }
         TokenCommand::Revoke { name, mut admin } => {
             client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;

@@ -28,15 +28,17 @@ pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, Comm
         }
         let row = |change: &ChangeDetails| {
             let (kind, what) = (change.kind.clone(), change.what.clone());
-            let [event, actor, channel] =
-                [&change.event, &change.actor, &change.channel].map(|it| show::cell(it.as_ref()));
-            vec![change.index.to_string(), kind, change.id.to_string(), what, event, actor, channel]
+            let [event, actor, channel, location] =
+                [&change.event, &change.actor, &change.channel, &change.location]
+                    .map(|it| show::cell(it.as_ref()));
+            let (index, id) = (change.index.to_string(), change.id.to_string());
+            vec![index, kind, id, what, event, actor, channel, location]
         };
         let text = match page.changes.is_empty() {
             true => String::new(),
             false => show::sparse_table(
                 &["#index", "kind", "#id", "what"],
-                &["event", "actor", "channel"],
+                &["event", "actor", "channel", "location"],
                 page.changes.iter().map(row),
             ),
         };
@@ -56,8 +58,16 @@ pub(in crate::cli) async fn changes(args: Changes) -> Result<CommandOutput, Comm
         let line = match json {
             true => CommandOutput::json(&change, Exit::Ok).text,
             false => {
-                let ChangeDetails { index, kind, id, what, event, actor, channel, .. } = change;
-                let rest = [("", event), ("actor=", actor), ("channel=", channel)]
+                let ChangeDetails {
+                    index, kind, id, what, event, actor, channel, location, ..
+                } = change;
+                let rest = [
+                    ("", event),
+                    ("actor=", actor),
+                    ("channel=", channel),
+                    ("location=", location),
+                ];
+                let rest = rest
                     .map(|(name, value)| show::cell(value.map(|value| format!(" {name}{value}"))));
                 format!("{index} {kind} {id} {what}{}", rest.concat())
             }

@@ -211,6 +211,7 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
     let mut options = match args.what.as_str() {
         "journal" => ExportFile::journal(),
         "ledger" => ExportFile::ledger(),
+        "stock" => ExportFile::stock(),
         "sales" => ExportFile::sales(&args.by.iter().map(String::as_str).collect::<Vec<_>>()),
         "orders" => Exported::Orders.into(),
         _ => Exported::Items.into(),
@@ -226,7 +227,7 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         })?,
         (None, None) => FileFormat::Csv,
     };
-    if args.what == "items"
+    if matches!(args.what.as_str(), "items" | "stock")
         && [&args.from, &args.to, &args.time_zone].into_iter().any(Option::is_some)
     {
         return Err(CommandError::usage(
@@ -234,6 +235,9 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         ));
     }
     options.source = args.source.into();
+    if args.what == "items" && options.source.location.is_some() {
+        return Err(CommandError::usage("--location selects the stock; add --what stock"));
+    }
     if args.what == "items" && options.source != SourceFilter::default() {
         return Err(CommandError::usage("items have no --actor or --channel; add --what orders"));
     }

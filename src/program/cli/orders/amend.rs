@@ -68,7 +68,8 @@ pub(in crate::cli) async fn ship(args: Ship) -> Result<CommandOutput, CommandErr
     let Conditional { if_version, write: writing } = args.writing;
     let write = PendingWrite::new(&writing)?;
     let mut shipment = api::ShipOrder::new(args.units.into_lines());
-    (shipment.reference, shipment.unique_reference, shipment.happened_at) = args.fact.into_fields();
+    (shipment.reference, shipment.unique_reference, shipment.happened_at, shipment.location) =
+        args.fact.into_fields();
     shipment.already_shipped = args.already_shipped;
     let order = write.execute_if(if_version, request::Ship::new(args.number, &shipment)).await?;
     Ok(show_order(&order, writing.reading.json))
@@ -87,7 +88,8 @@ pub(in crate::cli) async fn cancel(args: Cancel) -> Result<CommandOutput, Comman
     let write = PendingWrite::new(&writing)?;
     let mut cancel = api::CancelBody::default();
     cancel.reason = args.reason;
-    (cancel.reference, cancel.unique_reference, cancel.happened_at) = args.fact.into_fields();
+    (cancel.reference, cancel.unique_reference, cancel.happened_at, cancel.location) =
+        args.fact.into_fields();
     cancel.lines = args.only.then(|| args.units.into_lines().collect());
     [cancel.refund_cents, cancel.tax_cents] =
         to_cents(&write, args.number, [args.refund, args.tax]).await?;
@@ -100,7 +102,8 @@ pub(in crate::cli) async fn return_units(args: Return) -> Result<CommandOutput, 
     let Some(number) = args.number else { return return_without_order(args).await };
     let mut body = api::ReturnBody::new(args.units.into_lines(), !args.damaged);
     body.reason = args.reason;
-    (body.reference, body.unique_reference, body.happened_at) = args.fact.into_fields();
+    (body.reference, body.unique_reference, body.happened_at, body.location) =
+        args.fact.into_fields();
     record(number, body, [args.refund, args.tax], args.writing).await
 }
 
@@ -110,14 +113,16 @@ async fn return_without_order(args: Return) -> Result<CommandOutput, CommandErro
     let cents = args.refund.expect("--without-order requires it").cents(decimals)?;
     let mut body = api::NewReturn::new(args.without_order, !args.damaged, cents);
     (body.tax_cents, body.channel) = (amounts::cents(args.tax.as_ref(), decimals)?, args.channel);
-    (body.reference, body.unique_reference, body.happened_at) = args.fact.into_fields();
+    (body.reference, body.unique_reference, body.happened_at, body.location) =
+        args.fact.into_fields();
     let order = write.execute(request::ReturnWithoutOrder::new(&body)).await?;
     Ok(show_refund(&order, args.writing.write.reading.json))
 }
 
 pub(in crate::cli) async fn refund(args: Refund) -> Result<CommandOutput, CommandError> {
     let mut body = api::RefundOrder::new(args.item.into_iter().chain(args.line), args.shipping);
-    (body.reference, body.unique_reference, body.happened_at) = args.fact.into_fields();
+    (body.reference, body.unique_reference, body.happened_at, body.location) =
+        args.fact.into_fields();
     // An amount alone is a return without lines, which stores of earlier versions know, too.
     if body == api::RefundOrder::default() {
         let mut body = api::ReturnBody::default();

@@ -50,10 +50,11 @@ fn rows(rows: &[JournalRow]) -> String {
             show::cell(row.actor.as_ref()),
             show::cell(row.channel.as_ref()),
             show::cell(row.happened_at.as_deref().map(show::time)),
+            show::cell(row.location.as_ref()),
         ]
     };
     let headings = ["id", "at", "#order", "#amount", "#tax"];
-    let optional = ["currency", "actor", "channel", "happened at"];
+    let optional = ["currency", "actor", "channel", "happened at", "location"];
     show::sparse_table(&headings, &optional, rows.iter().map(cells))
 }
 

@@ -43,6 +43,7 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     (order.already_sold, order.handed_over) = (args.report.already_sold, args.report.handed_over);
     order.unique_reference = args.report.unique_reference;
     (order.channel, order.happened_at) = (args.sales.channel, args.time.happened_at);
+    order.location = args.place.location;
     let placed = write.send(request::PlaceOrder::new(&order)).await;
     let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
     Ok(show_new_order(&placed, args.writing.reading.json))

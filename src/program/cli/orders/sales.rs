@@ -1,4 +1,4 @@
-//! `pygmy sales`: sold units and their money, by item, channel and day.
+//! `pygmy sales`: sold units and their money, by item, channel, location and day.
 
 use super::journal::money;
 use crate::{
@@ -12,9 +12,10 @@ use crate::{
 };
 
 /// Those without any value are left out.
-const COLUMNS: [&str; 14] = [
+const COLUMNS: [&str; 15] = [
     "date",
     "channel",
+    "location",
     "#item",
     "sku",
     "title",
@@ -39,10 +40,14 @@ pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandE
     if report.totals.is_empty() {
         return Ok(CommandOutput::ok("There are no such sales or refunds."));
     }
-    let [by_item, by_channel] = ["item", "channel"].map(|group| by.contains(&group));
+    let [by_item, by_channel, by_location] =
+        ["item", "channel", "location"].map(|group| by.contains(&group));
     for row in &mut report.rows {
         if by_item {
             row.title.get_or_insert_with(|| "(shipping and other)".to_owned());
+        }
+        if by_location {
+            row.location.get_or_insert_with(|| "(pool)".to_owned());
         }
         if by_channel {
             row.channel.get_or_insert_with(|| "(none)".to_owned());
@@ -52,6 +57,7 @@ pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandE
         let label = match (by_item, by_channel) {
             (true, _) => &mut total.title,
             (false, true) => &mut total.channel,
+            (false, false) if by_location => &mut total.location,
             (false, false) => &mut total.date,
         };
         *label = Some("Total".to_owned());
@@ -66,6 +72,7 @@ fn cells(row: SalesRow) -> Vec<String> {
     vec![
         cell(row.date),
         cell(row.channel),
+        cell(row.location),
         cell(row.item),
         cell(row.sku),
         cell(row.title),

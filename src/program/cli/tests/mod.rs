@@ -7,6 +7,7 @@ mod facts;
 mod files;
 mod item_names;
 mod load;
+mod locations;
 mod operate;
 mod restore_prices;
 mod shop;
@@ -30,9 +31,10 @@ const GET_CURRENCY: &str = "GET /v1/policy/currency";
 const GET_MONEY: &str = "GET /v1/policy/money";
 
 const GET_STOCK_POLICY: &str = "GET /v1/policy/stock";
+const GET_LOCATIONS: &str = "GET /v1/locations";
 
-/// A mock that answers the reads of currency and stock policy itself, as a store of a version
-/// without them.
+/// A mock that answers the reads of currency, stock policy and locations itself, as a store of a
+/// version without them.
 struct Mock {
     url: String,
     store: mock::Mock,
@@ -41,7 +43,7 @@ struct Mock {
 impl Mock {
     async fn start(answer: impl Fn(&MockRequest) -> MockReply + Send + Sync + 'static) -> Self {
         let store = mock::Mock::start(move |seen| match seen.line.as_str() {
-            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY => {
+            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY | GET_LOCATIONS => {
                 MockReply::problem(404, "not_found", None, false)
             }
             _ => answer(seen),
@@ -63,7 +65,8 @@ impl Mock {
             .seen()
             .into_iter()
             .filter(|seen| {
-                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY].contains(&seen.line.as_str())
+                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY, GET_LOCATIONS]
+                    .contains(&seen.line.as_str())
             })
             .collect()
     }

@@ -6,7 +6,7 @@ pub(in crate::cli) use super::layout::table;
 use pygmy_table::amount::{self, DECIMALS_DEFAULT};
 
 use crate::api::{
-    ItemDetails, LedgerRowDetails, Metadata, OrderDetails, PreviewRow, ReservationDetails,
+    ItemDetails, LedgerRowDetails, Location, Metadata, OrderDetails, PreviewRow, ReservationDetails,
 };
 
 /// An amount of a reply that has the field `currency_decimals`.
@@ -85,6 +85,10 @@ pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
         ("track stock", &|item| switch(item.track_stock)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
         ("#reorder point", &|item| cell(item.reorder_point)),
+        ("on hand at", &|item| {
+            let each = item.locations.iter().map(|at| format!("{}={}", at.location, at.on_hand));
+            each.collect::<Vec<_>>().join(" ")
+        }),
     ];
     table_of(items, always, optional)
 }
@@ -116,7 +120,40 @@ pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String
         ("requires shipping", &|item| switch(item.requires_shipping)),
         ("#reorder point", &|item| cell(item.reorder_point)),
     ];
-    table_of(items, always, optional)
+    let table = table_of(items, always, optional);
+    match items.iter().all(|item| item.locations.is_empty()) {
+        true => table,
+        false => format!("{table}\n{}", item_locations(items)),
+    }
+}
+
+fn item_locations(items: &[ItemDetails]) -> String {
+    let rows = items.iter().flat_map(|item| {
+        item.locations.iter().map(move |at| {
+            vec![
+                item.id.to_string(),
+                at.location.clone(),
+                switch(Some(at.pooled)),
+                at.on_hand.to_string(),
+                units(at.unbooked),
+                units(at.safety_stock),
+            ]
+        })
+    });
+    sparse_table(
+        &["#item", "location", "pooled", "#on hand"],
+        &["#unbooked", "#safety stock"],
+        rows,
+    )
+}
+
+/// A table of locations.
+pub(in crate::cli) fn locations(locations: &[Location]) -> String {
+    let rows = locations.iter().map(|one| {
+        let pending = switch(one.pending.then_some(true));
+        vec![one.name.clone(), switch(Some(one.pooled)), cell(one.title.as_ref()), pending]
+    });
+    sparse_table(&["location", "pooled"], &["title", "pending"], rows)
 }
 
 /// Metadata as `colour=red`, with an entry on each line.
@@ -149,7 +186,7 @@ pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.
-const OPTIONAL_COLUMNS: [&str; 23] = [
+const OPTIONAL_COLUMNS: [&str; 24] = [
     "customer",
     "reference",
     "#line total",
@@ -173,6 +210,7 @@ const OPTIONAL_COLUMNS: [&str; 23] = [
     "actor",
     "channel",
     "happened at",
+    "location",
 ];
 
 /// A table of orders, with a row for each line of an order.
@@ -189,12 +227,12 @@ pub(in crate::cli) fn order(order: &OrderDetails) -> String {
     tables.into_iter().flatten().collect::<Vec<_>>().join("\n")
 }
 
-/// The returns, refunds and cancellations, if one of them has an actor or a time of its own.
+/// The returns, refunds and cancellations, if one has an actor, a place or a time of its own.
 fn refunds(order: &OrderDetails) -> Option<String> {
     let mut has_source = false;
     let mut row =
-        |id: &str, at: &str, cents, [reference, actor, happened]: [&Option<String>; 3]| {
-            has_source |= actor.is_some() || happened.is_some();
+        |id: &str, at: &str, cents, [reference, actor, happened, place]: [&Option<String>; 4]| {
+            has_source |= actor.is_some() || happened.is_some() || place.is_some();
             vec![
                 id.to_owned(),
                 time(at),
@@ -202,18 +240,19 @@ fn refunds(order: &OrderDetails) -> Option<String> {
                 cell(reference.as_ref()),
                 cell(actor.as_ref()),
                 cell(happened.as_deref().map(time)),
+                cell(place.as_ref()),
             ]
         };
     let mut rows = Vec::new();
     for one in &order.returns {
-        let fact = [&one.reference, &one.actor, &one.happened_at];
+        let fact = [&one.reference, &one.actor, &one.happened_at, &one.location];
         rows.push(row(&one.id, &one.returned_at, one.refund_cents, fact));
     }
     if let Some(at) = &order.cancelled_at {
-        let fact = [&order.cancel_reference, &order.cancel_actor, &order.cancel_happened_at];
+        let fact = [&order.cancel_reference, &order.cancel_actor, &order.cancel_happened_at, &None];
         rows.push(row("cancellation", at, order.cancel_refund_cents.unwrap_or(0), fact));
     }
-    let optional = ["reference", "actor", "happened at"];
+    let optional = ["reference", "actor", "happened at", "location"];
     has_source.then(|| sparse_table(&["refund", "at", "#amount"], &optional, rows.into_iter()))
 }
 
@@ -234,10 +273,11 @@ fn shipments(order: &OrderDetails) -> Option<String> {
                 shipment.taken_back_at.as_deref().map(time).unwrap_or_default(),
                 cell(shipment.actor.as_ref()),
                 cell(shipment.happened_at.as_deref().map(time)),
+                cell(shipment.location.as_ref()),
             ]
         })
     });
-    let optional = ["reference", "#shipment", "taken back at", "actor", "happened at"];
+    let optional = ["reference", "#shipment", "taken back at", "actor", "happened at", "location"];
     Some(sparse_table(&["shipped at", "#item", "#quantity"], &optional, rows))
 }
 
@@ -283,6 +323,7 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
             first(cell(order.actor.as_ref())),
             first(cell(order.channel.as_ref())),
             first(cell(order.happened_at.as_deref().map(time))),
+            first(cell(order.location.as_ref())),
         ]
     })
 }
@@ -343,10 +384,13 @@ pub(in crate::cli) fn ledger(rows: &[LedgerRowDetails]) -> String {
             cell(row.actor.as_ref()),
             cell(row.channel.as_ref()),
             cell(row.happened_at.as_deref().map(time)),
+            cell(row.location.as_ref()),
+            cell(row.other_location.as_ref()),
         ]
     };
     let headings = ["#index", "at", "#units", "reason", "#order", "reference"];
-    sparse_table(&headings, &["actor", "channel", "happened at"], rows.iter().map(row))
+    let optional = ["actor", "channel", "happened at", "location", "other location"];
+    sparse_table(&headings, &optional, rows.iter().map(row))
 }
 
 pub(in crate::cli) fn more(cursor: Option<&str>) -> Option<String> {

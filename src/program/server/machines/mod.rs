@@ -117,8 +117,11 @@ async fn create_token(node: &Arc<Node>, machine: &Machine) -> Result<()> {
     let scope = if machine.role() == MachineRole::Member { Scope::Admin } else { Scope::Read };
     let (name, scopes) = (machine.token.clone(), vec![scope.as_str().to_owned()]);
     let hash = machine.token_hash;
-    change_token(node, TokenChange::Create { name, scopes, hash, ttl_ms: None, channel: None })
-        .await
+    change_token(
+        node,
+        TokenChange::Create { name, scopes, hash, ttl_ms: None, channel: None, location: None },
+    )
+    .await
 }
 
 /// Changes a token. It is no error if an earlier attempt has done so.

@@ -9,6 +9,7 @@ pub(super) fn path_parameter(operation_id: &str, name: &Value) -> Value {
         // A new item, so that a click replaces none.
         ("put_item", "id") => json!(1000),
         ("revoke_token", _) => json!("example"),
+        ("put_location" | "delete_location", _) => json!("town"),
         (_, "reference") => json!("north-1001"),
         (_, "sku") => json!("RR-1"),
         (_, "topic") => json!("Misc"),
@@ -52,12 +53,20 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
                 { "lines": [{ "item": 2, "quantity": 1 }], "customer": "ada" },
             ],
         }),
-        "book_delivery" | "book_count" if media_type == "text/csv" => {
-            json!("sku,quantity\nRR-1,12\n")
+        "book_delivery" | "book_count" | "book_transfer" | "set_safety_stocks"
+            if media_type == "text/csv" =>
+        {
+            json!("sku,quantity\nRR-1,2\n")
         }
         "book_delivery" | "book_count" => {
             json!({ "reference": "note-4711", "lines": [{ "item": 1, "quantity": 120 }] })
         }
+        "book_transfer" => json!({
+            "from": "main", "to": "town", "reference": "T-1",
+            "lines": [{ "item": 1, "quantity": 3 }],
+        }),
+        "set_safety_stocks" => json!({ "lines": [{ "item": 1, "quantity": 1 }] }),
+        "put_location" => json!({ "pooled": true }),
         "return_without_order" => {
             json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 900 })
         }

@@ -90,11 +90,10 @@ impl Source for Journal {
                 Currency::decimals_of(entry.currency).to_string(),
                 row.index.to_string(),
             ];
-            out.cells(
-                cells
-                    .into_iter()
-                    .chain(source_cells(view, [row.actor, row.channel, row.happened_at])),
-            );
+            out.cells(cells.into_iter().chain(source_cells(
+                view,
+                [row.actor, row.channel, row.happened_at, row.location],
+            )));
         }
         Ok(has_rows)
     }

@@ -40,6 +40,8 @@ struct Row<'a> {
     channel: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     happened_at: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    location: Option<String>,
 }
 
 /// The movements of a period that are not exported yet.
@@ -68,16 +70,14 @@ impl Source for Ledger {
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
         let LedgerPage { rows, next } =
-            view.movement_rows(self.period_ms.clone(), self.next, CHUNK_ROWS)?;
+            view.movement_rows((self.period_ms.clone(), &self.source), self.next, CHUNK_ROWS)?;
         for (item, MovementRow { movement: row, source, .. }) in rows {
-            if !self.source.matches(&source) {
-                continue;
-            }
             let values = render::source(&source);
             // An empty cell keeps its column.
             let mut cells = source_cells(view, values)
                 .map(|text| Some(text).filter(|text| out.is_csv() || !text.is_empty()));
-            let [actor, channel, happened_at] = std::array::from_fn(|_| cells.next().flatten());
+            let [actor, channel, happened_at, location] =
+                std::array::from_fn(|_| cells.next().flatten());
             // A deleted item may have had the same number.
             let current = view.item(item).filter(|item| item.created_index <= row.index);
             if current.is_none() && self.deleted.is_none() {
@@ -105,6 +105,7 @@ impl Source for Ledger {
                 actor,
                 channel,
                 happened_at,
+                location,
             });
         }
         self.next = next;

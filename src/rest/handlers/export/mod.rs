@@ -1,5 +1,5 @@
-//! `GET /v1/export`: all items, all orders, the journal, the ledger or the sales at one log index,
-//! streamed.
+//! `GET /v1/export`: items, their stock by location, orders, journal, ledger or sales at one log
+//! index, streamed.
 //!
 //! A running export holds one view. Each chunk is rendered after the client has taken the previous
 //! one.
@@ -10,6 +10,7 @@ mod ledger;
 mod orders;
 mod row_writer;
 mod sales;
+mod stock;
 
 use std::sync::Arc;
 
@@ -43,7 +44,7 @@ use self::{
     row_writer::{Format, RowWriter},
 };
 use super::sales::SalesRequest;
-use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi};
+use crate::{blocking::read_blocking, extract::Params, facts::check_known, node_api::Api, openapi};
 
 /// The rows of an exported collection. Its functions may wait for the disk.
 trait Source: Send {
@@ -55,7 +56,10 @@ trait Source: Send {
 }
 
 /// Takes the parameters that select the rows of the collection with this name.
-fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
+fn source(what: &str, location: Option<&str>, params: &mut Params) -> Box<dyn Source> {
+    if what == "stock" {
+        return Box::new(stock::Stock::new(location.map(Arc::from)));
+    }
     if what == "items" {
         for name in ["from", "to", "time_zone"] {
             if params.form_field(name).is_some() {
@@ -65,7 +69,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
         return Box::new(Items::default());
     }
 
-    let ((period_ms, zone), source) = (params.period(), params.source());
+    let ((period_ms, zone), source) = (params.period(), params.located_source());
     match what {
         "ledger" => Box::new(Ledger::new(period_ms, zone, source)),
         "orders" => Box::new(Orders::new(period_ms, source)),
@@ -86,7 +90,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
         imported. `for=spreadsheet` returns a table for reading, in which each amount of an order \
         stands on its first line only, and a cancelled order has only its refund. The journal has \
         each payment and refund with its sign, and its `date` in `time_zone`.",
-    params(openapi::Export, openapi::Source, openapi::Groups, openapi::Read),
+    params(openapi::Export, openapi::Source, openapi::Location, openapi::Groups, openapi::Read),
     responses(
         (status = 200, description = "The file", content(
             (String = "text/csv"), (String = "application/x-ndjson"),
@@ -105,9 +109,10 @@ pub(super) async fn export(
         "ndjson" => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = params.choice("what", &["items", "orders", "journal", "ledger", "sales"]);
+    let what = params.choice("what", &["items", "orders", "journal", "ledger", "sales", "stock"]);
     let report = (what == "sales").then(|| SalesRequest::of(&mut params));
-    let mut source = source(what, &mut params);
+    let location = if what == "stock" { params.form_field("location") } else { None };
+    let mut source = source(what, location.as_deref(), &mut params);
     let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
     let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
     if is_for_spreadsheet && format == Format::Ndjson {
@@ -128,6 +133,7 @@ pub(super) async fn export(
     let reply = api.read(freshness).await?;
     let view = Arc::clone(&reply.view);
     match what {
+        "stock" => check_known(&view, location.as_deref())?,
         "journal" | "sales" => api.require_stock_and_money(Some(&view))?,
         "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
         _ => {}
@@ -183,9 +189,13 @@ impl Export {
 
 /// The last columns of orders, journal and ledger, once the store has a value for one of them.
 fn source_columns(view: &View) -> &'static [&'static str] {
-    if view.state.order_fields().sources { &["actor", "channel", "happened_at"] } else { &[] }
+    match (view.state.locations().were_several(), view.state.order_fields().sources) {
+        (true, _) => &["actor", "channel", "happened_at", "location"],
+        (false, true) => &["actor", "channel", "happened_at"],
+        (false, false) => &[],
+    }
 }
 
-fn source_cells(view: &View, values: [Option<String>; 3]) -> impl Iterator<Item = String> + use<> {
+fn source_cells(view: &View, values: [Option<String>; 4]) -> impl Iterator<Item = String> + use<> {
     values.into_iter().map(Option::unwrap_or_default).take(source_columns(view).len())
 }

@@ -49,7 +49,8 @@ impl Source for Orders {
             let page = view.list_orders(&self.listing, self.after, PAGE_ORDERS)?;
             (self.page, self.after) = (page.rows.into(), page.next_after);
         }
-        let used = (view.state.order_fields(), view.state.has_cancellations());
+        let used =
+            (view.state.order_fields(), view.state.has_cancellations(), source_columns(view).len());
         while out.bytes() < CHUNK_BYTES
             && let Some(row) = self.page.pop_front()
         {
@@ -63,7 +64,7 @@ impl Source for Orders {
     }
 }
 
-fn write_lines(order: &OrderDetails, used: (UsedFields, bool), out: &mut RowWriter) {
+fn write_lines(order: &OrderDetails, used: (UsedFields, bool, usize), out: &mut RowWriter) {
     for (line, sold) in (1..).zip(&order.lines) {
         out.row(&OrderRow {
             order: order.id,
@@ -164,7 +165,7 @@ fn order_columns(used: UsedFields, has_cancellations: bool) -> Vec<&'static str>
 
 /// The values of an order line for the columns after those of [`ORDER_COLUMNS`].
 fn other_values(
-    (used, has_cancellations): (UsedFields, bool),
+    (used, has_cancellations, source_cells): (UsedFields, bool, usize),
     order: &OrderDetails,
     line: &OrderLineDetails,
     is_first: bool,
@@ -225,11 +226,7 @@ fn other_values(
         values.push(of_order(order.cancel_reason.clone().unwrap_or_default()));
     }
     values.extend(used.cancelled_units.then(|| line.cancelled.unwrap_or(0).to_string()));
-    if used.sources {
-        values.extend(
-            [&order.actor, &order.channel, &order.happened_at]
-                .map(|text| text.clone().unwrap_or_default()),
-        );
-    }
+    let source = [&order.actor, &order.channel, &order.happened_at, &order.location];
+    values.extend(source[..source_cells].iter().map(|&text| text.clone().unwrap_or_default()));
     values
 }

@@ -33,8 +33,9 @@ impl Sales {
 }
 
 impl Source for Sales {
-    fn begin(&mut self, _: &View, out: &mut RowWriter) {
-        out.cells(COLUMNS);
+    fn begin(&mut self, view: &View, out: &mut RowWriter) {
+        let location = view.state.locations().were_several().then_some("location");
+        out.cells(COLUMNS.into_iter().chain(location));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
@@ -48,6 +49,7 @@ impl Source for Sales {
                 [row.sales_cents, row.refunds_cents, row.amount_cents, row.tax_cents],
                 (row.currency, row.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT)),
                 (row.available, row.reorder_point),
+                Vec::from_iter(view.state.locations().were_several().then_some(row.location)),
             ));
         }
         Ok(self.0.len() > 0)

@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use pygmy_storage::{
     model::{
-        ChangeStock, Command, Item, ItemId, LogIndex, Precondition, PutItemsRow, StockChange,
-        StockReason,
+        ChangeStock, Command, Item, ItemId, LogIndex, MAIN, Precondition, PutItemsRow, StockChange,
+        StockFact, StockReason,
     },
     query::View,
 };
@@ -34,6 +34,7 @@ impl Count {
     ) -> Vec<Self> {
         let count = |row: &PutItemsRow| {
             let seen = item_of(view, row).filter(|item| item.version <= since)?;
+            seen.check_only_at_main().ok()?;
             let units = row.stock.filter(|units| *units != seen.on_hand())?;
             Some((seen.id, Self { seen: Arc::clone(seen), units, row: row.clone() }))
         };
@@ -44,13 +45,17 @@ impl Count {
     /// meanwhile, or the row was refused.
     pub(super) fn command(&self, view: &View) -> Option<Command> {
         let item = view.item(self.seen.id).filter(|item| item.on_hand() == self.seen.on_hand())?;
+        // As in the rows themselves, the location of the token does not count.
+        item.check_only_at_main().ok()?;
+        let mut fact = StockFact::default();
+        fact.location = view.state.locations().are_several().then(|| MAIN.to_string());
         differences(&self.row, item, None).is_empty().then_some(Command::ChangeStock(ChangeStock {
             item: item.id,
             change: StockChange::Set(self.units),
             reason: StockReason::Count,
             reference: None,
             precondition: Precondition::Version(item.version),
-            fact: Default::default(),
+            fact,
         }))
     }
 

@@ -447,7 +447,11 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
         };
     };
     let stock = row.stock.filter(|_| mode == ImportStock::Set);
-    match stock.filter(|stock| *stock != item.on_hand()) {
+    let changed = stock.filter(|stock| *stock != item.on_hand());
+    if let (Some(_), Err(why)) = (changed, item.check_only_at_main()) {
+        return Prediction::Refused("stock", why.to_string());
+    }
+    match changed {
         // With back-orders, more units can be reserved than there are. Later levels take the count.
         Some(stock)
             if stock < item.reserved.min(item.stock) && view.state.level() < STOCK_AND_MONEY =>

@@ -1,4 +1,4 @@
-//! Reads a delivery or a count from JSON or from a file, and finds its items.
+//! Reads a sheet from JSON or from a file, and finds its items and locations.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -6,14 +6,15 @@ use axum::body::{Body, Bytes};
 use http::request::Parts;
 use pygmy_client::api::{
     FieldError, IMPORT_MAP_BYTES_MAX, IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, SKU_BYTES_MAX,
-    StockReport, StockSheet, StockSheetLine,
+    StockReport, StockSheet, StockSheetLine, Transfer,
 };
 use pygmy_http::{
     endpoints,
     problem::{ApiError, Code},
 };
+use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    model::{BookStock, LogTimeMs, StockChange, StockFact, StockReason},
+    model::{BookStock, Booking, LogTimeMs, MAIN, StockChange, StockFact, StockReason},
     query::View,
 };
 use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions};
@@ -32,7 +33,9 @@ pub(super) const NAMED_ROWS_MAX: usize = 10;
 
 pub(super) struct Sheet {
     purpose: Purpose,
+    /// The location of a transfer is its start.
     body: StockSheet,
+    booking: Booking,
     /// With all that is known before the booking.
     report: StockReport,
 }
@@ -41,6 +44,8 @@ pub(super) struct Sheet {
 pub(super) struct Resolved {
     pub(super) request: BookStock,
     pub(super) happened_ms: Option<LogTimeMs>,
+    /// Of the lines that have none.
+    pub(super) location: Arc<str>,
     pub(super) report: StockReport,
 }
 
@@ -56,10 +61,19 @@ impl Sheet {
         if !is_file {
             check_content_type(&parts.headers, &["application/json"])?;
         }
+        let booking = match purpose {
+            Purpose::Transfer => Booking::Transfer {
+                to: params.form_field("to").unwrap_or_default(),
+                has_moved: params.form_flag("already_moved") == Some(true),
+            },
+            Purpose::Safety => Booking::SafetyStock,
+            _ => Booking::Units,
+        };
+        let location = params.form_field(location_field(purpose));
         let mut sheet =
-            Self { purpose, body: StockSheet::default(), report: StockReport::default() };
+            Self { purpose, booking, body: StockSheet::default(), report: StockReport::default() };
         sheet.report.dry_run = dry_run;
-        let (reference, options) = (params.form_field("reference"), options(&mut params));
+        let (reference, mut options) = (params.form_field("reference"), options(&mut params));
         // An unescaped `+` arrives as a space.
         let happened_at = params.form_field("happened_at").map(|text| text.replace(' ', "+"));
         params.finish()?;
@@ -67,6 +81,10 @@ impl Sheet {
         let bytes =
             body::read_up_to(api, parts, body, endpoint.body_limit(api.settings.body_limit_bytes))
                 .await?;
+        if is_file {
+            let found = api.peek(Freshness::Linearizable, |state| state.locations().are_several());
+            options.has_locations = found.await?.1;
+        }
         // A workbook needs as much memory as for an import.
         let permit = is_file
             .then(|| Arc::clone(&api.imports).try_acquire_owned())
@@ -77,13 +95,23 @@ impl Sheet {
         compute(move || {
             match permit {
                 Some(_reading) => sheet.read_file(&bytes, &options)?,
+                None if purpose == Purpose::Transfer => sheet.set_transfer(parse_json(&bytes)?),
                 None => sheet.body = parse_json(&bytes)?,
             }
             sheet.body.reference = sheet.body.reference.or(reference);
             sheet.body.happened_at = sheet.body.happened_at.or(happened_at);
+            sheet.body.location = sheet.body.location.or(location);
             Ok(sheet)
         })
         .await?
+    }
+
+    fn set_transfer(&mut self, given: Transfer) {
+        let body = &mut self.body;
+        (body.lines, body.location, body.happened_at) =
+            (given.lines, Some(given.from), given.happened_at);
+        (body.reference, body.unique_reference) = (given.reference, given.unique_reference);
+        self.booking = Booking::Transfer { to: given.to, has_moved: given.already_moved };
     }
 
     fn read_file(&mut self, bytes: &Bytes, options: &StockOptions) -> Result<(), ApiError> {
@@ -91,14 +119,14 @@ impl Sheet {
         (self.report.columns, self.report.notes) = (file.columns, file.notes);
         for row in file.rows {
             let mut line = StockSheetLine::of_sku(row.sku, row.quantity);
-            line.row = Some(row.line);
+            (line.row, line.location) = (Some(row.line), row.location);
             self.body.lines.push(line);
         }
         Ok(())
     }
 
     fn check(&self) -> Result<Option<LogTimeMs>, ApiError> {
-        let (mut validator, StockSheet { lines, reference, happened_at, .. }) =
+        let (mut validator, StockSheet { lines, reference, happened_at, location, .. }) =
             (Validator::default(), &self.body);
         validator.check(
             (1..=ROWS_MAX).contains(&lines.len()),
@@ -107,11 +135,19 @@ impl Sheet {
         );
         validator.check_reference(reference.as_deref(), false, "");
         validator.check(
-            reference.is_some() || self.report.dry_run,
+            reference.is_some() || self.report.dry_run || self.purpose == Purpose::Safety,
             "/reference",
             "is needed, so that a repeated request changes nothing",
         );
         let happened_ms = validator.happened_ms(happened_at.as_deref(), "");
+        validator.check_name(location.as_deref(), "", location_field(self.purpose));
+        if let Booking::Transfer { to, .. } = &self.booking {
+            validator.check(location.is_some(), "/from", "is needed");
+            validator.check_name(Some(to), "", "to");
+            validator.check(location.as_ref() != Some(to), "/to", "must differ from `from`");
+            let has_none = lines.iter().all(|line| line.location.is_none());
+            validator.check(has_none, "/lines", "cannot have a `location` in a transfer");
+        }
         for (at, line) in lines.iter().enumerate() {
             validator.check(
                 line.item.is_some() != line.sku.is_some(),
@@ -139,15 +175,34 @@ impl Sheet {
         validator.finish().map(|()| happened_ms)
     }
 
-    pub(super) fn resolve(self, view: &View) -> Result<Resolved, ApiError> {
-        let (happened_ms, is_count) = (self.check()?, self.purpose == Purpose::Count);
+    /// The location of each line, if any line names one. `usual` is for the others.
+    fn locations(&self, view: &View, usual: Option<&Arc<str>>) -> Result<Vec<Arc<str>>, ApiError> {
+        if self.body.lines.iter().all(|line| line.location.is_none()) {
+            return Ok(Vec::new());
+        }
+        let known = view.state.locations().by_label();
+        let found = self.body.lines.iter().enumerate().map(|(at, line)| {
+            let find = |label: &String| known.get(&label.trim().to_ascii_lowercase()).copied();
+            line.location.as_ref().map_or(usual, find).cloned().ok_or_else(|| no_location(at, line))
+        });
+        found.collect()
+    }
+
+    /// `own` is the location of the token.
+    pub(super) fn resolve(self, view: &View, own: Option<Arc<str>>) -> Result<Resolved, ApiError> {
+        let (happened_ms, is_count) =
+            (self.check()?, matches!(self.purpose, Purpose::Count | Purpose::Safety));
+        let usual = self.body.location.as_deref().map(Arc::from).or(own);
+        let locations = self.locations(view, usual.as_ref())?;
         let (mut sums, mut unknown) = (BTreeMap::<_, u64>::new(), Vec::new());
         for (at, line) in
             self.body.lines.iter().enumerate().filter(|(_, line)| is_count || line.quantity > 0)
         {
             let by_sku = line.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
             match by_sku.or_else(|| view.item(line.item?)) {
-                Some(item) => *sums.entry(item.id).or_default() += line.quantity,
+                Some(item) => {
+                    *sums.entry((item.id, locations.get(at).cloned())).or_default() += line.quantity
+                }
                 None => unknown.push((at, line)),
             }
         }
@@ -155,21 +210,42 @@ impl Sheet {
             return Err(not_in_catalog(&unknown));
         }
         let (mut validator, most) = (Validator::default(), StockSheet::ITEMS_MAX);
+        let is_used = |name: &str| locations.is_empty() || locations.iter().any(|it| **it == *name);
+        validator.check(
+            self.body.location.as_deref().is_none_or(is_used),
+            "/location",
+            "is not used, because all lines name other locations",
+        );
         validator.check(
             sums.len() <= most,
             "/lines",
             format_args!("has more than {most} items; send them in parts with one reference"),
         );
         validator.finish()?;
-        let reason = if is_count { StockReason::Count } else { StockReason::Received };
-        let change = |units: u64| {
-            if is_count { StockChange::Set(units) } else { StockChange::Delta(units.cast_signed()) }
+        let (reason, change): (_, fn(u64) -> _) = match self.purpose {
+            Purpose::Delivery => {
+                (StockReason::Received, |units| StockChange::Delta(units.cast_signed()))
+            }
+            Purpose::Transfer => {
+                (StockReason::Transfer, |units| StockChange::Delta(-units.cast_signed()))
+            }
+            _ => (StockReason::Count, StockChange::Set),
         };
-        let fact = StockFact::new(happened_ms, self.body.unique_reference != Some(false));
+        let mut fact = match self.purpose {
+            Purpose::Safety => StockFact::default(),
+            _ => StockFact::new(happened_ms, self.body.unique_reference != Some(false)),
+        };
+        fact.location = self.body.location;
         let mut request = BookStock::new(reason, self.body.reference, fact);
+        request.booking = self.booking;
         request.lines.extend(sums.into_iter().map(|(item, units)| (item, change(units))));
-        Ok(Resolved { request, happened_ms, report: self.report })
+        let location = usual.unwrap_or_else(|| Arc::clone(&MAIN));
+        Ok(Resolved { request, happened_ms, location, report: self.report })
     }
+}
+
+fn location_field(purpose: Purpose) -> &'static str {
+    if purpose == Purpose::Transfer { "from" } else { "location" }
 }
 
 fn options(params: &mut Params) -> StockOptions {
@@ -193,6 +269,19 @@ fn name(line: &StockSheetLine) -> String {
         .as_ref()
         .map_or_else(|| format!("item {}", line.item.unwrap_or(0)), |sku| format!("{sku:?}"));
     line.row.map_or(item.clone(), |row| format!("{item} in row {row}"))
+}
+
+fn no_location(at: usize, line: &StockSheetLine) -> ApiError {
+    let (why, remedy) = match &line.location {
+        Some(label) => (
+            format!("is at \"{label:.200}\", which is no location"),
+            "Add it, or give a location this title, with `pygmy location set`. If the column has \
+             shelves, leave it out, as with --map Location=",
+        ),
+        None => ("has no location".to_owned(), "Enter it, or give one to the whole request"),
+    };
+    let detail = format!("The line of {} {why}. Nothing was changed. {remedy}.", name(line));
+    ApiError::new(Code::Invalid, detail).error(format!("/lines/{at}/location"), why)
 }
 
 fn not_in_catalog(lines: &[(usize, &StockSheetLine)]) -> ApiError {

@@ -2,17 +2,21 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use super::route::Route;
 use crate::{
     apply::orders::{SHORT_LINES_MAX, check_text_bytes},
     model::{
-        Item, LogTimeMs, OpenLine, OrderLine, Rejection, Report, ReportedLine, ReportedUnits,
-        UnknownUnits, WrongState,
+        GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection, Report, ReportedLine,
+        ReportedUnits, UnknownUnits, WrongState,
     },
     state::State,
 };
 
 /// The most units of an item. Sums and differences of such numbers cannot overflow.
 const UNITS_MAX: u64 = 1 << 48;
+
+/// The units of each SKU, and their locations.
+type Reported<'a> = (&'a BTreeMap<&'a str, ReportedUnits>, &'a BTreeMap<String, GoneUnits>);
 
 /// Finds the item of a SKU. A booked or held line keeps its item, even if that is renamed.
 pub(super) struct Items<'a> {
@@ -35,7 +39,6 @@ impl<'a> Items<'a> {
 }
 
 /// The steps that lead from one state of a line to the next, in the sequence of their booking.
-#[derive(Clone, Copy)]
 pub(super) struct Moves {
     pub(super) line: OpenLine,
     pub(super) added: u64,
@@ -47,6 +50,7 @@ pub(super) struct Moves {
     pub(super) arrived: u64,
     /// When the unshipped units were said to have left.
     pub(super) shipped_ms: LogTimeMs,
+    pub(super) route: Route,
 }
 
 impl Moves {
@@ -66,7 +70,17 @@ impl Moves {
         }
         let (skips_shipment, shipped_ms) = (line.sold.is_untracked, line.shipped_ms);
         let line = OpenLine { skips_shipment, ..OpenLine::of(at, &line.sold) };
-        Self { line, arrived, added, shipped, unshipped, cancelled, restocked, shipped_ms }
+        Self {
+            line,
+            arrived,
+            added,
+            shipped,
+            unshipped,
+            cancelled,
+            restocked,
+            shipped_ms,
+            route: Route::default(),
+        }
     }
 
     pub(super) fn opens(&self) -> bool {
@@ -96,21 +110,28 @@ impl Difference {
     pub(super) fn of(
         state: &State,
         (last, held): (Report, &[OrderLine]),
-        reported: &BTreeMap<&str, ReportedUnits>,
+        (reported, gone): Reported<'_>,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
         if reported.values().any(|units| !units.is_consistent() || units.quantity > UNITS_MAX) {
             return Err(Rejection::Overflow);
         }
-        let (mut report, wanted) = resolve(state, (last, held), reported, is_baseline);
+        let (mut report, wanted) = resolve(state, (last, held), (reported, gone), is_baseline);
         let (now_ms, mut moves) = (state.source().time(state.log_time_ms()), Vec::new());
-        for ((at, line), units) in (0..).zip(&mut report.lines).zip(wanted) {
+        for ((at, line), (units, gone)) in (0..).zip(&mut report.lines).zip(wanted) {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
                 return Err(Rejection::Overflow);
             }
-            let one = Moves::of(at, line, units, now_ms);
+            let mut one = Moves::of(at, line, units, now_ms);
             if !line.sold.is_untracked {
-                one.check(state.item(line.sold.item).expect("other lines were dropped"))?;
+                let item = state.item(line.sold.item).expect("other lines were dropped");
+                one.check(item)?;
+                // An old order may name a location that was removed since.
+                for name in gone.keys().filter(|name| !line.gone.contains_key(*name)) {
+                    state.locations().find(name)?;
+                }
+                let steps = [one.shipped, one.unshipped, one.restocked, one.arrived];
+                one.route = Route::of(state, (item, line), gone, steps);
             }
             moves.push(one);
         }
@@ -123,12 +144,12 @@ impl Difference {
 fn resolve(
     state: &State,
     (mut last, held): (Report, &[OrderLine]),
-    reported: &BTreeMap<&str, ReportedUnits>,
+    (reported, gone): Reported<'_>,
     is_baseline: bool,
-) -> (Report, Vec<ReportedUnits>) {
+) -> (Report, Vec<(ReportedUnits, GoneUnits)>) {
     let mut report = Report { index: state.index(), ..Report::default() };
     report.lines = kept_lines(state, &mut last);
-    let mut wanted = vec![ReportedUnits::default(); report.lines.len()];
+    let mut wanted = vec![<(ReportedUnits, GoneUnits)>::default(); report.lines.len()];
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
     let items = Items::of(state, &last.lines, held);
@@ -143,7 +164,7 @@ fn resolve(
         };
         let at = *positions.entry(item.id).or_insert_with(|| {
             report.lines.push(new_line(state, item));
-            wanted.push(ReportedUnits::default());
+            wanted.push(Default::default());
             wanted.len() - 1
         });
         let line = &mut report.lines[at];
@@ -156,7 +177,11 @@ fn resolve(
         line.baseline += before.gone();
         // A counted item that needs no shipment, such as a ticket, leaves at its sale.
         let leaves = line.sold.requires_shipping == Some(false);
-        wanted[at].add(if leaves {
+        for (location, units) in gone.get(sku).into_iter().flatten() {
+            let sum = wanted[at].1.entry(Arc::clone(location)).or_default();
+            *sum = sum.saturating_add(*units);
+        }
+        wanted[at].0.add(if leaves {
             ReportedUnits { shipped: units.quantity, ..units }
         } else {
             units

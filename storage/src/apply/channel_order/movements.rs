@@ -7,12 +7,13 @@ use super::difference::Moves;
 use crate::{
     apply::{
         added_units::{Taking, open},
-        item_change::update_item,
+        item_change::update_copy,
         ship::{put_on_shelf, store_unshipped, take_from_shelf},
         stock::StockMove,
         taken_back::Restocked,
+        transfer::transfer,
     },
-    model::{Amendment, Event, Item, OpenLine, OrderId, StockReason},
+    model::{Amendment, Event, Item, MAIN, OpenLine, OrderId, Source, StockReason},
     state::State,
 };
 
@@ -27,46 +28,78 @@ pub(super) fn book(state: &mut State, mut amendment: Amendment, moves: &[Moves],
         let tracked = moves.iter().filter(|one| !one.line.is_untracked);
         tracked.map(|one| (one, units(one))).filter(|(_, units)| *units > 0).collect()
     };
+    for one in moves {
+        let is_elsewhere = *state.location() != *MAIN && !one.line.is_untracked;
+        if (is_elsewhere || one.route.leaves_main()) && !has_shelves(state, one) {
+            update_copy(state, one.line.item, Event::StockChanged, |state, item| {
+                item.shelves_mut(state.index());
+            });
+        }
+    }
     state.set_current_order(Some(order));
-    let added = moves.iter().filter(|one| one.added > 0).map(|one| (one.line, one.added));
-    taking.sell(state, &mut amendment, added);
+    let added = || moves.iter().filter(|one| one.added > 0);
+    // The report of sales goes by this location.
+    let named = added().filter(|one| !one.line.is_untracked).map(|one| one.route.named.as_ref());
+    let common = named.reduce(|one, other| one.filter(|_| one == other)).flatten();
+    state.at(common, |state| {
+        taking.sell(state, &mut amendment, added().map(|one| (one.line, one.added)))
+    });
     state.amend(amendment);
     ship(state, order, &step(|one| one.shipped));
     unship(state, order, &step(|one| one.unshipped));
-    for (reason, units) in [
-        (StockReason::Cancelled, step(|one| one.cancelled)),
-        (StockReason::Returned, step(|one| one.restocked)),
-    ] {
-        let unshipped = match reason {
-            StockReason::Cancelled => close(state, order, &units, End::Last),
-            _ => vec![(0, 0); units.len()],
-        };
+    let take_back = |state: &mut State, one: &Moves, (units, unshipped), reason| {
         let mut restocked = Restocked::with_reference(taking.reference.clone());
-        for ((one, units), unshipped) in units.into_iter().zip(unshipped) {
-            let back = restocked.item(state, (one.line.item, state.index()), units);
-            back.ok()
-                .flatten()
-                .and_then(|back| back.restock(units, unshipped).ok())
-                .expect(CHECKED);
-        }
+        let back = restocked.item(state, (one.line.item, state.index()), units).ok().flatten();
+        back.and_then(|back| back.restock(units, unshipped).ok()).expect(CHECKED);
         restocked.store(state, reason, true);
+    };
+    let cancelled = step(|one| one.cancelled);
+    for (&(one, units), closed) in cancelled.iter().zip(close(state, order, &cancelled, End::Last))
+    {
+        take_back(state, one, (units, closed), StockReason::Cancelled);
+    }
+    for one in moves {
+        for (location, units) in &one.route.restocked {
+            state.at(location.as_ref(), |state| {
+                take_back(state, one, (*units, (0, 0)), StockReason::Returned)
+            });
+        }
     }
     state.set_current_order(None);
-    for (one, units) in step(|one| one.arrived) {
-        let mut item = Item::clone(state.item(one.line.item).expect(CHECKED));
+    moves.iter().for_each(|one| move_unsold(state, one, taking));
+}
+
+fn has_shelves(state: &State, one: &Moves) -> bool {
+    state.item(one.line.item).expect(CHECKED).shelves.is_some()
+}
+
+/// Books the movements that change no sale.
+fn move_unsold(state: &mut State, Moves { line, route, shipped_ms, .. }: &Moves, taking: &Taking) {
+    for (location, units) in &route.arrived {
         let arrival = StockMove::by(units.cast_signed(), StockReason::Returned);
-        arrival.with_reference(taking.reference.clone()).apply(state, &mut item).expect(CHECKED);
-        update_item(state, item, Event::Returned);
+        let arrival = arrival.with_reference(taking.reference.clone());
+        state.at(location.as_ref(), |state| {
+            update_copy(state, line.item, Event::Returned, |state, item| arrival.book(state, item))
+        });
+    }
+    for (from, to, units) in &route.transfers {
+        update_copy(state, line.item, Event::StockChanged, |state, item| {
+            // It corrects the place of a shipment, which a count may have seen since.
+            let (location, happened_ms) = (Some(from.clone()), Some(*shipped_ms));
+            let own = state.set_source(Source { location, happened_ms, ..state.source().clone() });
+            transfer(state, item, (*units, to), taking.reference.as_ref());
+            state.set_source(own);
+        });
     }
 }
 
 fn ship(state: &mut State, order: OrderId, step: &Step<'_>) {
     for (&(one, units), closed) in step.iter().zip(close(state, order, step, End::First)) {
         // No shipment dates this movement for a late count.
-        if state.source().happened_ms.is_none() {
+        if state.source().happened_ms.is_none() && !has_shelves(state, one) {
             state.note_shelf(one.line.item, -i128::from(units), None);
         }
-        take_from_shelf(state, one.line.item, closed);
+        take_from_shelf(state, one.line.item, closed, &one.route.shipped);
     }
 }
 
@@ -79,7 +112,7 @@ fn unship(state: &mut State, order: OrderId, step: &Step<'_>) {
         let mut item = Item::clone(state.item(one.line.item).expect(CHECKED));
         let waiting = put_on_shelf(state, &mut item, (units, one.shipped_ms)).expect(CHECKED);
         open(&mut amendment, OpenLine { allocated: units - waiting, waiting, ..one.line });
-        items.push((item, (units.cast_signed(), one.shipped_ms)));
+        items.push((item, (&one.route.unshipped, one.shipped_ms)));
     }
     state.amend(amendment);
     items.into_iter().for_each(|(item, shipped)| store_unshipped(state, item, shipped));

@@ -34,6 +34,10 @@ pub struct ChangeOrder {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub happened_ms: Option<LogTimeMs>,
+    /// Where it has happened; `None` for the author's location.
+    #[doc(hidden)]
+    #[serde(with = "Since::<15>")]
+    pub location: Option<String>,
 }
 
 /// A change of an order.
@@ -154,7 +158,15 @@ pub enum LineName {
 impl ChangeOrder {
     /// A change of an order, if it has this version.
     pub fn new(order: OrderId, version: Option<LogIndex>, change: OrderChange) -> Self {
-        Self { order, version, change, reference: None, is_unique: false, happened_ms: None }
+        Self {
+            order,
+            version,
+            change,
+            reference: None,
+            is_unique: false,
+            happened_ms: None,
+            location: None,
+        }
     }
 }
 

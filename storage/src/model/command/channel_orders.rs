@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::ReferenceSearch;
-use crate::model::{LogTimeMs, ReportedUnits};
+use crate::model::{GoneUnits, LogTimeMs, ReportedUnits};
 
 /// See [`Command::ChannelOrder`](super::Command::ChannelOrder).
 #[doc(hidden)]
@@ -18,6 +18,10 @@ pub struct ChannelOrder {
     pub happened_ms: Option<LogTimeMs>,
     pub call: ChannelCall,
     pub(crate) search: ReferenceSearch,
+    /// Where the units move that name no location in `gone`.
+    pub location: Option<String>,
+    /// By SKU.
+    pub gone: BTreeMap<String, GoneUnits>,
 }
 
 /// A promise or a fact.
@@ -35,6 +39,14 @@ pub enum ChannelCall {
 impl ChannelOrder {
     pub fn new(reference: String, call: ChannelCall) -> Self {
         let search = ReferenceSearch::default();
-        Self { reference, customer: None, happened_ms: None, call, search }
+        Self {
+            reference,
+            customer: None,
+            happened_ms: None,
+            call,
+            search,
+            location: None,
+            gone: BTreeMap::new(),
+        }
     }
 }

@@ -40,7 +40,9 @@ impl ChangeOrder {
     /// The same request for a cluster below the level of this command, with the facts of the sale
     /// that it needs. `None` if such a cluster has no command for it.
     pub fn for_earlier_level(&self, sale: Option<&Order>) -> Option<Command> {
-        let is_plain = self.version.or(self.happened_ms).is_none() && self.reference.is_none();
+        let is_plain = self.version.or(self.happened_ms).is_none()
+            && self.reference.is_none()
+            && self.location.is_none();
         let order = is_plain.then_some(self.order)?;
         Some(match self.change.clone() {
             OrderChange::Patch { label, metadata, customer: None, reference: None } => {

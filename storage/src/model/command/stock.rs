@@ -1,6 +1,6 @@
 //! The commands for deliveries, write-offs and counts.
 
-use std::{collections::BTreeMap, ops::Range};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -45,20 +45,36 @@ pub enum StockChange {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BookStock {
-    pub lines: BTreeMap<ItemId, StockChange>,
+    /// By item and location. Either all lines have a location, or none.
+    pub lines: BTreeMap<(ItemId, Option<Arc<str>>), StockChange>,
+    pub booking: Booking,
     pub reason: StockReason,
     pub reference: Option<String>,
     pub fact: StockFact,
 }
 
+/// What the lines of a [`BookStock`] change.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Booking {
+    Units,
+    /// The units that they remove arrive at another location.
+    Transfer {
+        to: String,
+        has_moved: bool,
+    },
+    SafetyStock,
+}
+
 impl BookStock {
     /// A request without lines.
     pub fn new(reason: StockReason, reference: Option<String>, fact: StockFact) -> Self {
-        Self { lines: BTreeMap::new(), reason, reference, fact }
+        Self { lines: BTreeMap::new(), booking: Booking::Units, reason, reference, fact }
     }
 }
 
-/// When a change of stock has happened, and whether it may be a repetition.
+/// When and where a change of stock has happened, and whether it may be a repetition.
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockFact {
@@ -67,12 +83,17 @@ pub struct StockFact {
     pub(crate) is_unique: bool,
     /// The proposer adds it after it has taken the fingerprint.
     pub(crate) search: Option<Box<StockSearch>>,
+    pub location: Option<String>,
 }
 
 impl StockFact {
     /// The fact of a request.
     pub fn new(happened_ms: Option<LogTimeMs>, is_unique: bool) -> Self {
-        Self { happened_ms, is_unique, search: None }
+        Self { happened_ms, is_unique, search: None, location: None }
+    }
+
+    pub(crate) fn needs_search(&self) -> bool {
+        self.is_unique || self.happened_ms.is_some()
     }
 }
 
@@ -82,7 +103,7 @@ pub(crate) struct StockSearch {
     /// The numbers of searched rows.
     pub(crate) orders: u64,
     pub(crate) ledger: u64,
-    pub(crate) items: BTreeMap<ItemId, StockPast>,
+    pub(crate) shelves: BTreeMap<(ItemId, Arc<str>), StockPast>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,14 +130,14 @@ pub struct StockBooked {
 }
 
 impl Command {
-    /// The fact of a change of stock, unless it is the default.
+    /// The fact of a change of stock, if it needs a search.
     pub(crate) fn stock_fact(&self) -> Option<&StockFact> {
         let fact = match self {
             Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => &change.fact,
             Self::BookStock(book) => &book.fact,
             _ => return None,
         };
-        (fact.is_unique || fact.happened_ms.is_some()).then_some(fact)
+        fact.needs_search().then_some(fact)
     }
 
     pub(crate) fn set_stock_search(&mut self, search: StockSearch) {

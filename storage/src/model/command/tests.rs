@@ -443,6 +443,7 @@ fn token_commands_have_golden_bytes() {
         hash,
         ttl_ms,
         channel: None,
+        location: None,
     };
     let empty_blake3 = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
     for (change, golden) in [
@@ -485,7 +486,7 @@ fn skip_of_time_has_golden_bytes() {
         command: Command::SkipTime(7),
         author: Default::default(),
     };
-    assert_eq!(hex(&proposal.encode()), "0f00002507000000");
+    assert_eq!(hex(&proposal.encode()), "0f0000250700000000");
     assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
 

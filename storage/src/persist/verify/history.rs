@@ -206,6 +206,11 @@ pub(super) fn check_ledger(
     };
     each_row(view.state.catalog.ledger(), read, |row: &Arc<LedgerRow>| {
         rows += 1;
+        derived.hash.ledger = derived.hash.ledger.wrapping_add(row.hash());
+        derived.shelves.add(&view.state, row);
+        if !row.is_listed() {
+            return Ok(());
+        }
         let sold_by = row.order.filter(|order| !row.is_count() && !derived.credits.contains(order));
         let tally = derived.tallies.entry(row.item).or_default();
         let delta = i128::from(row.delta);
@@ -216,6 +221,7 @@ pub(super) fn check_ledger(
                 | (StockReason::Returned, Some(_)) => {
                     tally.sold -= delta;
                 }
+                (StockReason::Transfer, _) => {}
                 _ if delta >= 0 => tally.received += delta,
                 _ => tally.written_off -= delta,
             }
@@ -236,7 +242,7 @@ pub(super) fn check_ledger(
             });
             findings.expect(is_right, || format!("the row {row:?} does not match its order"));
         }
-        derived.hash.ledger = derived.hash.ledger.wrapping_add(row.hash());
+
         Ok(())
     })?;
     findings.expect(rows == view.state.catalog.ledger().next(), || {

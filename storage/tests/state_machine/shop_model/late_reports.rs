@@ -1,22 +1,28 @@
-//! A shelf whose sales, parcels, returns, deliveries, losses and counts are reported late, in any
-//! sequence, and several times. When all reports have arrived, the books agree with the shelf.
+//! Shelves whose sales, parcels, returns, deliveries, losses and counts are reported late, in any
+//! sequence, and several times. When all reports have arrived, the books agree with them.
 
 use pygmy_storage::model::{
-    BookStock, ChangeOrder, Command, Credit, LineName, OrderChange, Outcome, PlaceOrder,
+    BookStock, Booking, ChangeOrder, Command, Credit, LineName, OrderChange, Outcome, PlaceOrder,
     RecordedSale, RefundAmounts, Rejection, StockChange, StockFact, StockReason,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use crate::state_machine::{Machine, at, order, plain_order, put, sales, stock_policy};
+use crate::state_machine::{
+    Machine, at,
+    locations::{self, NAMES},
+    order, plain_order, put, sales, stock_policy,
+};
 
 struct Week {
     random: ChaCha8Rng,
     store: Machine,
     now_ms: u64,
-    shelf: u64,
+    shelves: [u64; 3],
+    /// The shelf of the current event.
+    at: usize,
     /// The units that were stolen since the last count.
-    stolen: u64,
+    stolen: [u64; 3],
     /// Orders of one unit that are to ship, and orders with a unit that can come back.
     open: Vec<u64>,
     delivered: Vec<u64>,
@@ -36,10 +42,24 @@ impl Week {
         Some(format!("at {}", self.now_ms))
     }
 
+    fn location(&self) -> Option<String> {
+        self.store.state().locations().are_several().then(|| NAMES[self.at].to_owned())
+    }
+
+    fn transfer(&mut self, units: u64) {
+        let to = (self.at + self.random.random_range(1..3usize)) % 3;
+        self.shelves[self.at] -= units;
+        self.shelves[to] += units;
+        self.stock(StockChange::Delta(-units.cast_signed()), StockReason::Transfer);
+        let Some(Command::BookStock(sheet)) = self.unsent.last_mut() else { unreachable!() };
+        sheet.booking = Booking::Transfer { to: NAMES[to].to_owned(), has_moved: true };
+    }
+
     fn stock(&mut self, change: StockChange, reason: StockReason) {
         let mut sheet =
             BookStock::new(reason, self.reference(), StockFact::new(Some(self.now_ms), true));
-        sheet.lines.insert(1, change);
+        sheet.lines.insert((1, None), change);
+        sheet.fact.location = self.location();
         self.unsent.push(Command::BookStock(sheet));
     }
 
@@ -50,6 +70,7 @@ impl Week {
             unique: Some(Default::default()),
             happened_ms: Some(self.now_ms),
             credit,
+            location: self.location(),
             ..plain_order(&[(1, units)])
         }));
     }
@@ -82,7 +103,7 @@ impl Week {
         if self.store.state().stock_policy().commits {
             self.open.push(id);
         } else {
-            self.shelf -= 1;
+            self.shelves[self.at] -= 1;
             self.delivered.push(id);
         }
     }
@@ -90,6 +111,7 @@ impl Week {
     /// Reports a change of an order later, or at once and without a time.
     fn change(&mut self, id: u64, change: OrderChange) {
         let mut request = ChangeOrder::new(id, None, change);
+        request.location = self.location();
         if self.random.random_bool(0.4) {
             return assert!(matches!(
                 self.run(Command::ChangeOrder(request)),
@@ -103,26 +125,30 @@ impl Week {
 
     fn happen(&mut self) {
         self.now_ms += 10;
+        if self.location().is_some() && self.random.random_bool(0.3) {
+            self.at = self.random.random_range(0..3);
+        }
         let (units, refund) = (self.random.random_range(1..4u64), RefundAmounts::default());
-        let (has_units, lines) = (units <= self.shelf, vec![(LineName::Item(1), 1)]);
+        let (has_units, lines) = (units <= self.shelves[self.at], vec![(LineName::Item(1), 1)]);
         match self.random.random_range(0..12) {
             0 | 1 => {
-                self.shelf += units;
+                self.shelves[self.at] += units;
                 self.stock(StockChange::Delta(units.cast_signed()), StockReason::Received);
             }
             2 | 3 if has_units => {
-                self.shelf -= units;
+                self.shelves[self.at] -= units;
                 self.till(units, None);
             }
             4 => {
-                self.stolen = 0;
-                self.stock(StockChange::Set(self.shelf), StockReason::Count);
+                self.stolen[self.at] = 0;
+                self.stock(StockChange::Set(self.shelves[self.at]), StockReason::Count);
             }
             5 if has_units && units == 1 => {
-                (self.shelf, self.stolen) = (self.shelf - 1, self.stolen + 1)
+                (self.shelves[self.at], self.stolen[self.at]) =
+                    (self.shelves[self.at] - 1, self.stolen[self.at] + 1)
             }
             5 if has_units => {
-                self.shelf -= 1;
+                self.shelves[self.at] -= 1;
                 self.stock(StockChange::Delta(-1), StockReason::Damaged);
             }
             6 if has_units && self.store.state().item(1).unwrap().available() > 0 => {
@@ -135,7 +161,7 @@ impl Week {
             }
             8 if !self.open.is_empty() => {
                 let id = self.open.remove(0);
-                self.shelf -= u64::from(has_units);
+                self.shelves[self.at] -= u64::from(has_units);
                 self.change(
                     id,
                     match has_units {
@@ -146,7 +172,7 @@ impl Week {
             }
             9 if !self.delivered.is_empty() => {
                 let (id, restock) = (self.delivered.remove(0), units > 1);
-                self.shelf += u64::from(restock);
+                self.shelves[self.at] += u64::from(restock);
                 self.change(
                     id,
                     match units {
@@ -166,9 +192,11 @@ impl Week {
                 self.run(change(OrderChange::Unship { shipment }));
                 self.open.push(id);
             }
+            10 if has_units && units > 1 && self.location().is_some() => self.transfer(units),
             10 if units == 1 => {
                 let mut credit = Credit::default();
-                (credit.restock, credit.refund.cents, self.shelf) = (true, 90, self.shelf + 1);
+                (credit.restock, credit.refund.cents, self.shelves[self.at]) =
+                    (true, 90, self.shelves[self.at] + 1);
                 self.till(1, Some(credit.into()));
             }
             _ => {}
@@ -208,26 +236,32 @@ impl Week {
         while !(self.unsent.is_empty() && self.searched.is_empty()) {
             self.report();
         }
+        let expected = [0, 1, 2].map(|at| self.shelves[at] + self.stolen[at]);
+        assert_eq!(locations::shelves(&self.store, 1), expected.map(i128::from));
         let item = self.store.state().item(1).unwrap();
         assert_eq!(
-            (item.on_hand(), item.unbooked, item.committed()),
-            (self.shelf + self.stolen, 0, self.open.len() as u64)
+            (item.on_hand(), item.committed()),
+            (expected.iter().sum(), self.open.len() as u64)
         );
     }
 }
 
 #[test]
 fn books_agree_with_shelf_after_late_reports() {
-    for seed in 0..40 {
+    for seed in 0..80 {
         println!("seed {seed}");
         let (open, delivered, unsent, searched, booked) = Default::default();
-        let (random, store) = (ChaCha8Rng::seed_from_u64(seed), Machine::latest());
+        let (random, store) = (
+            ChaCha8Rng::seed_from_u64(seed),
+            if seed < 40 { Machine::latest() } else { locations::with_branches() },
+        );
         let mut week = Week {
             random,
             store,
             now_ms: 2000,
-            shelf: 5,
-            stolen: 0,
+            shelves: [5, 0, 0],
+            at: 0,
+            stolen: [0; 3],
             open,
             delivered,
             unsent,
@@ -240,7 +274,7 @@ fn books_agree_with_shelf_after_late_reports() {
             week.happen();
             week.report();
             week.report();
-            if seed < 4 && step % 200 == 115 {
+            if (seed < 4 || seed == 40) && step % 200 == 115 {
                 week.store.age_orders();
                 week.store = week.store.restarted();
             }

@@ -73,6 +73,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
     let count =
         |item| C::ChangeStockOfSku { sku: sku(item), change: stock(0, StockChange::Set(1)) };
     let patch = |item| C::PatchItemOfSku { sku: sku(item), patch: Box::new(reprice(0, 5)) };
+    let location = |location| C::SetLocation { name: "van".to_owned(), location };
     by_command! {
         PlaceOrder => [
             accepted("placed", buy(1)),
@@ -111,6 +112,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             accepted("counted", sheet(view, 1)),
             accepted("repeated", sheet(view, 1)).after(sheet(view, 1)),
             refused("booked-otherwise", sheet(view, 2)).after(sheet(view, 1)),
+        ],
+        SetLocation => [
+            accepted("created", location(Some(Default::default()))),
+            refused("unknown", location(None)),
         ],
         ChannelOrder => [
             accepted("held", of_channel(view, hold())),
@@ -297,7 +302,7 @@ fn add_unit() -> OrderChange {
 fn sheet(view: &View, units: u64) -> Command {
     let fact = StockFact::new(Some(NOW_MS - 1), true);
     let mut count = BookStock::new(StockReason::Count, Some("shelf".to_owned()), fact);
-    count.lines.insert(OPEN, StockChange::Set(units));
+    count.lines.insert((OPEN, None), StockChange::Set(units));
     let mut command = Command::BookStock(count);
     view.search_reference(&mut command).unwrap();
     command
@@ -325,5 +330,6 @@ fn create_token() -> Command {
         hash,
         ttl_ms: None,
         channel: None,
+        location: None,
     })
 }

@@ -12,7 +12,7 @@ use crate::{
     api::{StockSheet, StockSheetLine},
     cli::{
         CommandError,
-        args::Sheet,
+        args::FileForm,
         files::{self, import_report::with_flags},
     },
 };
@@ -21,31 +21,39 @@ use crate::{
 const FILE_BYTES_MAX: u64 = 256 << 20;
 const ROWS_MAX: usize = 2_000_000;
 /// The limit of a request, less the JSON around its lines.
-const PART_BYTES_MAX: usize = (2 << 20) - 1024;
+const PART_BYTES_MAX: usize = (2 << 20) - 2048;
 
-pub(super) fn read(args: &Sheet, purpose: Purpose) -> Result<StockFile, CommandError> {
+pub(super) fn read(
+    path: &Path,
+    form: &FileForm,
+    purpose: Purpose,
+    has_locations: bool,
+) -> Result<StockFile, CommandError> {
     let mut options = StockOptions::default();
     (options.rows_max, options.bytes_max) = (ROWS_MAX, FILE_BYTES_MAX);
-    options.decimal = args.form.decimal.as_deref().and_then(DecimalMark::parse);
-    options.map = StockColumnMap::parse(&args.form.map.join(","))
+    options.has_locations = has_locations;
+    options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
+    options.map = StockColumnMap::parse(&form.map.join(","))
         .map_err(|detail| CommandError::usage(format!("--map: {detail}")))?;
-    if let Some(name) = &args.form.encoding {
+    if let Some(name) = &form.encoding {
         let unknown = format!("--encoding: {name:?} is not an encoding like windows-1252");
         options.encoding = Some(pygmy_table::encoding(name).ok_or(CommandError::usage(unknown))?);
     }
-    let bytes = files::read(&args.file, FILE_BYTES_MAX, "split it")?;
+    let bytes = files::read(path, FILE_BYTES_MAX, "split it")?;
     stock::read(&bytes, purpose, &options).map_err(|refusal| {
         CommandError::usage(format!("{}\nNothing was changed.", with_flags(&refusal.detail)))
     })
 }
 
-/// A line for each SKU with its first row, sorted by SKU. The store books an item once for a
-/// reference, so its rows must not be in different requests.
+/// A line for each SKU and location with its first row, sorted by SKU.
 pub(super) fn add_up(rows: &[StockRow]) -> Vec<StockSheetLine> {
     let mut lines = BTreeMap::new();
     for row in rows {
-        let line = lines.entry(&row.sku).or_insert_with(|| StockSheetLine::of_sku(&row.sku, 0));
+        let line = lines
+            .entry((&row.sku, &row.location))
+            .or_insert_with(|| StockSheetLine::of_sku(&row.sku, 0));
         line.quantity = line.quantity.saturating_add(row.quantity);
+        line.location.clone_from(&row.location);
         line.row.get_or_insert(row.line);
     }
     lines.into_values().collect()
@@ -62,21 +70,32 @@ pub(super) fn saved_at(path: &Path) -> String {
 /// The reference of a count without one. It must stay the same in later versions.
 pub(super) fn derived_reference(lines: &[StockSheetLine], time: &str) -> String {
     let units: Vec<_> = lines.iter().map(|line| (&line.sku, line.quantity)).collect();
-    let json = serde_json::to_vec(&(units, time)).expect("texts and numbers are JSON");
+    let locations: Vec<_> = lines.iter().map(|line| line.location.as_ref()).collect();
+    let json = match locations.iter().any(Option::is_some) {
+        true => serde_json::to_vec(&(units, time, locations)),
+        false => serde_json::to_vec(&(units, time)),
+    };
+    let json = json.expect("texts and numbers are JSON");
     format!("count-{}", &blake3::hash(&json).to_hex()[..16])
 }
 
-/// Divides the lines among as few requests as their limits allow.
-pub(super) fn split(lines: Vec<StockSheetLine>) -> Vec<StockSheet> {
+/// Divides the lines among few requests, in the order of the file. The store books an item once for
+/// a reference, and two lines may mean one location, so the lines of a SKU stay together.
+pub(super) fn split(mut lines: Vec<StockSheetLine>) -> Vec<StockSheet> {
+    lines.sort_by(|one, other| (&one.sku, one.row).cmp(&(&other.sku, other.row)));
+    let mut items: Vec<_> = lines.chunk_by(|one, other| one.sku == other.sku).collect();
+    items.sort_by_key(|item| item[0].row);
     let (mut parts, mut part, mut bytes) = (Vec::new(), StockSheet::default(), 0);
-    for line in lines {
-        let own_bytes = serde_json::to_vec(&line).expect("a line is JSON").len() + 1;
-        if part.lines.len() == StockSheet::ITEMS_MAX || bytes + own_bytes > PART_BYTES_MAX {
+    for item in items {
+        let own_bytes = serde_json::to_vec(item).expect("lines are JSON").len();
+        let is_full = part.lines.len() + item.len() > StockSheet::ITEMS_MAX
+            || bytes + own_bytes > PART_BYTES_MAX;
+        if is_full && !part.lines.is_empty() {
             parts.push(std::mem::take(&mut part));
             bytes = 0;
         }
         bytes += own_bytes;
-        part.lines.push(line);
+        part.lines.extend_from_slice(item);
     }
     parts.push(part);
     parts
@@ -87,8 +106,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn lines_of_one_sku_stay_together() {
+        let line = |n: usize| StockSheetLine::of_sku((n % 4000).to_string(), 1);
+        let parts = split((0..12_000).map(line).collect());
+        assert_eq!([parts[0].lines.len(), parts[1].lines.len()], [9_999, 2_001]);
+    }
+
+    #[test]
     fn long_skus_make_smaller_parts() {
-        let parts = split(vec![StockSheetLine::of_sku("a".repeat(200), 1); StockSheet::ITEMS_MAX]);
+        let line = |n: usize| StockSheetLine::of_sku(format!("{n:0200}"), 1);
+        let parts = split((0..StockSheet::ITEMS_MAX).map(line).collect());
         assert!(parts.len() == 2 && serde_json::to_vec(&parts[0]).unwrap().len() < 2 << 20);
     }
 }

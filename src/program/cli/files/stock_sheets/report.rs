@@ -1,6 +1,6 @@
-//! Formats the result of a delivery or a count.
+//! Formats the result of a delivery, a count, a transfer or a list of safety stocks.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use pygmy_table::stock::{Purpose, StockFile};
 
@@ -35,6 +35,9 @@ pub(super) fn file_notes(file: &StockFile) -> Vec<String> {
     if !quantity_column.is_empty() {
         columns += &format!(": sku from {sku_column:?}, quantity from {quantity_column:?}");
     }
+    if let Some(column) = file.columns.iter().find(|it| it.field.as_deref() == Some("location")) {
+        columns += &format!(", location from {:?}", column.name);
+    }
     [columns + "."].into_iter().chain(file.notes.iter().map(|note| with_flags(note))).collect()
 }
 
@@ -57,28 +60,46 @@ pub(super) fn summary(report: &StockReport, purpose: Purpose, reference: Option<
     let [added, missing] = [1, -1].map(|sign| {
         changed.iter().map(|line| (sign * i128::from(line.difference)).max(0)).sum::<i128>()
     });
-    let (items, is_count) = (number_of(with("booked").count(), "item"), purpose == Purpose::Count);
+    let booked: BTreeSet<_> = with("booked").map(|line| (line.item, &line.sku)).collect();
+    let (items, is_count) = (number_of(booked.len(), "item"), purpose == Purpose::Count);
+    let locations: BTreeSet<_> = with("booked").filter_map(|line| line.location.as_ref()).collect();
+    let at = match (locations.first(), locations.len()) {
+        (None, _) => String::new(),
+        (Some(name), 1) => format!(" at {name}"),
+        (_, count) => format!(" at {count} locations"),
+    };
     let [missing, received] = [missing, added].map(|units| number_of(units, "unit"));
     let start = match reference.filter(|_| !report.dry_run) {
         Some(reference) => format!("Booked as {reference}"),
+        None if !report.dry_run => "Done".to_owned(),
         None => "Dry run, nothing was changed".to_owned(),
     };
-    let mut texts = vec![match is_count {
-        true => format!(
-            "{start}: {items} counted, {} changed; {missing} missing, {added} found.",
+    let mut texts = vec![match purpose {
+        Purpose::Count => format!(
+            "{start}: {items} counted{at}, {} changed; {missing} missing, {added} found.",
             changed.len()
         ),
-        false => format!("{start}: {received} of {items} received."),
+        Purpose::Transfer => format!("{start}: {missing} of {items} moved."),
+        Purpose::Safety => format!("{start}: safety stock of {items} set{at}."),
+        _ => format!("{start}: {received} of {items} received{at}."),
     }];
     if !changed.is_empty() && (is_count || report.dry_run) {
         changed.sort_by_key(|line| Reverse(line.difference.unsigned_abs()));
-        texts.push(table(&changed, if is_count { "#counted" } else { "#delivered" }));
+        let quantity = match purpose {
+            Purpose::Count => "#counted",
+            Purpose::Transfer => "#moved",
+            _ => "#delivered",
+        };
+        texts.push(table(&changed, quantity));
     }
     for (status, title) in [
         ("already_booked", "Already booked with this reference"),
         ("before_count", "Unchanged, because they were counted later"),
     ] {
-        let skus = with(status).map(|line| show::cell(line.sku.as_ref()));
+        let skus = with(status).map(|line| {
+            let at = line.location.as_ref().map(|name| format!(" at {name}"));
+            format!("{}{}", show::cell(line.sku.as_ref()), show::cell(at))
+        });
         texts.extend(list(title, skus, with(status).count() as u64));
     }
     let order = |id| format!("#{id}");
@@ -108,9 +129,10 @@ fn table(lines: &[&StockReportLine], quantity: &str) -> String {
             line.on_hand.to_string(),
             line.committed.to_string(),
             line.available.to_string(),
+            show::cell(line.location.as_ref()),
         ]
     });
-    let table = show::table(&headings, rows);
+    let table = show::sparse_table(&headings, &["location"], rows);
     match lines.len().saturating_sub(SHOWN_MAX) {
         0 => table,
         more => format!("{table}\nand {more} more, none with a larger difference"),

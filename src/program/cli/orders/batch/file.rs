@@ -13,7 +13,7 @@ use crate::{
 /// Maximum size of a file.
 pub(super) const FILE_BYTES_MAX: u64 = 64 << 20;
 
-const COLUMNS: [&str; 11] = [
+const COLUMNS: [&str; 12] = [
     "item",
     "sku",
     "quantity",
@@ -21,6 +21,7 @@ const COLUMNS: [&str; 11] = [
     "customer",
     "reference",
     "channel",
+    "location",
     "happened_at",
     "already_sold",
     "handed_over",
@@ -46,7 +47,7 @@ fn column_name(text: &str) -> String {
     text.to_lowercase().replace(' ', "_")
 }
 
-/// `flags` has the channel and the switches for the orders that do not have their own.
+/// `flags` has channel, location and switches for the orders that do not have their own.
 pub(super) fn parse(
     file: &[u8],
     decimals: u8,
@@ -88,6 +89,7 @@ fn parse_json(file: &[u8], flags: &NewBatchOrderBody) -> Result<Vec<NewBatchOrde
         order.handed_over |= flags.handed_over;
         order.unique_reference |= flags.unique_reference;
         order.channel = order.channel.or_else(|| flags.channel.clone());
+        order.location = order.location.or_else(|| flags.location.clone());
         orders.push(order);
     }
     Ok(orders)
@@ -178,6 +180,7 @@ fn differences(
     let columns = [
         ("customer", one.customer != other.customer),
         ("channel", one.channel != other.channel),
+        ("location", one.location != other.location),
         ("happened_at", one.happened_at != other.happened_at),
         ("already_sold", one.already_sold != other.already_sold),
         ("handed_over", one.handed_over != other.handed_over),
@@ -216,6 +219,7 @@ fn order_of_row<'a>(
     order.customer = cell("customer").map(str::to_owned);
     order.reference = cell("reference").map(str::to_owned);
     order.channel = cell("channel").or(flags.channel.as_deref()).map(str::to_owned);
+    order.location = cell("location").or(flags.location.as_deref()).map(str::to_owned);
     let time = cell("happened_at").map(parse_happened_at).transpose();
     order.happened_at = time.map_err(|remedy| format!("happened_at: {remedy}"))?;
     let switch = |name, flag| match parse_switch(cell(name).unwrap_or_default()) {
@@ -271,6 +275,7 @@ mod tests {
             ("item,quantity\n5,1.5".to_owned(), "line 2: the quantity"),
             ("item,customer,reference\n5,ada,a\n6,lin,a".to_owned(), "line 3: the first row"),
             ("item,channel,reference\n5,town,a\n6,web,a".to_owned(), "another channel"),
+            ("item,location,reference\n5,town,a\n6,van,a".to_owned(), "another location"),
             ("item,happened_at\n5,2026-12-18".to_owned(), "line 2: happened_at"),
             ("item,already_sold\n5,maybe".to_owned(), "line 2: already_sold"),
             ("item,quantity\r\n5,1\r\n\r\n5,-1\r\n".to_owned(), "line 4: the quantity is negative"),

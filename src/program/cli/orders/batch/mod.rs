@@ -34,6 +34,7 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
     let mut flags = NewBatchOrderBody::default();
     (flags.already_sold, flags.handed_over) = (args.report.already_sold, args.report.handed_over);
     (flags.unique_reference, flags.channel) = (args.report.unique_reference, args.sales.channel);
+    flags.location = args.place.location;
     let orders = file::parse(&bytes, decimals, &flags)
         .map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
     let parts =

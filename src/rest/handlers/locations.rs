@@ -1,0 +1,160 @@
+//! `/v1/locations`.
+
+use std::time::Instant;
+
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use http::{HeaderMap, StatusCode};
+use pygmy_client::api::{self, Consistency};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{self, ApiError, Code},
+};
+use pygmy_raft::node::Freshness;
+use pygmy_storage::model::{Command, Location, LocationRefusal, LogIndex, Outcome, Rejection};
+
+use crate::{
+    errors::{self, not_applied},
+    extract::{Json, Params, PathText, parse_write},
+    facts::is_name,
+    node_api::{Api, remaining},
+    openapi,
+    render::{json_reply, with_write_headers},
+    validation::Validator,
+};
+
+const TITLE_BYTES_MAX: usize = 200;
+
+/// `GET /v1/locations`
+#[utoipa::path(
+    get,
+    path = paths::LOCATIONS,
+    operation_id = "list_locations",
+    tag = "items",
+    summary = "Lists the places at which goods lie",
+    params(openapi::Read),
+    responses(
+        (status = 200, description = "All locations", body = api::Locations),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn list(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let (reply, all) = api.peek(freshness, |state| state.locations().clone()).await?;
+    let mut listed = api::Locations::default();
+    listed.locations = all.list().map(|(name, one)| shown(name, &one)).collect();
+    Ok(reply.json(&listed))
+}
+
+/// `PUT /v1/locations/{name}`
+#[utoipa::path(
+    put,
+    path = paths::LOCATION,
+    operation_id = "put_location",
+    tag = "items",
+    summary = "Creates or replaces a location",
+    description = "Needs `commit_until_shipped`. A change of `pooled` reaches the items between \
+        the sales. If that takes more than half of the request's timeout, the reply has `pending`.",
+    params(("name" = String, Path, description = "Letters, digits, - or _"), openapi::Write),
+    request_body = api::PutLocation,
+    responses(
+        (status = 200, description = "The location", body = api::Location),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn put(
+    State(api): State<Api>,
+    PathText(name): PathText,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::PutLocation>, ApiError>,
+) -> Result<Response, ApiError> {
+    let (mut location, deadline) = parse_write(|| {
+        params.finish()?;
+        check_name(&name)?;
+        let (Json(body), mut validator) = (body?, Validator::default());
+        if let Some(title) = &body.title {
+            validator.check_text(title, 1, TITLE_BYTES_MAX, "/title");
+        }
+        validator.finish()?;
+        let mut location = Location::default();
+        (location.is_pooled, location.title) = (body.pooled, body.title.map(Into::into));
+        Ok((location, Instant::now() + api.timeout(&headers)? / 2))
+    })?;
+    let command = Command::SetLocation { name: name.clone(), location: Some(location.clone()) };
+    let reply = api.write(&headers, command).await?;
+    if reply.applied.outcome != Outcome::PolicySet {
+        return Ok(errors::refused(&reply));
+    }
+    location.is_pending = await_sweep(&api, &name, reply.applied.index, deadline).await.is_none();
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown(&name, &location))))
+}
+
+/// Waits until the change at an index has reached all items. `None` after the deadline.
+async fn await_sweep(api: &Api, name: &str, mut index: LogIndex, deadline: Instant) -> Option<()> {
+    loop {
+        api.node.await_fresh(Freshness::AtIndex(index), remaining(deadline)).await.ok()?;
+        let (applied, all) = api.node.peek(|it| (it.applied(), it.locations().clone())).ok()?;
+        if !all.list().any(|(known, one)| one.is_pending && **known == *name) {
+            return Some(());
+        }
+        index = applied.filter(|_| Instant::now() < deadline)? + 1;
+    }
+}
+
+/// `DELETE /v1/locations/{name}`
+#[utoipa::path(
+    delete,
+    path = paths::LOCATION,
+    operation_id = "delete_location",
+    tag = "items",
+    summary = "Removes a location that holds no goods, and that no token has",
+    params(("name" = String, Path, description = "The name of the location"), openapi::Write),
+    responses(
+        (status = 204, description = "Removed"),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn delete(
+    State(api): State<Api>,
+    PathText(name): PathText,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    parse_write(|| params.finish().and_then(|()| check_name(&name)))?;
+    let reply = api.write(&headers, Command::SetLocation { name, location: None }).await?;
+    let response = match &reply.applied.outcome {
+        Outcome::PolicySet => StatusCode::NO_CONTENT.into_response(),
+        Outcome::Rejected(Rejection::Location(LocationRefusal::Unknown(name))) => {
+            let error = ApiError::new(Code::NotFound, format!("No location is named {name:?}."));
+            problem::recorded(not_applied(error), true).into_response()
+        }
+        _ => return Ok(errors::refused(&reply)),
+    };
+    Ok(with_write_headers(&reply, response))
+}
+
+fn check_name(name: &str) -> Result<(), ApiError> {
+    let detail = "The name of a location has 1 to 64 letters, digits, - or _. Its `title` can \
+                  have any text.";
+    if is_name(name) { Ok(()) } else { Err(ApiError::new(Code::Invalid, detail)) }
+}
+
+fn shown(name: &str, location: &Location) -> api::Location {
+    let mut shown = api::Location::default();
+    (shown.name, shown.title) = (name.to_owned(), location.title.as_deref().map(str::to_owned));
+    (shown.pooled, shown.pending) = (location.is_pooled, location.is_pending);
+    shown
+}

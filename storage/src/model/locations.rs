@@ -1,0 +1,171 @@
+//! The places at which a store keeps goods.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, LazyLock},
+};
+
+use serde::{Deserialize, Serialize};
+
+use super::ItemId;
+
+/// The location that every store has. It is always pooled.
+#[doc(hidden)]
+pub static MAIN: LazyLock<Arc<str>> = LazyLock::new(|| "main".into());
+
+/// With `main`. It bounds the record of an item, and is part of the effect of commands.
+const LOCATIONS_MAX: usize = 500;
+
+/// The settings of a location.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Location {
+    pub is_pooled: bool,
+    pub title: Option<Arc<str>>,
+    /// Whether some items may still have its former `is_pooled`. A command's value is ignored.
+    pub is_pending: bool,
+}
+
+/// All locations of a store.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Locations {
+    main_title: Option<Arc<str>>,
+    further: BTreeMap<Arc<str>, Location>,
+    /// The first item that the last change has not reached yet.
+    sweep_from: Option<ItemId>,
+    /// Whether there has ever been a further one.
+    were_several: bool,
+}
+
+#[doc(hidden)]
+impl Locations {
+    pub fn are_several(&self) -> bool {
+        !self.further.is_empty()
+    }
+
+    /// Whether records may name another location than `main`.
+    pub fn were_several(&self) -> bool {
+        self.were_several
+    }
+
+    /// `main`, and then the others by name.
+    pub fn list(&self) -> impl Iterator<Item = (&Arc<str>, Location)> {
+        let main = Location { is_pooled: true, title: self.main_title.clone(), is_pending: false };
+        let further = self.further.iter().map(|(name, one)| (name, one.clone()));
+        [(&*MAIN, main)].into_iter().chain(further)
+    }
+
+    /// The stored name of a location, whose memory all records share.
+    pub fn find(&self, name: &str) -> Result<&Arc<str>, LocationRefusal> {
+        let found = self.further.get_key_value(name).map(|(name, _)| name);
+        let found = found.or((name == &**MAIN).then_some(&*MAIN));
+        found.ok_or_else(|| LocationRefusal::Unknown(name.into()))
+    }
+
+    /// The name of each location, by its name and its title in lower case.
+    pub fn by_label(&self) -> BTreeMap<String, &Arc<str>> {
+        let each = self.list().flat_map(|(name, one)| labels(name, &one).map(|it| (it, name)));
+        each.collect()
+    }
+
+    /// Goods that go back to a removed location arrive at `main`.
+    pub(crate) fn or_main(&self, name: &str) -> &Arc<str> {
+        self.find(name).unwrap_or(&MAIN)
+    }
+
+    /// `None` for an unknown location.
+    pub(crate) fn is_pooled(&self, name: &str) -> Option<bool> {
+        self.further.get(name).map(|one| one.is_pooled).or((name == &**MAIN).then_some(true))
+    }
+
+    pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {
+        let known = self.by_label();
+        let mut owners = labels(name, new).into_iter().filter_map(|label| known.get(&label));
+        if let Some(&other) = owners.find(|other| ****other != *name) {
+            return Err(LocationRefusal::Taken(Arc::clone(other)));
+        }
+        if name == &**MAIN {
+            if !new.is_pooled {
+                return Err(LocationRefusal::Main);
+            }
+            self.main_title.clone_from(&new.title);
+            return Ok(());
+        }
+        let is_pending = match self.further.get(name) {
+            None if self.further.len() + 1 >= LOCATIONS_MAX => {
+                return Err(LocationRefusal::TooMany);
+            }
+            // Items may still have the shelves of a removed namesake.
+            None => self.sweep_from.is_some(),
+            Some(old) if old.is_pooled == new.is_pooled => old.is_pending,
+            Some(_) => {
+                self.sweep_from = Some(0);
+                true
+            }
+        };
+        self.further.insert(name.into(), Location { is_pending, ..new.clone() });
+        self.were_several = true;
+        Ok(())
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.further.remove(name);
+        self.sweep_from = Some(0);
+    }
+
+    pub(crate) fn sweep_from(&self) -> Option<ItemId> {
+        self.sweep_from
+    }
+
+    pub(crate) fn set_sweep_from(&mut self, item: Option<ItemId>) {
+        self.sweep_from = item;
+        self.further.values_mut().for_each(|one| one.is_pending &= item.is_some());
+    }
+}
+
+/// Only ASCII is folded, because the tables of Unicode differ between versions of Rust.
+fn labels(name: &str, location: &Location) -> [String; 2] {
+    [name, location.title.as_deref().unwrap_or(name)].map(|text| text.trim().to_ascii_lowercase())
+}
+
+/// A refusal that is about a location.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum LocationRefusal {
+    #[error("no location is named {0:?}; `pygmy location list` shows them")]
+    Unknown(Arc<str>),
+    #[error("the location {0} has this name or title; choose another one")]
+    Taken(Arc<str>),
+    #[error("the location main is always pooled, and cannot be removed; transfer its goods")]
+    Main,
+    #[error("the limit of {LOCATIONS_MAX} locations is reached; remove unused ones")]
+    TooMany,
+    #[error(
+        "several locations need `pygmy policy set commit_until_shipped=true`, because only a \
+         shipment says where sold goods leave"
+    )]
+    NeedsShipments,
+    #[error(
+        "the location {location} has goods or unbooked units of {items} of the items; transfer or \
+         count them first"
+    )]
+    HoldsGoods { location: Arc<str>, items: u64 },
+    #[error("the token {token} books its facts at {location}; revoke it first")]
+    OfToken { location: Arc<str>, token: String },
+    #[error("not all units of {name} lie at main; count each place with `location`")]
+    Unnamed { item: ItemId, name: String },
+    #[error(
+        "the location {location} has {on_hand} of {name}, not {requested}; name another one, or \
+         report what has happened with `happened_at`"
+    )]
+    Lacks { item: ItemId, name: String, location: Arc<str>, requested: u64, on_hand: u64 },
+    #[error(
+        "the pool can spare {free} of {name}, not {requested}, because the rest is reserved or \
+         sold; if they have left already, report that with `happened_at`"
+    )]
+    Claimed { item: ItemId, name: String, requested: u64, free: u64 },
+}

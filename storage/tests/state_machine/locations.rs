@@ -1,0 +1,117 @@
+//! Locations: their limit, the sweep of a change, and channel orders that name them.
+
+use pygmy_storage::model::{
+    BookStock, Booking, Command, Location, LocationRefusal, Outcome, SourceFilter, StockChange,
+    StockFact, StockReason,
+};
+use rand::{Rng, SeedableRng, seq::SliceRandom};
+use rand_chacha::ChaCha8Rng;
+
+use super::{Machine, channel_orders, order, put, stock_policy};
+
+pub(super) const NAMES: [&str; 3] = ["main", "town", "van"];
+
+pub(super) fn set(name: &str, is_pooled: bool) -> Command {
+    let mut location = Location::default();
+    location.is_pooled = is_pooled;
+    Command::SetLocation { name: name.to_owned(), location: Some(location) }
+}
+
+/// A store with [`NAMES`]. The van is not pooled.
+pub(super) fn with_branches() -> Machine {
+    let mut m = Machine::latest();
+    for command in [stock_policy(true), set("town", true), set("van", false)] {
+        assert_eq!(m.run(command), Outcome::PolicySet);
+    }
+    m
+}
+
+pub(super) fn sheet(item: u64, location: &str, change: StockChange, booking: Booking) -> BookStock {
+    let reason = match (&booking, change) {
+        (Booking::Transfer { .. }, _) => StockReason::Transfer,
+        (_, StockChange::Set(_)) => StockReason::Count,
+        _ => StockReason::Correction,
+    };
+    let mut sheet = BookStock::new(reason, None, StockFact::default());
+    sheet.lines.insert((item, Some(location.into())), change);
+    sheet.booking = booking;
+    sheet
+}
+
+/// The units of an item at [`NAMES`]. The ledger of each shelf must add up to them.
+pub(super) fn shelves(m: &Machine, id: u64) -> [i128; 3] {
+    let (view, item) = (m.view(), m.state().item(id).unwrap());
+    NAMES.map(|name| {
+        let (mut filter, mut next, mut sum) = (SourceFilter::default(), None, 0);
+        filter.location = Some(name.into());
+        loop {
+            let page = view.ledger_rows((id, &filter), next, 1000).unwrap();
+            sum += page.rows.iter().map(|row| i128::from(row.movement.delta)).sum::<i128>();
+            next = page.next;
+            if next.is_none() {
+                break;
+            }
+        }
+        assert!(item.shelves.is_none() || sum == item.units_at(name), "{name}: {sum}, {item:?}");
+        item.units_at(name)
+    })
+}
+
+#[test]
+fn locations_have_a_limit() {
+    let mut m = with_branches();
+    (3..500).for_each(|n| assert_eq!(m.run(set(&n.to_string(), true)), Outcome::PolicySet));
+    assert_eq!(m.run(set("more", true)), Outcome::Rejected(LocationRefusal::TooMany.into()));
+    assert_eq!(m.run(set("van", true)), Outcome::PolicySet);
+}
+
+#[test]
+fn sweep_survives_sales_and_restart() {
+    let mut m = with_branches();
+    for id in 1..=300 {
+        m.run(put(id, 100, 0));
+        m.run(Command::BookStock(sheet(id, "town", StockChange::Delta(2), Booking::Units)));
+    }
+    m.run(set("town", false));
+    assert!(matches!(m.run(order(&[(1, 1)])), Outcome::Rejected(_)));
+    assert_eq!(m.run(order(&[(300, 1)])), Outcome::Ordered(1));
+    for next in [Some(257), None] {
+        m = m.restarted();
+        m.run(Command::Tick);
+        m.assert_consistent();
+        assert_eq!(m.state().next_swept_item(), next);
+    }
+    assert_eq!(m.state().item(300).unwrap().waiting, 1);
+}
+
+#[test]
+fn last_report_decides_all_shelves() {
+    for seed in 0..200 {
+        let (mut m, mut random) = (with_branches(), ChaCha8Rng::seed_from_u64(seed));
+        m.run(channel_orders::put_with_sku(1, 9));
+        let (first, sku) = (shelves(&m, 1), m.state().item(1).unwrap().sku.clone().unwrap());
+        let (mut reports, mut expected) = (Vec::new(), first);
+        for revision in 1..=5 {
+            let shipped = NAMES.map(|_| random.random_range(0..3u8));
+            let mut restocked = shipped.map(|most| random.random_range(0..=most));
+            restocked.shuffle(&mut random);
+            let [out, back] = [shipped, restocked].map(|all| all.iter().sum::<u8>().into());
+            let lines = [(1, [out + random.random_range(1..3u64), out, back])];
+            let mut report = channel_orders::report(1, revision, &lines.into(), false);
+            let Command::ChannelOrder(request) = &mut report else { unreachable!() };
+            for (at, name) in NAMES.into_iter().enumerate() {
+                let gone = i32::from(shipped[at]) - i32::from(restocked[at]);
+                request.gone.entry(sku.to_string()).or_default().insert(name.into(), gone);
+                expected[at] = first[at] - i128::from(gone);
+            }
+            reports.extend(vec![report; random.random_range(usize::from(revision == 5)..3)]);
+        }
+        reports.shuffle(&mut random);
+        for mut report in reports {
+            m.view().search_reference(&mut report).unwrap();
+            assert_eq!(m.run(report), Outcome::Amended(1));
+        }
+        assert_eq!(shelves(&m, 1), expected, "seed {seed}");
+        m.assert_consistent();
+    }
+}
