@@ -63,15 +63,16 @@ pub(crate) struct ReceiverConfig {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     Changes,
-    Stock { batch_items: usize },
+    Stock { batch_items: usize, locations: bool },
 }
 
 impl Mode {
     fn read(reader: &mut Reader<'_>) -> Self {
         let Setting { value, origin } = reader.text("mode", Some("changes"));
         let batch_items = reader.size("batch_items", BATCH_ITEMS, 1..=1_000);
+        let locations = reader.switch("locations", false).value;
         if value == "stock" {
-            return Self::Stock { batch_items };
+            return Self::Stock { batch_items, locations };
         }
         if value != "changes" {
             reader.refuse(&origin, "mode", format!("must be changes or stock, not {value:?}"));

@@ -57,8 +57,8 @@ impl Relay {
         let mut receivers = Vec::new();
         for each in config.receivers {
             let stock = match each.mode {
-                Mode::Stock { batch_items } => {
-                    Some(StockDelivery::new(&config.data_dir, batch_items))
+                Mode::Stock { batch_items, locations } => {
+                    Some(StockDelivery::new(&config.data_dir, batch_items, locations))
                 }
                 Mode::Changes => {
                     // The changes replace any stock that it has confirmed in the other mode.

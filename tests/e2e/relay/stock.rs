@@ -22,10 +22,14 @@ struct Scene {
 impl Scene {
     /// The items from 1 on have the SKUs from `S1` on, and five units each.
     async fn new(items: u64) -> (Self, Process) {
+        Self::with(items, "").await
+    }
+
+    async fn with(items: u64, keys: &str) -> (Self, Process) {
         let (store, shop) = (Single::prepare(), Receiver::start().await);
         let node = store.start().await;
-        let keys = "mode = 'stock'\ntimeout_ms = 600000";
-        let relay = Relay::new(std::slice::from_ref(&store.url), "").with("shop", &shop, keys);
+        let keys = format!("mode = 'stock'\ntimeout_ms = 600000\n{keys}");
+        let relay = Relay::new(std::slice::from_ref(&store.url), "").with("shop", &shop, &keys);
         let scene = Self { store, relay, shop };
         scene.import(1..items + 1, 100, 5).await;
         (scene, node)
@@ -220,4 +224,21 @@ async fn restore_and_pruned_feed_need_no_operator() {
     for line in [offer("S1", 0), deleted("S2"), offer("T2", 5)] {
         scene.await_line(line).await;
     }
+}
+
+#[tokio::test]
+async fn transfer_reaches_receiver_with_locations() {
+    let (scene, _node) = Scene::with(1, "locations = true").await;
+    let _process = scene.relay.spawn();
+    let at = |name: &str, units: u64| json!({ "location": name, "pooled": true, "on_hand": units });
+    let mut line = offer("S1", 5);
+    line["locations"] = json!([at("main", 5)]);
+    scene.await_line(line.clone()).await;
+    scene.write(Method::PUT, "policy/stock", Some(json!({ "commit_until_shipped": true }))).await;
+    scene.write(Method::PUT, "locations/town", Some(json!({ "pooled": true }))).await;
+    let lines = json!([{ "sku": "S1", "quantity": 2 }]);
+    let transfer = json!({ "from": "main", "to": "town", "reference": "T", "lines": lines });
+    scene.write(Method::POST, "transfers", Some(transfer)).await;
+    line["locations"] = json!([at("main", 3), at("town", 2)]);
+    scene.await_line(line).await;
 }

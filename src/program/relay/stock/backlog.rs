@@ -14,6 +14,9 @@ use crate::{
     relay::retry::{PAUSE_MAX, back_off},
 };
 
+/// The most locations of all items in one call. They take less than 400 kB.
+const BATCH_LOCATIONS_MAX: usize = 2_000;
+
 #[derive(Default)]
 struct Entry {
     /// The number of the item that had the key last.
@@ -29,12 +32,13 @@ pub(super) struct Backlog {
     pub(super) queues: Queues,
     keys: BTreeMap<u64, Key>,
     entries: BTreeMap<Key, Entry>,
+    with_locations: bool,
 }
 
 impl Backlog {
-    pub(super) fn new(batch_items: usize) -> Self {
+    pub(super) fn new(batch_items: usize, with_locations: bool) -> Self {
         let (cluster_id, keys, entries) = Default::default();
-        Self { cluster_id, queues: Queues::new(batch_items), keys, entries }
+        Self { cluster_id, queues: Queues::new(batch_items), keys, entries, with_locations }
     }
 
     pub(super) fn load(&mut self, offers: Offers) {
@@ -69,22 +73,24 @@ impl Backlog {
         }
         if let Some((key, item)) = key.zip(item) {
             self.entries.entry(key.clone()).or_default().owner = id;
-            self.set(&key, Offer::of(item), has_moved);
+            self.set(&key, Offer::of(item, self.with_locations), has_moved);
             self.keys.insert(id, key);
         }
     }
 
     fn set(&mut self, key: &Key, offer: Offer, has_moved: bool) {
         let (entry, now) = (self.entries.entry(key.clone()).or_default(), Instant::now());
-        let before = entry.present.replace(offer).or(entry.confirmed);
-        if entry.confirmed == Some(offer) {
+        let before = entry.present.replace(offer.clone()).or_else(|| entry.confirmed.clone());
+        if entry.confirmed.as_ref() == Some(&offer) {
+            // The two offers share their locations.
+            entry.confirmed = Some(offer.clone());
             self.queues.remove(key);
             if offer == Offer::DELETED {
                 self.entries.remove(key);
             }
             return;
         }
-        let has_changed = has_moved || before.is_some_and(|before| before != offer);
+        let has_changed = has_moved || before.as_ref().is_some_and(|before| *before != offer);
         let reason = match (has_changed, offer.orderable) {
             (true, false) => Reason::SoldOut,
             (true, true) => Reason::Changed,
@@ -105,13 +111,18 @@ impl Backlog {
 
     /// The lines of the next call. A receiver may apply them even if the call fails.
     pub(super) fn next_batch(&mut self) -> Vec<Line> {
-        let keys = self.queues.next_batch(Instant::now());
-        let line = |key| {
-            let entry = self.entries.get_mut(&key)?;
+        let (mut batch, mut locations) = (Vec::new(), 0);
+        for key in self.queues.next_batch(Instant::now()) {
+            let Some(entry) = self.entries.get_mut(&key) else { continue };
+            let Some(offer) = entry.present.clone() else { continue };
+            locations += offer.locations.as_ref().map_or(0, |all| all.len());
+            if locations > BATCH_LOCATIONS_MAX && !batch.is_empty() {
+                break;
+            }
             entry.confirmed = None;
-            Some(Line { key, offer: entry.present? })
-        };
-        keys.into_iter().filter_map(line).collect()
+            batch.push(Line { key, offer });
+        }
+        batch
     }
 
     pub(super) fn confirm(&mut self, batch: &[Line]) {
@@ -119,9 +130,9 @@ impl Backlog {
         for Line { key, offer } in batch {
             self.queues.remove(key);
             let entry = self.entries.entry(key.clone()).or_default();
-            (entry.confirmed, entry.refusals) = (Some(*offer), 0);
+            (entry.confirmed, entry.refusals) = (Some(offer.clone()), 0);
             // The item may have changed during the call.
-            if let Some(present) = entry.present {
+            if let Some(present) = entry.present.clone() {
                 self.set(key, present, true);
             }
         }

@@ -84,7 +84,7 @@ fn read(path: &Path, is_reset: bool) -> io::Result<Offers> {
     };
     for line in BufReader::new(file).split(b'\n') {
         match serde_json::from_slice::<(Key, Option<Offer>)>(&line?) {
-            Ok((key, Some(Offer::DELETED))) => _ = offers.remove(&key),
+            Ok((key, Some(offer))) if offer == Offer::DELETED => _ = offers.remove(&key),
             Ok((key, offer)) => _ = offers.insert(key, offer),
             Err(_) => is_damaged = true,
         }

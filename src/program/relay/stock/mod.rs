@@ -2,7 +2,7 @@
 //!
 //! It saves these offers, and no position. So a first start, a kill, a pruned feed and a restore
 //! are one case: a pass over all items finds the differences. Memory grows with the number of
-//! items, and not with the number of changes.
+//! items and their locations, and not with the number of changes.
 
 mod backlog;
 mod confirmed;
@@ -37,8 +37,8 @@ pub(super) struct StockDelivery {
 }
 
 impl StockDelivery {
-    pub(super) fn new(directory: &Path, batch_items: usize) -> Self {
-        let backlog = Mutex::new(Backlog::new(batch_items));
+    pub(super) fn new(directory: &Path, batch_items: usize, with_locations: bool) -> Self {
+        let backlog = Mutex::new(Backlog::new(batch_items, with_locations));
         Self { directory: directory.to_owned(), backlog, failures: AtomicU32::new(0) }
     }
 
@@ -72,7 +72,8 @@ impl StockDelivery {
                 self.pause(to.name(), &batch, &error).await;
                 continue;
             }
-            let offers = batch.iter().map(|line| (line.key.clone(), Some(line.offer))).collect();
+            let offers =
+                batch.iter().map(|line| (line.key.clone(), Some(line.offer.clone()))).collect();
             file.append(offers).await?;
             self.failures.store(0, Ordering::Relaxed);
             self.backlog.lock().confirm(&batch);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::api::ItemDetails;
+use crate::api::{ItemDetails, ItemLocation};
 
 /// How a receiver finds an item. A SKU can move to another item, so it comes without a number.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -20,19 +20,22 @@ impl Key {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Offer {
     available: u64,
     pub(super) orderable: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     deleted: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) locations: Option<Arc<[ItemLocation]>>,
 }
 
 impl Offer {
     /// The offer for a key that no item has any more.
-    pub(super) const DELETED: Self = Self { available: 0, orderable: false, deleted: true };
+    pub(super) const DELETED: Self =
+        Self { available: 0, orderable: false, deleted: true, locations: None };
 
-    pub(super) fn of(item: &ItemDetails) -> Self {
+    pub(super) fn of(item: &ItemDetails, with_locations: bool) -> Self {
         let is_active = item.active != Some(false);
         let needs_no_units =
             item.track_stock == Some(false) || item.backordered < item.backorder_limit;
@@ -40,8 +43,19 @@ impl Offer {
             available: if is_active { item.available } else { 0 },
             orderable: is_active && (item.available > 0 || needs_no_units),
             deleted: false,
+            locations: with_locations.then(|| locations(item)),
         }
     }
+}
+
+/// The store lists no locations if all units are at `main`. A receiver gets one form for all items.
+fn locations(item: &ItemDetails) -> Arc<[ItemLocation]> {
+    if !item.locations.is_empty() {
+        return item.locations.as_slice().into();
+    }
+    let mut main = ItemLocation::default();
+    (main.location, main.pooled, main.on_hand) = ("main".to_owned(), true, item.stock);
+    [main].into()
 }
 
 /// An element of `items` in a message.
