@@ -29,6 +29,7 @@ fn rule(plot: Plot) -> (&'static str, fn(&Scene) -> Expected) {
         Plot::Unshipping => ("a shipment is taken back once, with uncounted goods", unshipping),
         Plot::LedgerSpan => ("an export during the load has the rows of its span", ledger_span),
         Plot::LateFacts => ("repeated and late facts are booked once, at their time", late_facts),
+        Plot::Locations => ("locations add up, and only units that the pool lacks wait", locations),
     }
 }
 
@@ -182,4 +183,24 @@ fn late_facts(&Scene { item, units, spare, .. }: &Scene) -> Expected {
     let counts: &[i64] = if spare > 0 { &[0] } else { &[-2, 2] };
     let ledger = [&[10, -1, -2, 1, 1], counts].concat();
     Expected { replies, ledger, journal: vec![1000, 2000, -1000, -700] }
+}
+
+/// The till leaves the order four units short. The count finds two, and the van brings the others.
+fn locations(&Scene { units, .. }: &Scene) -> Expected {
+    let main = json!({"location": "main", "on_hand": units - 2});
+    let van = json!({"location": "van", "pooled": false, "on_hand": 2});
+    let (refused, ready) = (json!({"code": "out_of_stock"}), json!({"fulfillment": "ready"}));
+    let replies = json!({
+        "transfer": [{"lines": [{"status": "already_booked"}]}],
+        "too many": [refused], "sale": [ready], "promised": [refused],
+        "order": [{"lines": [{"backordered": 4}]}, {"lines": [{"backordered": 2}]}, ready],
+        "ship": [{"fulfillment": "shipped"}],
+        "item": [
+            {"stock": units + 5, "available": units + 2, "locations": [main, {"on_hand": 5}, van]},
+            {"stock": units, "locations": [main, {"on_hand": 0, "unbooked": 1}, van]},
+            {"stock": 0, "available": 0},
+        ],
+    });
+    let ledger = vec![5, -2, 2, -units - 2, -6, 3];
+    Expected { replies, ledger, journal: vec![1000 * (units + 2), 6000] }
 }

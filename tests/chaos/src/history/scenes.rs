@@ -29,20 +29,27 @@ pub enum Plot {
     LedgerSpan,
     /// A delivery, a dated count, sales of a till and returns are each sent under several keys.
     LateFacts,
+    /// Goods are moved, kept back, sold and counted at three locations, and one joins the pool.
+    Locations,
 }
 
 impl Plot {
-    /// The plots of a run. Only orders that commit their units have shipments.
+    /// The plots of a run. Only orders that commit their units have shipments and locations.
     pub fn all(commits: bool) -> impl Iterator<Item = Self> {
         [Self::Refunds, Self::RecordedSales, Self::LatePayment, Self::OwnNames, Self::LedgerSpan]
             .into_iter()
             .chain(commits.then_some(Self::Unshipping))
             .chain([Self::LateFacts])
+            .chain(commits.then_some(Self::Locations))
     }
 
     /// The feature level that it needs.
     pub fn level(self) -> u64 {
-        if self == Self::LateFacts { 15 } else { 14 }
+        match self {
+            Self::Locations => 15,
+            Self::LateFacts => 15,
+            _ => 14,
+        }
     }
 }
 

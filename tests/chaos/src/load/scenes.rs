@@ -53,6 +53,7 @@ async fn play(stage: &Stage, scene: &Scene, first: &Scene) -> Option<Value> {
         Plot::LatePayment => late_payment(stage, item, units).await,
         Plot::OwnNames => own_names(stage, item, first.item).await,
         Plot::Unshipping => unshipping(stage, item, units).await,
+        Plot::Locations => locations(stage, item, units).await,
         Plot::LedgerSpan => ledger_span(stage, item, created["created_at"].as_str()?).await,
         Plot::LateFacts => {
             late_facts(stage, scene, created["created_at"].as_str()?, first.item).await
@@ -205,4 +206,48 @@ async fn late_facts(
     stage.upload("old delivery", "deliveries", &named("delivery", first, 10, json!({}))).await?;
     stage.get("item", &format!("items/{item}")).await?;
     stage.get("report", &format!("sales?channel={till}&from={sold_at}")).await
+}
+
+/// Only this plot uses the locations, and its scenes do not overlap.
+async fn locations(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
+    set_pooled(stage, "town", true).await?;
+    set_pooled(stage, "van", false).await?;
+    let (path, reference) = (format!("items/{item}"), format!("note {item}"));
+    let in_town =
+        |units| with_line(item, units, json!({"location": "town", "reference": reference}));
+    let [load, reload] = ["main", "town"]
+        .map(|from| with_line(item, 2, json!({"from": from, "to": "van", "reference": reference})));
+    stage.upload("delivery", "deliveries", &in_town(5)).await?;
+    stage.race("race", "transfers", &load).await?;
+    stage.upload("transfer", "transfers", &load).await?;
+    stage.post("safety", "safety-stocks", &with_line(item, 1, json!({"location": "town"}))).await?;
+    stage.get("item", &path).await?;
+    stage.post("too many", "orders", &with_line(item, units + 3, json!({}))).await?;
+    let sale = stage.post("sale", "orders", &with_line(item, units + 2, json!({}))).await?;
+    let order = format!("orders/{}", sale["id"]);
+    stage.post("promised", "transfers", &reload).await?;
+    let till = json!({"already_sold": true, "handed_over": true, "location": "town"});
+    stage.post("till", "orders", &with_line(item, 6, till)).await?;
+    stage.get("item", &path).await?;
+    stage.get("order", &order).await?;
+    stage.upload("count", "counts", &in_town(2)).await?;
+    stage.get("order", &order).await?;
+    set_pooled(stage, "van", true).await?;
+    stage.get("order", &order).await?;
+    stage.post("ship", &format!("{order}/ship"), &json!({})).await?;
+    stage.get("item", &path).await
+}
+
+/// Returns when the change has reached all items.
+async fn set_pooled(stage: &Stage, name: &str, pooled: bool) -> Option<()> {
+    let path = format!("locations/{name}");
+    stage.write("location", Method::PUT, &path, &json!({"pooled": pooled})).await?;
+    let deadline = Instant::now() + OPERATION_TIMEOUT;
+    loop {
+        let all = stage.peek("locations").await?.json::<Value>().ok()?;
+        if all["locations"].as_array()?.iter().all(|one| one["pending"].is_null()) {
+            return Some(());
+        }
+        (Instant::now() < deadline).then(|| sleep(PAUSE))?.await;
+    }
 }
