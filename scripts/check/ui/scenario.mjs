@@ -8,6 +8,7 @@ import * as cluster from "./steps/cluster.mjs";
 import * as files from "./steps/files.mjs";
 import * as forms from "./steps/forms.mjs";
 import * as items from "./steps/items.mjs";
+import * as locations from "./steps/locations.mjs";
 import * as orders from "./steps/orders.mjs";
 import * as sales from "./steps/sales.mjs";
 import * as scans from "./steps/scans.mjs";
@@ -90,6 +91,11 @@ const STEPS = [
   sales.channelIsReportedAndFiltered,
   items.reorderPointShowsLowStock,
   channels.earlierLevelKeepsItsForms,
+  locations.onePlaceHasNoChoice,
+  locations.goodsAreMoved,
+  locations.draftStaysAtItsBranch,
+  locations.itemShowsItsShelves,
+  locations.ordersNameTheirLocation,
   serving.facadeServesPagesWithoutNodes,
 ];
 

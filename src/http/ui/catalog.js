@@ -34,8 +34,8 @@ function topicSelect(topics, chosen) {
   return select("Topic", "topic", options, chosen);
 }
 
-/** `render` gets the items, the currency and all topics. The filters are kept in the address. */
-export function catalog(context, render) {
+/** `render` gets the items, the currency and all topics. The address keeps all filters. */
+export function catalog(context, render, furtherFilter) {
   const { query } = context;
   const topic = topicSelect([], query.get("topic"));
   const form = filters(
@@ -47,6 +47,7 @@ export function catalog(context, render) {
       onkeydown,
     }),
     topic,
+    furtherFilter,
     select("Available", "available_below", LEVELS, query.get("available_below")),
     select("Sort by", "sort", SORTS, query.get("sort")),
   );

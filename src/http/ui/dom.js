@@ -93,7 +93,11 @@ export function select(label, name, options, chosen) {
 }
 
 /** The label of an input, without a remark such as "(optional)". */
-export const labelOf = (input) => input.closest("label").textContent.replace(/ \([^(]*\)$/, "");
+export function labelOf(input) {
+  const parts = [...input.closest("label").childNodes].filter((node) => node !== input);
+  const text = parts.map((node) => node.textContent).join("");
+  return text.replace(/ \([^(]*\)$/, "");
+}
 
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 

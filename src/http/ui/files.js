@@ -3,6 +3,7 @@
 import { h, heading } from "./dom.js";
 import { exporter } from "./export.js";
 import { importer } from "./import.js";
+import { hasLocations } from "./locations.js";
 import { sourceFilter } from "./source.js";
 import { can } from "./token.js";
 
@@ -12,7 +13,9 @@ export function page({ query, signal }) {
   // This page reads no rows, and a store without tokens can have channels.
   source.reveal([{ channel: true }]);
   const filtered = (what) => ({ what, ...source.values() });
-  const links = () => [{ what: "items" }, filtered("orders"), filtered("ledger")];
+  const stock = () =>
+    hasLocations() ? [{ what: "stock", location: source.values().location }] : [];
+  const links = () => [{ what: "items" }, ...stock(), filtered("orders"), filtered("ledger")];
   const exports = exporter(links, source.fields);
   return [
     heading("Import and export", "The catalog, the orders and the stock ledger as files."),

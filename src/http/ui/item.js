@@ -18,7 +18,9 @@ import {
 } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
 import { itemActions, newerFields } from "./item-actions.js";
+import { stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
+import { shelfOf, titleOf } from "./locations.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
@@ -29,9 +31,17 @@ const PAGE_ROWS = 50;
 /** The ledger subtracts units when they are sold, and not when they are shipped. */
 const BALANCE = "On hand − committed";
 
+/** The sum of the ledger of the item, or of one of its shelves. */
+function balanceOf(item, location) {
+  if (!item.locations) return item.available + item.reserved - (item.backordered ?? 0);
+  if (!location) return item.stock - (item.committed ?? 0);
+  const { on_hand, unbooked = 0 } = shelfOf(item, location);
+  return on_hand - unbooked;
+}
+
 /** Adds the balance after each row, backwards from the present. */
-function withBalance(item, rows) {
-  let balance = item.available + item.reserved - (item.backordered ?? 0);
+function withBalance(item, rows, location) {
+  let balance = balanceOf(item, location);
   return rows.map((row) => {
     // The ledger was read after the item, and can be ahead of it.
     if (row.index > item.version) return row;
@@ -49,17 +59,20 @@ function steps(name, changes, format) {
   return card(`${name} over time`, chart([{ name, points }], { format, isStepped: true }));
 }
 
-const ledgerTable = (rows) =>
+const reasonOf = ({ reason, delta, other_location: other }) =>
+  other ? `${reason} ${delta < 0 ? "to" : "from"} ${titleOf(other)}` : reason;
+
+const ledgerTable = (rows, balanceName) =>
   table("Ledger", rows, [
     ["Time", (row) => time(row.at)],
-    ["Reason", (row) => row.reason],
+    ["Reason", reasonOf],
     ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
     ["Reference", (row) => row.reference],
     ...sourceColumns(rows),
     ...usedColumns(rows, [
       ["Counted", (row) => ("counted" in row ? number(row.counted) : null), "right"],
       ["Change", (row) => signed(row.delta), "right"],
-      [BALANCE, (row) => ("balance" in row ? number(row.balance) : null), "right"],
+      [balanceName, (row) => ("balance" in row ? number(row.balance) : null), "right"],
     ]),
   ]);
 
@@ -85,13 +98,16 @@ export function page(context) {
       reservationsOf(item, signal),
       newerFields(signal),
     ]);
-    const isWhole = can("read") && !Object.values(chosen()).some(Boolean);
-    const rows = isWhole ? withBalance(item, ledger.rows) : ledger.rows;
+    const { location, ...others } = chosen();
+    const hasBalance = !location || "locations" in item;
+    const isWhole = can("read") && hasBalance && !Object.values(others).some(Boolean);
+    const name = location ? `Units at ${titleOf(location)}` : BALANCE;
+    const rows = isWhole ? withBalance(item, ledger.rows, location) : ledger.rows;
     const amount = (cents) => money(cents, currency);
     const ifKnown = (cents) => (Number.isInteger(cents) ? amount(cents) : null);
     const isForSale = item.active !== false;
     const balances = rows
-      .filter((row) => "balance" in row)
+      .filter((row) => "balance" in row && (location || row.reason !== "transfer"))
       .map((row) => [row.at, row.balance])
       .reverse();
     const prices = history.prices.map((price) => [price.from, price.price_cents]);
@@ -122,13 +138,14 @@ export function page(context) {
         Backordered: item.backordered,
         "Reorder point": item.reorder_point,
       }),
-      can("stock") && h("div.row", stockActions(item, currency)),
-      h("div.columns", isWhole && steps(BALANCE, balances, number), steps("Price", prices, amount)),
+      can("stock") && h("div.row", stockActions(item, currency, location)),
+      stockByLocation(item),
+      h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),
       reservations,
       item.metadata && card("Metadata", facts(item.metadata)),
     );
     source.reveal(rows);
-    patch(movements, ledgerTable(rows), ledger.hasMore && more);
+    patch(movements, ledgerTable(rows, name), ledger.hasMore && more);
     ledgerCard.hidden = !can("read");
   });
   return [view, ledgerCard];

@@ -2,6 +2,7 @@
 
 import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
+import { loadLocations } from "./locations.js";
 import "./scanner.js";
 import { isConfined, setToken, token } from "./token.js";
 
@@ -14,7 +15,7 @@ const ROUTES = [
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
   [/^\/reservations$/, "./reservation-list.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
-  [/^\/(receive|count)$/, "./sheet.js", "Stock"],
+  [/^\/(receive|count|move)$/, "./sheet.js", "Stock"],
   [/^\/files$/, "./files.js", "Stock"],
   [/^\/sales$/, "./sales.js", "Sales"],
   [/^\/cluster$/, "./cluster.js", "Cluster"],
@@ -66,6 +67,8 @@ async function show() {
     ? module.page({ id, query: new URLSearchParams(query), memory, signal })
     : heading("No page", isClosed(path) ? closed : failure);
   document.querySelector("#page").replaceChildren(h("div.stack", contents));
+  // No page waits for the locations, because it must also appear while the nodes are down.
+  if (!needsToken) loadLocations(signal).then((areNew) => areNew && show());
 }
 
 async function navigate() {

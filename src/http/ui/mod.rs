@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 50] = files![
+static FILES: [File; 53] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -71,6 +71,8 @@ static FILES: [File; 50] = files![
     "shop.js",
     "item.js",
     "item-actions.js",
+    "item-locations.js",
+    "locations.js",
     "reservations.js",
     "reservation-list.js",
     "order-units.js",
@@ -89,6 +91,7 @@ static FILES: [File; 50] = files![
     "stock.js",
     "sheet.js",
     "sheet-draft.js",
+    "sheet-place.js",
     "sheet-report.js",
     "file-choice.js",
     "files.js",

@@ -18,6 +18,7 @@ import {
 } from "./dom.js";
 import { fromCents, money, storeCurrency, toCents } from "./format.js";
 import { poll } from "./live.js";
+import { originSelect } from "./locations.js";
 import { reword } from "./refusal.js";
 import { takeScans } from "./scanner.js";
 import { findExactly, findItems } from "./search.js";
@@ -74,6 +75,7 @@ function orderBody(lines, details, currency) {
     tax_cents: toCents(tax, currency),
     tax_included: tax ? Boolean(included) : undefined,
     ...(kind && { already_sold: true, handed_over: kind === "handed" }),
+    location: (kind === "handed" && valuesOf(details).location) || undefined,
   };
   const goods = body.lines.reduce((sum, line) => sum + lineTotal(line), 0n);
   const added = big(body.shipping_cents) + (included ? 0n : big(body.tax_cents));
@@ -85,6 +87,7 @@ function createDraft(currency, status, canRecord) {
   let lines = [];
   const list = h("div");
   const sums = h("div.sums", { role: "status" });
+  const origin = originSelect("Handed over at");
   const details = h(
     "form.stack",
     { onsubmit: () => false },
@@ -97,6 +100,7 @@ function createDraft(currency, status, canRecord) {
       checkbox("The prices include the tax", "included", true),
     ),
     canRecord && select("Kind of sale", "kind", KINDS),
+    origin,
   );
   const submit = button("Place order", place, { primary: true });
   const element = h(
@@ -109,6 +113,7 @@ function createDraft(currency, status, canRecord) {
   const complain = (text) => patch(status, h("p.note.bad", text));
 
   function update() {
+    if (origin) origin.hidden = valuesOf(details).kind !== "handed";
     const show = (form, cents) => (form.checkValidity() ? money(cents(), currency) : "–");
     for (const line of lines) {
       patch(

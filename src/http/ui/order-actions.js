@@ -4,6 +4,7 @@ import { get, hasChannels } from "./api.js";
 import { amount, units } from "./dialog.js";
 import { button, checkbox, field, h } from "./dom.js";
 import { money, time, toCents, withSku } from "./format.js";
+import { locationSelect, originSelect, ownLocation } from "./locations.js";
 import { enteredLines, lineInput, openForm } from "./order-form.js";
 import { swapForm } from "./order-swap.js";
 import { describeUnits } from "./order-timeline.js";
@@ -48,16 +49,24 @@ async function shipmentForm(order, change) {
     const some = lines.filter(({ quantity }) => quantity);
     // Without lines the store ships everything, so a form of zeros is sent as it is, and refused.
     const body = { lines: isAll ? undefined : some.length ? some : lines };
-    return change("POST", "/ship", { ...body, reference: values.reference });
+    const { reference, location } = values;
+    return change("POST", "/ship", { ...body, reference, location });
   }
 
   return {
     action: "Ship",
     obstacle: !isReady && "No units are ready to ship.",
     hint: [order.customer, order.reference].filter(Boolean).join(" · "),
-    fields: [field("Tracking number (optional)", "reference"), h("div.packing", open.map(input))],
+    fields: [
+      field("Tracking number (optional)", "reference"),
+      originSelect("Ship from"),
+      h("div.packing", open.map(input)),
+    ],
     request,
-    explain: (problem) => isAboutLines(problem) && "Enter at least one unit to ship.",
+    explain: (problem) =>
+      problem.code !== "out_of_stock" &&
+      isAboutLines(problem) &&
+      "Enter at least one unit to ship.",
     done: ({ id, fulfillment }) =>
       `Order ${id} is ${fulfillment === "shipped" ? "" : "partly "}shipped.`,
   };
@@ -112,13 +121,15 @@ const returnForm = (position, hasShipments) => (order, change) => {
       amount("Refund (optional)", "refund", order, { placeholder: "The amount paid for them" }),
       reasonField(),
       checkbox("Put the units back into the stock", "restock", true),
+      locationSelect("Returned at", ownLocation()),
     ],
-    request: ({ quantity, refund, reason, restock }) =>
+    request: ({ quantity, refund, reason, restock, location }) =>
       change("POST", "/return", {
         lines: [{ ...name, quantity: Number(quantity) }],
         restock: Boolean(restock),
         refund_cents: toCents(refund, order),
         reason,
+        location,
       }),
     done: refunded("return"),
   };

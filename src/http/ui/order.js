@@ -4,6 +4,7 @@ import { find, hasChannels, hasFacts, hasShipments } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
+import { titleOf } from "./locations.js";
 import { orderActions, paid, returnButton, takeBackButton } from "./order-actions.js";
 import { timeline } from "./order-timeline.js";
 import { kept, uncancelled } from "./order-units.js";
@@ -70,6 +71,7 @@ function render(order, hasShipments, hasChannels, canGrow) {
           Customer: order.customer,
           Reference: order.reference,
           Channel: order.channel,
+          Location: titleOf(order.location),
           Label: order.label,
           Discount: unlessZero(order.discount_cents),
           Shipping: unlessZero(order.shipping_cents),

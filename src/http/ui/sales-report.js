@@ -1,7 +1,8 @@
-// What has sold in a period: units and money by item and by channel.
+// What has sold in a period: units and money by item, by channel and by location.
 
 import { badge, card, h, link, table } from "./dom.js";
 import { money, number } from "./format.js";
+import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
 
 /** The sums of each row, with a bar for its sold units. */
@@ -50,4 +51,11 @@ export const byChannel = (rows) =>
   card(
     "By channel",
     report("Channel", rows, (row) => row.channel ?? "No channel"),
+  );
+
+export const byLocation = (rows) =>
+  rows.some((row) => row.location) &&
+  card(
+    "By location",
+    report("Location", rows, (row) => titleOf(row.location) ?? "From the pool"),
   );

@@ -30,7 +30,8 @@ import { exporter } from "./export.js";
 import { day, money, number } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
-import { byChannel, byItem } from "./sales-report.js";
+import { hasLocations } from "./locations.js";
+import { byChannel, byItem, byLocation } from "./sales-report.js";
 import { sourceFilter } from "./source.js";
 
 /** The store adds up the whole period for each request, so this page does not follow changes. */
@@ -42,6 +43,7 @@ const DATE = { type: "date", min: "1970-01-02", max: "9998-12-31", required: tru
 const EXPORTS = [
   { what: "sales", by: "item", name: "sales by item" },
   { what: "sales", by: "channel", name: "sales by channel" },
+  { what: "sales", by: "location", name: "sales by location" },
   { what: "journal" },
   { what: "ledger" },
 ];
@@ -91,8 +93,9 @@ export function page({ query, signal }) {
     return { from, to: addDays(to, 1), time_zone: timeZone(), ...source.values() };
   }
   const view = h("div.stack");
+  const offered = EXPORTS.filter(({ by }) => by !== "location" || hasLocations());
   const exports = exporter(() =>
-    EXPORTS.filter(isValid).map((one) => ({ ...one, ...parameters() })),
+    offered.filter(isValid).map((one) => ({ ...one, ...parameters() })),
   );
   let wanted = FIRST_ITEMS;
 
@@ -120,9 +123,10 @@ export function page({ query, signal }) {
     const hasReport = await hasFacts(signal);
     const report = (by, count) =>
       hasReport ? list("/v1/sales", "rows", { ...parameters(), by }, count, signal) : { rows: [] };
-    const [days, channels, items] = await Promise.all([
+    const [days, channels, places, items] = await Promise.all([
       list("/v1/journal/days", "days", parameters(), Infinity, signal),
       report("channel", Infinity),
+      hasLocations() ? report("location", Infinity) : { rows: [] },
       report("item", wanted),
     ]);
     if (!days.rows.length && !items.rows.length) return say("No sales or refunds in this period.");
@@ -133,6 +137,7 @@ export function page({ query, signal }) {
       view,
       booked.map(([sums]) => sums),
       byChannel(channels.rows),
+      byLocation(places.rows),
       byItem(items.rows, items.hasMore && button("Show more", showMore)),
       booked.map(([, days]) => days),
     );

@@ -1,15 +1,16 @@
-// The scanned and typed lines of a delivery or a count, which the browser keeps until it is booked.
+// The scanned and typed lines of a sheet, which the browser keeps until it is booked.
 
 import { readAt } from "./api.js";
 import { units } from "./dialog.js";
 import { button, field, h, valuesOf } from "./dom.js";
 import { time } from "./format.js";
+import { onHandAt } from "./locations.js";
 
 export const UNITS = { min: 0, max: 1e9 };
 
 /** Returns the forms `details` and `list`. `onchange` is called after each change of them. */
-export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchange, signal) {
-  const key = `pygmy-draft:${path}`;
+export function createDraft({ path, isCount, referenceLabel, timeLabel }, place, onchange, signal) {
+  const key = `pygmy-draft:${path}${place.key}`;
   /** The details that were entered without lines. They return when another tab's lines are gone. */
   let ownDetails = {};
   let isDetached = false;
@@ -69,8 +70,9 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, onchan
   }
 
   /** The item was read just now. Its line keeps the time of the first scan. */
-  function add({ id, title, sku, stock, updated_at }, quantity) {
-    const at = readAt({ updated_at });
+  function add(item, quantity) {
+    const { id, title, sku } = item;
+    const [at, stock] = [readAt(item), onHandAt(item, place.at)];
     const row = rows().find(({ line }) => line.id === id) ?? rowOf({ id, title, sku, stock, at });
     row.line.moved = stock - row.line.stock;
     inputOf(row).value = Number(inputOf(row).value) + quantity;

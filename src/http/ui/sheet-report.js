@@ -1,7 +1,8 @@
-// What a delivery or a count changes: the difference for each item, and the orders that it affects.
+// What a sheet changes: the difference for each item, and the orders that it affects.
 
 import { badge, h, link, stats, table } from "./dom.js";
 import { count, number, signed } from "./format.js";
+import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
 
 const SHOWN_MAX = 500;
@@ -16,26 +17,28 @@ function orders(reports, state, tone, text) {
   return ids.length > 0 && h(`p.note.${tone}`, `${text}: `, links, more);
 }
 
-export function describe(reports, { unitsLabel }) {
+export function describe(reports, { unitsLabel, isTransfer }) {
   const lines = reports.flatMap((one) => one.lines);
   const sum = (part) => lines.reduce((sum, line) => sum + part(0, line.difference), 0);
   const bySize = (a, b) => Math.abs(b.difference) - Math.abs(a.difference);
   const shown = lines.toSorted(bySize).slice(0, SHOWN_MAX);
   const others = lines.length - shown.length;
+  const total = lines[0]?.location ? " in all" : "";
   const columns = usedColumns(shown, [
     ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
+    ["Location", (line) => titleOf(line.location)],
     ["Note", ({ status }) => SKIPPED[status] && badge(SKIPPED[status], "warn")],
     [unitsLabel, (line) => number(line.quantity), "right"],
     ["Difference", (line) => h("strong", signed(line.difference)), "right"],
     ["On hand", (line) => number(line.on_hand), "right"],
-    ["Committed", (line) => number(line.committed), "right"],
-    ["Available", (line) => number(line.available), "right"],
+    [`Committed${total}`, (line) => number(line.committed), "right"],
+    [`Available${total}`, (line) => number(line.available), "right"],
   ]);
   return [
     stats({
       Items: number(lines.length),
-      "Units added": number(sum(Math.max)),
-      "Units missing": sum(Math.min) < 0 && number(-sum(Math.min)),
+      "Units added": !isTransfer && number(sum(Math.max)),
+      [isTransfer ? "Units moved" : "Units missing"]: sum(Math.min) < 0 && number(-sum(Math.min)),
       "Booked already": lines.filter((line) => line.status === "already_booked").length || null,
     }),
     orders(reports, "waiting", "warn", "Waiting for stock as a result"),

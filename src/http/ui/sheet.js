@@ -1,4 +1,4 @@
-// The pages that book a delivery or a count, from a file or from lines, after a preview.
+// The pages that book a delivery, a count or a transfer, from a file or lines, after a preview.
 
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
 import { units } from "./dialog.js";
@@ -10,6 +10,7 @@ import { furtherPallet, reword } from "./refusal.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
+import { placeOf } from "./sheet-place.js";
 import { describe } from "./sheet-report.js";
 import { can } from "./token.js";
 import { notify } from "./write.js";
@@ -33,6 +34,15 @@ const KINDS = {
     referenceLabel: "Reference of the count",
     timeLabel: "Counted at",
     unitsLabel: "Counted",
+  },
+  move: {
+    path: "/v1/transfers",
+    isTransfer: true,
+    title: "Move goods",
+    about: "Moves all lines or none. With a time, a lack of stock does not refuse them.",
+    referenceLabel: "Reference of the transfer",
+    timeLabel: "Already moved at",
+    unitsLabel: "Moved",
   },
 };
 const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units" };
@@ -99,14 +109,17 @@ function entryForm(add, signal) {
   return form;
 }
 
-export function page({ id, signal }) {
+export function page({ id, query, signal }) {
   const kind = KINDS[id];
   if (!can("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
+  const place = placeOf(kind, query);
+  if (place.isMissing) return [heading(kind.title, "This needs two locations."), place.chooser];
   let file, fileTime;
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;
-  const draft = createDraft(kind, invalidate, signal);
-  const columns = columnChooser(FIELDS, check);
+  const draft = createDraft(kind, place, invalidate, signal);
+  const fields = place.fields.location ? { ...FIELDS, location: "Location" } : FIELDS;
+  const columns = columnChooser(fields, check);
   const typed = card("Scan or type", entryForm(add, signal), draft.list);
   const fileName = h("strong");
   const dropped = card(
@@ -115,7 +128,12 @@ export function page({ id, signal }) {
     fileName,
     columns.element,
   );
-  const inputs = h("div.stack", h("div.card", draft.details), h("div.columns", typed, dropped));
+  const inputs = h(
+    "div.stack",
+    place.chooser,
+    h("div.card", draft.details),
+    h("div.columns", typed, dropped),
+  );
   const status = h("div", { role: "status", tabindex: -1 });
   const outcome = h("div.stack");
   const hasInput = () => Boolean(file) || draft.lines().length > 0;
@@ -175,15 +193,16 @@ export function page({ id, signal }) {
     const values = valuesOf(draft.details);
     const reference = values.reference.trim() || undefined;
     // A count since the scans has seen the delivery. One time keeps the delivery in one request.
-    const arrivedAt = !file && Math.max(...draft.lines().map(({ at }) => at));
+    const arrivedAt = !file && !kind.isTransfer && Math.max(...draft.lines().map(({ at }) => at));
     const timeOf = (own) => stamp(values.happened_at || (kind.isCount ? own : arrivedAt));
     if (file) {
       const parameters = { dry_run, reference, happened_at: timeOf(fileTime), map: columns.map() };
-      return [prepareFile(kind.path, file, parameters)];
+      return [prepareFile(kind.path, file, { ...parameters, ...place.fields })];
     }
     return [...Map.groupBy(draft.lines(), ({ at }) => timeOf(at))].map(([happened_at, own]) => {
       const lines = own.map(({ id, quantity }) => ({ item: BigInt(id), quantity: +quantity }));
-      return prepare("POST", url(kind.path, { dry_run }), { reference, happened_at, lines });
+      const body = { reference, happened_at, lines, ...place.fields };
+      return prepare("POST", url(kind.path, { dry_run }), body);
     });
   }
 
@@ -204,7 +223,9 @@ export function page({ id, signal }) {
       ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
         "so that the sales since then are kept.";
     const moved = kind.isCount && !file && movedWarning(draft.lines());
-    const action = [`Book ${count(due.length, "item")}`, start];
+    // The rows of a file can have their own locations.
+    const where = due.every((line) => line.location === place.at) ? place.text : "";
+    const action = [`Book ${count(due.length, "item")}${where}`, start];
     showDraft("This is a preview. ", [warning, moved, skipped], details, action);
   }
 

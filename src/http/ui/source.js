@@ -1,7 +1,8 @@
-// Who has written a fact, in which channel, and when it happened: as columns and as filters.
+// Who has written a fact, in which channel, and when and where it happened: as columns and filters.
 
 import { field } from "./dom.js";
 import { time } from "./format.js";
+import { locationFilter, titleOf } from "./locations.js";
 import { isConfined, token } from "./token.js";
 
 /** Without the columns that are empty in all rows. */
@@ -12,13 +13,15 @@ export const sourceColumns = (rows) =>
     ["Happened", (row) => row.happened_at && time(row.happened_at)],
     ["Actor", (row) => row.actor],
     ["Channel", (row) => row.channel],
+    ["Location", (row) => titleOf(row.location)],
   ]);
 
 /** The same as texts, where columns would take too much room. */
-export const sourceOf = ({ actor, channel, happened_at }) => [
+export const sourceOf = ({ actor, channel, happened_at, location }) => [
   happened_at && `happened ${time(happened_at)}`,
   actor && `by ${actor}`,
   channel && `channel ${channel}`,
+  location && `at ${titleOf(location)}`,
 ];
 
 /** In a store without tokens, a field is hidden until `reveal` gets a row with a value for it. */
@@ -28,6 +31,8 @@ export function sourceFilter(query) {
     !isConfined() && field("Channel", "channel", { value: query.get("channel") }),
   ].filter(Boolean);
   for (const one of fields) one.hidden = !token && !one.control.value;
+  const place = locationFilter(query);
+  if (place) fields.push(place);
   function reveal(rows) {
     for (const one of fields) one.hidden &&= !rows.some((row) => row[one.control.name]);
   }

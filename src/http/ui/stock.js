@@ -1,11 +1,20 @@
 // The stock page: deliveries, counts, write-offs and prices.
 
-import { Problem, get, hasFacts, hasShipments, list, prepare, readAt } from "./api.js";
+import { Problem, get, hasFacts, hasShipments, list, prepare, readAt, url } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
-import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
+import { badge, button, field, h, heading, link, linkButton, patch, table } from "./dom.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { createItem } from "./item-actions.js";
+import {
+  MAIN,
+  hasLocations,
+  locationFilter,
+  locationSelect,
+  onHandAt,
+  ownLocation,
+  titleOf,
+} from "./locations.js";
 import { can } from "./token.js";
 import { notify } from "./write.js";
 
@@ -21,8 +30,12 @@ function describeStock({ stock, reserved, committed = 0, available, backordered 
 }
 
 const referenceField = () => field("Reference (optional)", "reference");
+const locationField = (item, chosen) =>
+  locationSelect("Location", chosen || ownLocation(), {
+    textOf: (name) => `${titleOf(name)} (${number(onHandAt(item, name))} on hand)`,
+  });
 const onHand = ({ title, stock, backordered }) =>
-  `“${title}” has ${count(stock, "unit")} on hand.` +
+  `“${title}” has ${count(stock, "unit")} on hand${hasLocations() ? " in all locations" : ""}.` +
   (backordered ? ` Customers wait for ${number(backordered)}.` : "");
 /** The moment at which a form has read its item, or false if the store takes no times. */
 async function openedAt(item) {
@@ -36,13 +49,18 @@ const MOVEMENTS_SHOWN = 3;
 async function lastMovements(item) {
   const filter = (await hasFacts()) ? { sales: false } : {};
   const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
-  const movement = ({ at, delta, reason, reference }) =>
-    h("li", `${signed(delta)} ${reason} `, h("span.muted", time(at)), h("p", reference));
+  const movement = ({ at, delta, reason, reference, location }) =>
+    h(
+      "li",
+      [`${signed(delta)} ${reason} `, location && `at ${titleOf(location)} `],
+      h("span.muted", time(at)),
+      h("p", reference),
+    );
   return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
 }
 
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
-async function deliveryForm({ id }) {
+async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
   const [item, isUnique] = await Promise.all([get(path), hasFacts()]);
   const fact = { reason: "received", unique_reference: isUnique || undefined };
@@ -52,11 +70,14 @@ async function deliveryForm({ id }) {
     hint: describeStock(item),
     state: await lastMovements(item),
     fields: [
+      locationField(item, place),
       units("Received units", "delta", { value: null }),
       field("Reference of the delivery note", "reference", { required: true }),
     ],
-    request: ({ delta, reference }) =>
-      prepare("POST", `${path}/stock`, { ...fact, delta: +delta, reference: reference.trim() }),
+    request: ({ delta, reference, location }) => {
+      const body = { ...fact, delta: +delta, reference: reference.trim(), location };
+      return prepare("POST", `${path}/stock`, body);
+    },
     explain: ({ code }) =>
       code === "reference_taken" &&
       "This delivery note is booked already for this item. " +
@@ -75,10 +96,12 @@ async function writeOffsSince({ id, version }, cursor) {
 }
 
 /** Takes the place of the version. A retry does not look again, or it would find its own row. */
-function unlessWrittenOff(item, send) {
+function unlessWrittenOff(item, place, send) {
+  const isHere = ({ location = MAIN }) => !place || location === place;
+  const writeOffs = async () => (await writeOffsSince(item)).filter(isHere);
   const refuse = (fields) => Promise.reject(new Problem({ ...fields, outcome: "not_applied" }));
   async function check() {
-    const [row] = await writeOffsSince(item).catch(({ detail }) => refuse({ detail }));
+    const [row] = await writeOffs().catch(({ detail }) => refuse({ detail }));
     if (!row) return;
     const who = row.actor ?? "Someone";
     const advice = `${who} has written off ${count(-row.delta, "unit")}. Is yours a further loss?`;
@@ -92,25 +115,26 @@ function unlessWrittenOff(item, send) {
   let checked;
   return async () => {
     const stored = await (checked ??= check()).then(send);
-    await writeOffsSince(item).then(warn, () => {});
+    await writeOffs().then(warn, () => {});
     return stored;
   };
 }
 
-async function writeOffForm(item, change) {
+async function writeOffForm(item, change, place) {
   const at = await openedAt(item);
-  function request({ delta, reference }) {
+  function request({ delta, reference, location }) {
     const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
     if (!at) return change("POST", "/stock", body);
+    body.location = place = location;
     body.unique_reference = Boolean(body.reference);
     // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
-    if (+delta <= item.stock) body.happened_at = at;
-    return unlessWrittenOff(item, prepare("POST", `/v1/items/${item.id}/stock`, body));
+    if (+delta <= onHandAt(item, place)) body.happened_at = at;
+    return unlessWrittenOff(item, place, prepare("POST", `/v1/items/${item.id}/stock`, body));
   }
   function explain({ code, available }) {
     if (code === "reference_taken") return "This reference is written off already for this item.";
     if (code !== "out_of_stock") return null;
-    const most = number(at ? item.stock : available);
+    const most = number(at ? onHandAt(item, place) : available);
     return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;
   }
   return {
@@ -118,20 +142,24 @@ async function writeOffForm(item, change) {
     subject: withSku(item),
     hint: describeStock(item),
     state: await lastMovements(item),
-    fields: [units("Damaged units", "delta", { value: null }), referenceField()],
+    fields: [
+      locationField(item, place),
+      units("Damaged units", "delta", { value: null }),
+      referenceField(),
+    ],
     request,
     explain,
     done: onHand,
   };
 }
 
-async function countForm(item, change) {
+async function countForm(item, change, place) {
   const at = await openedAt(item);
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
-  function request({ set, reference }) {
-    const body = { set: Number(set), reason: "count", reference };
+  function request({ set, reference, location }) {
+    const body = { set: Number(set), reason: "count", reference, location };
     if (!at) return change("POST", "/stock", body);
     return prepare("POST", `/v1/items/${item.id}/stock`, { ...body, happened_at: at });
   }
@@ -141,7 +169,7 @@ async function countForm(item, change) {
     hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
     state: asOf && h("p.note.plain", asOf, " Later sales are subtracted from your number."),
     advice: `It has ${describeStock(item)}. Count it again.`,
-    fields: [counted, referenceField()],
+    fields: [locationField(item, place), counted, referenceField()],
     request,
     done: (stored) => [onHand(stored), asOf && ` ${asOf}`],
   };
@@ -159,13 +187,15 @@ function setPrice(item, currency) {
   });
 }
 
-export function stockActions(item, currency) {
+/** The forms propose the location `place`, if there is one. */
+export function stockActions(item, currency, place) {
   if (!can("stock")) return null;
   const about = item.title;
+  const open = (formOf) => askAbout("item", item.id, (...parts) => formOf(...parts, place));
   return [
-    button("Receive", () => askAfter(deliveryForm(item)), { about }),
-    button("Write off", () => askAbout("item", item.id, writeOffForm), { about }),
-    button("Count", () => askAbout("item", item.id, countForm), { about }),
+    button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
+    button("Write off", () => open(writeOffForm), { about }),
+    button("Count", () => open(countForm), { about }),
     button("Set price", () => setPrice(item, currency), { about }),
   ];
 }
@@ -180,28 +210,38 @@ const state = (item) => [
   "reorder_point" in item && h("p.muted", `Reorder point ${number(item.reorder_point)}`),
 ];
 
-const render = (items, currency) =>
+const render = (items, currency, place) =>
   h(
     "div.card",
     table("Items", items, [
       ["Item", name, "wide"],
       ["Price", (item) => money(item.price_cents, currency), "right"],
-      ["On hand", (item) => number(item.stock), "right"],
+      ...(place ? [[`At ${titleOf(place)}`, (one) => number(onHandAt(one, place)), "right"]] : []),
+      [place ? "In all" : "On hand", (item) => number(item.stock), "right"],
       ["Committed", (item) => number(item.committed ?? 0), "right"],
       ["Reserved", (item) => (item.reserved ? number(item.reserved) : null), "right"],
       ["Available", state],
-      ["Actions", (item) => h("div.row.end", stockActions(item, currency)), "actions"],
+      ["Actions", (item) => h("div.row.end", stockActions(item, currency, place)), "actions"],
     ]),
   );
 
-export const page = (context) => [
+const top = (location) =>
   heading(
     "Stock",
     "Items, deliveries, counts and prices.",
-    can("stock") && linkButton("/receive", "Receive a delivery"),
-    can("stock") && linkButton("/count", "Count the stock"),
-    can("read") && linkButton("/files", "Import and export"),
+    can("stock") && [
+      linkButton(url("/receive", { location }), "Receive a delivery"),
+      linkButton(url("/count", { location }), "Count the stock"),
+      hasLocations() && linkButton(url("/move", { location }), "Move goods"),
+    ],
+    can("read") && linkButton(url("/files", { location }), "Import and export"),
     can("stock") && button("New item", createItem, { primary: true }),
-  ),
-  catalog(context, render),
-];
+  );
+
+export function page(context) {
+  const filter = locationFilter(context.query);
+  const place = () => filter?.control.value;
+  const head = top(place());
+  filter?.addEventListener("input", () => patch(head, [...top(place()).children]));
+  return [head, catalog(context, (items, currency) => render(items, currency, place()), filter)];
+}

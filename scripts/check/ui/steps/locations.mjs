@@ -1,0 +1,143 @@
+// Stock in several places. From here on, the store must keep `commit_until_shipped`.
+
+import assert from "node:assert/strict";
+import {
+  act,
+  api,
+  audit,
+  download,
+  drop,
+  fill,
+  hideTimeouts,
+  open,
+  openForm,
+  page,
+  press,
+  scan,
+  see,
+  settle,
+} from "../browser.mjs";
+
+const ITEM = "/items/40001";
+const lamps = (quantity) => ({ lines: [{ sku: "ARC-1", quantity }] });
+const choice = (scope, name = "location") => scope.locator(`select[name=${name}]`);
+
+async function expectShelves(expected) {
+  const { locations } = await api("GET", `/v1${ITEM}`);
+  assert.deepEqual(Object.fromEntries(locations.map((at) => [at.location, at.on_hand])), expected);
+}
+
+/** Another place is another page. */
+async function choosePlace(value, name) {
+  await choice(page, name).selectOption(value);
+  await choice(page, name).locator(`[value=${value}][selected]`).waitFor({ state: "attached" });
+}
+
+async function preview(Units, expected = "This is a preview") {
+  await fill(page, { "SKU or item": "ARC-1", Units });
+  await press(page, "Add");
+  await see(page, ".sheet", "ARC-1");
+  await press(page, /^Preview/);
+  await settle(page, expected);
+}
+
+async function book(where) {
+  await press(page, `Book 1 item ${where}`);
+  await settle(page, "” is booked");
+}
+
+export async function onePlaceHasNoChoice() {
+  await api("PUT", "/v1/policy/stock", { commit_until_shipped: true });
+  const item = { title: "Arc lamp", topic: "Lamps", sku: "ARC-1", price_cents: 900, stock: 20 };
+  await api("PUT", `/v1${ITEM}`, item);
+  await open(page, ITEM);
+  await page.reload();
+  await openForm(page, "Count");
+  assert.doesNotMatch(await page.locator("body").innerText(), /location|Move goods/i);
+}
+
+export async function goodsAreMoved() {
+  await api("PUT", "/v1/locations/town", { pooled: true, title: "High Street" });
+  await api("PUT", "/v1/locations/van", { pooled: false });
+  await open(page, "/stock");
+  await page.getByRole("link", { name: "Move goods" }).click();
+  await choosePlace("town", "to");
+  await fill(page, { Reference: "T-1" });
+  await preview("21", "20");
+  await press(page, "Remove");
+  await preview("6");
+  await audit(page);
+  await book("from main to High Street");
+  await choosePlace("van", "to");
+  await fill(page, { Reference: "T-2" });
+  await drop(page, "van.csv", Buffer.from("SKU,Quantity\nARC-1,2\n"));
+  await settle(page, "This is a preview");
+  await book("from main to van");
+  await expectShelves({ main: 12, town: 6, van: 2 });
+}
+
+export async function draftStaysAtItsBranch() {
+  await open(page, "/stock");
+  await see(page, "h1", /^Stock/);
+  await choice(page).selectOption("town");
+  await see(page, "tbody tr:only-child [data-title='At High Street']", /^6$/);
+  await page.getByRole("link", { name: "Count the stock" }).click();
+  await preview("5");
+  await see(page, "[data-title=Difference]", /^-1$/);
+  await choosePlace("main");
+  assert.equal(await page.locator(".sheet > *").count(), 0);
+  await choosePlace("town");
+  await press(page, /^Preview/);
+  await settle(page, "This is a preview");
+  await book("at High Street");
+  await open(page, "/receive?location=town");
+  await fill(page, { "Reference of the delivery": "DN-9" });
+  await drop(page, "note.csv", Buffer.from("SKU,Quantity\nARC-1,3\n"));
+  await settle(page, "This is a preview");
+  await book("at High Street");
+  await expectShelves({ main: 12, town: 8, van: 2 });
+}
+
+export async function itemShowsItsShelves() {
+  await open(page, ITEM);
+  await act(page, "Set safety stock: High", { "Safety stock": "2" }, "keeps 2 units back");
+  await see(page, "tr:first-child [data-title='On hand − committed']", /^22$/);
+  await choice(page).selectOption("town");
+  await see(page, "tr:last-child", /transfer from main.*\+66$/);
+  await act(page, "Write off", { Damaged: "1" }, "21 units on hand");
+  await act(page, "Receive", { units: "2", Reference: "DN-10" }, "23 units on hand");
+  await act(page, "Count", { Counted: "7" }, "21 units on hand");
+  await expectShelves({ main: 12, town: 7, van: 2 });
+  await audit(page);
+}
+
+export async function ordersNameTheirLocation() {
+  await hideTimeouts(page);
+  const { id } = await api("POST", "/v1/orders", lamps(2));
+  await open(page, `/orders/${id}`);
+  const dialog = await openForm(page, /^Ship/);
+  assert.equal(await choice(dialog).inputValue(), "");
+  await choice(dialog).selectOption("town");
+  // The form is built again after this conflict, and must keep the choice.
+  await api("PATCH", `/v1/orders/${id}`, { label: "paid" });
+  await press(dialog, "Ship");
+  await settle(page, "is shipped");
+  await choice(await openForm(page, /^Return/)).selectOption("van");
+  await press(dialog, "Return");
+  await see(page, ".timeline", /Shipped.*at High Street.*Returned.*at van/);
+
+  await open(page, "/orders/new");
+  await page.getByLabel("Kind of sale").selectOption("handed");
+  await choice(page).selectOption("town");
+  await scan(page, "ARC-1");
+  await see(page, ".line", "ARC-1");
+  await press(page, "Place order");
+  await settle(page, "is placed");
+  await expectShelves({ main: 12, town: 4, van: 3 });
+  await open(page, "/orders?location=town");
+  await see(page, "tbody tr", "at High Street");
+  await open(page, "/sales?location=town");
+  await see(page, "[aria-label=Locations] tr", /^High Street1/);
+  await open(page, "/files?location=town");
+  assert.match(await download(page, "Export stock"), /ARC-1.*town/);
+}

@@ -1,0 +1,56 @@
+// The locations of the store, and the fields that choose one. A store with one place has no fields.
+
+import { get } from "./api.js";
+import { select } from "./dom.js";
+import { token } from "./token.js";
+
+export const MAIN = "main";
+const RETRY_MS = 1000;
+/** The title of each location by its name. Empty in a store with one place. */
+let titles = new Map();
+
+/** Returns whether the locations have changed. */
+export async function loadLocations(signal) {
+  while (!signal.aborted) {
+    try {
+      const { locations } = await get("/v1/locations", {}, signal);
+      const before = JSON.stringify([...titles]);
+      const several = locations.length > 1 ? locations : [];
+      titles = new Map(several.map(({ name, title = name }) => [name, title]));
+      return JSON.stringify([...titles]) !== before;
+    } catch (problem) {
+      // Nodes of earlier versions have no locations.
+      if (problem.status < 500 && !problem.retryable) break;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
+  return false;
+}
+
+export const hasLocations = () => titles.size > 0;
+export const titleOf = (name) => titles.get(name) ?? name;
+/** Where a fact is booked unless the clerk chooses. Undefined in a store with one place. */
+export const ownLocation = () => token?.location ?? (hasLocations() ? MAIN : undefined);
+
+export const shelvesOf = (item) =>
+  item.locations ?? [{ location: MAIN, pooled: true, on_hand: item.stock }];
+export const shelfOf = (item, name) =>
+  shelvesOf(item).find(({ location }) => location === name) ?? { on_hand: 0 };
+/** The units at a location, or without one all units. */
+export const onHandAt = (item, name) => (name ? shelfOf(item, name).on_hand : item.stock);
+
+/** `none` is the text of an option for no location, and `textOf` returns that of the others. */
+export function locationSelect(label, chosen, { name = "location", none, textOf = titleOf } = {}) {
+  if (!hasLocations()) return null;
+  const options = new Map(none && [["", none]]);
+  // A removed location stays an option, or the field would show another one than the page uses.
+  for (const one of [...titles.keys(), chosen].filter(Boolean)) options.set(one, textOf(one));
+  return select(label, name, options, chosen);
+}
+
+export const locationFilter = (query) =>
+  locationSelect("Location", query.get("location"), { none: "All" });
+
+/** For goods that leave. The store takes them from any location only if the token has none. */
+export const originSelect = (label) =>
+  locationSelect(label, token?.location, { none: token?.location ? null : "Any" });
