@@ -37,8 +37,8 @@ const commands = {
   async orders({ customer, ...query }) {
     return (await all(store.listOrdersOf(customer, query))).map(({ id }) => id);
   },
-  async changes({ position, until }) {
-    feed ??= store.follow(position, { kinds: ["order"] });
+  async changes({ position, until, location }) {
+    feed ??= store.follow(position, { kinds: ["order"], location });
     for (const ids = []; ; ) {
       const { value: page } = await feed.next();
       ids.push(...page.changes.map(({ id }) => id));

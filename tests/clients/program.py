@@ -53,8 +53,8 @@ class Program:
     async def orders(self, customer, **query):
         return [order["id"] async for order in each(self.store.list_orders_of(customer, **query))]
 
-    async def changes(self, position, until):
-        self.feed = self.feed or each(self.store.follow(position, kinds=["order"]))
+    async def changes(self, position, until, **filters):
+        self.feed = self.feed or each(self.store.follow(position, kinds=["order"], **filters))
         ids = []
         while until not in ids:
             page = await anext(self.feed)
@@ -63,7 +63,8 @@ class Program:
 
     async def method(self, name, arguments, fields, if_version):
         version = {} if if_version is None else {"if_version": if_version}
-        value = getattr(self.store, name)(*arguments, **(fields or {}), **version)
+        named = {"from_" if key == "from" else key: value for key, value in (fields or {}).items()}
+        value = getattr(self.store, name)(*arguments, **named, **version)
         if name.startswith("list_"):
             return [row async for row in each(value)]
         return await result(value)

@@ -121,6 +121,39 @@ def test_facts_are_booked_once_and_reported(store, client, body):
     assert call("get_sales", channel=name)["totals"][0]["amount_cents"] == 11
 
 
+def test_stock_moves_between_locations(store, client, body):
+    shop, name = client(store.url), body["customer"]
+
+    def call(*arguments, **fields):
+        return shop.ok(**method(*arguments, **fields))
+
+    def units(quantity):
+        return [{"sku": name, "quantity": quantity}]
+
+    call("put_location", name, pooled=True)
+    assert [one["name"] for one in call("list_locations")] == ["main", name]
+    call("create_item", title="Tea", topic=name, price_cents=5, stock=9, sku=name)
+    transfer = {"from": "main", "to": name, "reference": name, "lines": units(3)}
+    for dry_run, status in [(True, "booked"), (False, "booked"), (False, "already_booked")]:
+        [line] = call("book_transfer", **transfer, dry_run=dry_run)["lines"]
+        assert (line["status"], line["on_hand"]) == (status, 6)
+    for dry_run, available in [(True, 9), (False, 7)]:
+        call("set_safety_stocks", location=name, lines=units(2), dry_run=dry_run)
+        assert [item["available"] for item in call("list_items", location=name)] == [available]
+    shop.fails("refused", "wrong_state", **method("delete_location", name))
+
+    sale = call("place_order", lines=units(3), location=name, already_sold=True, handed_over=True)
+    assert call("list_orders", location=name) == [sale]
+    assert [row["order"] for row in call("list_journal", location=name)] == [sale["id"]]
+    [row] = call("list_sales", location=name, by="location")
+    assert (row["location"], row["sold"]) == (name, 3)
+    position = {**call("position"), "after": sale["version"] - 1}
+    later = call("place_order", **body)["id"]
+    feed = shop.ok("changes", position=position, until=sale["id"], location=name)
+    assert later not in feed["ids"]
+    assert call("delete_location", name) is None
+
+
 def test_reorder_point_is_set_and_removed(store, client, body):
     shop, topic = client(store.url), body["customer"]
     fields = {"title": "Tea", "topic": topic, "price_cents": 5, "stock": 0, "reorder_point": 0}

@@ -39,6 +39,7 @@ export interface FeedPage {
   position: Position;
 }
 
+type FeedOptions = ReadOptions & { kinds?: readonly string[]; location?: string | undefined };
 type Values = Record<string, string | number | boolean | null | undefined>;
 type Parts = WriteOptions & { path?: Values; query?: Values; body?: unknown };
 type Rows<Row> = AsyncGenerator<Row, void>;
@@ -150,6 +151,37 @@ export class Client {
   bookCount(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
     return this.#send("POST", "/v1/counts", { ...options, query, body });
+  }
+
+  /** Moves the units of all lines between two locations, or those of none. */
+  bookTransfer(body: t.Transfer, options: SheetOptions = {}): Promise<t.StockReport> {
+    const query = { dry_run: options.dryRun };
+    return this.#send("POST", "/v1/transfers", { ...options, query, body });
+  }
+
+  /** Sets the units that a location keeps out of `available`. */
+  setSafetyStocks(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+    const query = { dry_run: options.dryRun };
+    return this.#send("POST", "/v1/safety-stocks", { ...options, query, body });
+  }
+
+  /** Iterates over `main`, and then over the other locations by name. */
+  listLocations(options?: ReadOptions): Rows<t.Location> {
+    return this.#rows("/v1/locations", "locations", {}, options);
+  }
+
+  /** Creates or replaces a location. */
+  putLocation(
+    name: string,
+    body: t.PutLocation,
+    options?: Omit<WriteOptions, "ifVersion">,
+  ): Promise<t.Location> {
+    return this.request("PUT", "/v1/locations/{name}", { ...options, path: { name }, body });
+  }
+
+  /** Removes a location. That is refused while it holds goods, or a token has it. */
+  deleteLocation(name: string, options?: Omit<WriteOptions, "ifVersion">): Promise<void> {
+    return this.request("DELETE", "/v1/locations/{name}", { ...options, path: { name } });
   }
 
   /** Holds units for a limited time. */
@@ -279,7 +311,7 @@ export class Client {
     return this.#rows("/v1/journal", "rows", query, options);
   }
 
-  /** Iterates over the units and the money of a period, `by` item, channel or day. */
+  /** Iterates over the units and the money of a period, `by` item, channel, location or day. */
   listSales(query?: Query<"/v1/sales">, options?: ReadOptions): Rows<t.SalesRow> {
     return this.#rows("/v1/sales", "rows", query, options);
   }
@@ -301,9 +333,9 @@ export class Client {
    */
   async *follow(
     position?: Position,
-    { kinds = [], signal }: ReadOptions & { kinds?: readonly string[] } = {},
+    { kinds = [], location, signal }: FeedOptions = {},
   ): Rows<FeedPage> {
-    const query = { kinds: kinds.join(",") || undefined, wait_ms: 0 };
+    const query = { kinds: kinds.join(",") || undefined, location, wait_ms: 0 };
     for (; ; query.wait_ms = FEED_WAIT_MS) {
       const page = await this.#readChanges(position, query, signal);
       if (page.position.after !== position?.after) {

@@ -471,6 +471,41 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/locations": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Lists the places at which goods lie */
+        get: operations["list_locations"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/locations/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Creates or replaces a location */
+        put: operations["put_location"];
+        post?: never;
+        /** Removes a location that holds no goods, and that no token has */
+        delete: operations["delete_location"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/metrics/orders": {
         parameters: {
             query?: never;
@@ -870,6 +905,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/safety-stocks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Sets the units that a location keeps out of `available`: all lines or none */
+        post: operations["set_safety_stocks"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/sales": {
         parameters: {
             query?: never;
@@ -877,7 +929,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Adds up sold and returned units and their money, by item, channel and day */
+        /** Adds up sold and returned units and their money, by item, channel, location and day */
         get: operations["get_sales"];
         put?: never;
         post?: never;
@@ -973,6 +1025,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/transfers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Moves units from one location to another: all lines or none */
+        post: operations["book_transfer"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/verify": {
         parameters: {
             query?: never;
@@ -1034,6 +1103,8 @@ export interface components {
             happened_at?: string | null;
             /** @description Only these unshipped units; the order stays placed. Without it, the whole order. */
             lines?: components["schemas"]["ReturnedLine"][];
+            /** @description Where it has happened; without it, at the location of the sale. */
+            location?: string | null;
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
@@ -1073,6 +1144,8 @@ export interface components {
             index: number;
             /** @description `item`, `order`, `reservation` or `policy`. */
             kind: string;
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /** @description `created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`. */
             what: string;
         };
@@ -1098,6 +1171,8 @@ export interface components {
              * @description When it has happened, RFC 3339 with an offset; without it, now.
              */
             happened_at?: string | null;
+            /** @description Where it has happened; without it, at the location of the token. */
+            location?: string | null;
             /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
             reason: string;
             /** @description The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8. */
@@ -1200,6 +1275,8 @@ export interface components {
             happened_at?: string | null;
             /** @description All lines. A missing SKU has 0 units, also shipped ones. */
             lines: components["schemas"]["ChannelReportLine"][];
+            /** @description Where the units move that this report changes; without it, at the location of the token. */
+            location?: string | null;
             /**
              * Format: int64
              * @description A number that rises with each change of the order. An older report changes nothing.
@@ -1208,6 +1285,8 @@ export interface components {
         };
         /** @description The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`. */
         ChannelReportLine: {
+            /** @description Where all shipped and restocked units of this line have moved. */
+            location?: string | null;
             /**
              * Format: int64
              * @description Sold units, with the shipped and returned ones, and without the cancelled ones.
@@ -1419,6 +1498,8 @@ export interface components {
             channel?: string | null;
             /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
             channel_only?: boolean;
+            /** @description The location of its facts that name none. */
+            location?: string | null;
             /** @description A unique name, which the audit log shows: letters, digits, `-` and `_`. */
             name: string;
             /** @description Its narrow scopes. */
@@ -1587,6 +1668,8 @@ export interface components {
              * @description The time at which it expires, RFC 3339 UTC; missing for never.
              */
             expires_at?: string | null;
+            /** @description The location of its facts that name none. */
+            location?: string | null;
             /** @description The name of its token; null if it has no valid one, and the store requires none. */
             name?: string | null;
             /** @description The narrow scopes that its other scopes do not include; missing without any. */
@@ -1705,7 +1788,7 @@ export interface components {
             active?: boolean | null;
             /**
              * Format: int64
-             * @description `stock - reserved - committed`, but at least 0: units on hand that can be sold now.
+             * @description Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but at least 0.
              */
             available: number;
             /**
@@ -1738,6 +1821,8 @@ export interface components {
              * @description The item number.
              */
             id: number;
+            /** @description Its units by location. Missing if all are at `main`, without a safety stock. */
+            locations?: components["schemas"]["ItemLocation"][];
             /** @description The shop's own strings by key. Missing if the item has none. */
             metadata?: components["schemas"]["Metadata"];
             /**
@@ -1785,6 +1870,28 @@ export interface components {
              * @description Log index of the last change; the item's ETag.
              */
             version: number;
+        };
+        /** @description The units of an item at a location. */
+        ItemLocation: {
+            /** @description The name of the location. */
+            location: string;
+            /**
+             * Format: int64
+             * @description Units on its shelf.
+             */
+            on_hand: number;
+            /** @description Whether reservations and orders may take these units. */
+            pooled: boolean;
+            /**
+             * Format: int64
+             * @description Units that it keeps out of `available`. Missing if there are none.
+             */
+            safety_stock?: number;
+            /**
+             * Format: int64
+             * @description Units that have left although the books did not have them. Missing if there are none.
+             */
+            unbooked?: number;
         };
         /** @description `GET /v1/items` with all fields of the items. */
         ItemPage: {
@@ -1903,6 +2010,8 @@ export interface components {
             index: number;
             /** @description `sale`, `return`, `refund` (without goods) or `cancellation`. */
             kind: string;
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /**
              * Format: int64
              * @description The order number.
@@ -1952,12 +2061,16 @@ export interface components {
              * @description Log index of the change.
              */
             index: number;
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /**
              * Format: int64
              * @description The order that has caused it.
              */
             order?: number | null;
-            /** @description `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or `deleted`. */
+            /** @description For a transfer: the location at its other end. */
+            other_location?: string | null;
+            /** @description `sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`. */
             reason: string;
             /** @description The reference in the request that changed the stock, or that of the order. */
             reference?: string | null;
@@ -1993,6 +2106,22 @@ export interface components {
              * @description `out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together.
              */
             requested?: number | null;
+        };
+        /** @description A place at which goods lie. */
+        Location: {
+            /** @description Its name. */
+            name: string;
+            /** @description `true` until its last change of `pooled` has reached all items. */
+            pending?: boolean;
+            /** @description Whether reservations and orders may take its goods. */
+            pooled: boolean;
+            /** @description Its name for people, and in the files of other systems. */
+            title?: string | null;
+        };
+        /** @description `GET /v1/locations`. */
+        Locations: {
+            /** @description `main`, and then the others by name. */
+            locations: components["schemas"]["Location"][];
         };
         /** @description `GET /lookup/{n}/`. Empty if the item does not exist. */
         Lookup: {
@@ -2199,6 +2328,8 @@ export interface components {
             idempotency_key?: string | null;
             /** @description The ordered items; all lines are sold, or none. */
             lines: components["schemas"]["NewOrderLine"][];
+            /** @description With `handed_over`: the location of the goods; without it, that of the token. */
+            location?: string | null;
             metadata?: components["schemas"]["Metadata"] | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
@@ -2308,6 +2439,8 @@ export interface components {
             happened_at?: string | null;
             /** @description The ordered items; all lines are sold, or none. */
             lines: components["schemas"]["NewOrderLine"][];
+            /** @description With `handed_over`: the location of the goods; without it, that of the token. */
+            location?: string | null;
             metadata?: components["schemas"]["Metadata"] | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
@@ -2409,6 +2542,8 @@ export interface components {
             happened_at?: string | null;
             /** @description The returned units, each by `item` or `sku`. */
             lines: components["schemas"]["ReturnedLine"][];
+            /** @description Where it has happened; without it, at the location of the token. */
+            location?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /**
@@ -2508,6 +2643,8 @@ export interface components {
             label?: string | null;
             /** @description The sold items. */
             lines: components["schemas"]["OrderLine"][];
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /** @description The shop's own strings by key. Missing if the order has none. */
             metadata?: components["schemas"]["Metadata"];
             /**
@@ -2718,6 +2855,8 @@ export interface components {
             index?: number;
             /** @description The returned items. */
             lines: components["schemas"]["OrderReturnLine"][];
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /** @description The reason, if the request had one. */
             reason?: string | null;
             /** @description The reference, if the request had one. */
@@ -2793,6 +2932,8 @@ export interface components {
             index: number;
             /** @description The shipped units. */
             lines: components["schemas"]["OrderShipmentLine"][];
+            /** @description Where it has happened, if that is known. */
+            location?: string | null;
             /** @description The reference, if the request had one. */
             reference?: string | null;
             /**
@@ -3393,6 +3534,13 @@ export interface components {
              */
             version?: number | null;
         };
+        /** @description `PUT /v1/locations/{name}`. */
+        PutLocation: {
+            /** @description Whether reservations and orders may take its goods. */
+            pooled: boolean;
+            /** @description Its name for people, and in the files of other systems. At most 200 bytes in UTF-8. */
+            title?: string | null;
+        };
         /** @description `POST /v1/orders/{id}/refund`. */
         RefundOrder: {
             /**
@@ -3402,6 +3550,8 @@ export interface components {
             happened_at?: string | null;
             /** @description The units that are paid back. They stay where they are. */
             lines?: components["schemas"]["ReturnedLine"][];
+            /** @description Where it has happened; without it, at the location of the sale. */
+            location?: string | null;
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
@@ -3544,6 +3694,8 @@ export interface components {
             happened_at?: string | null;
             /** @description The returned units. Without lines it is a refund alone, which needs `refund_cents`. */
             lines?: components["schemas"]["ReturnedLine"][];
+            /** @description Where it has happened; without it, at the location of the token. */
+            location?: string | null;
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
@@ -3632,6 +3784,8 @@ export interface components {
              * @description By `item`: the item number. Missing for shipping, and for refunds that name no units.
              */
             item?: number | null;
+            /** @description By `location`: where it was sold or refunded. Missing for sales from the pool. */
+            location?: string | null;
             /**
              * Format: int64
              * @description What they have got back, in cents: 0 or negative.
@@ -3683,6 +3837,8 @@ export interface components {
             happened_at?: string | null;
             /** @description The shipped units. Without lines, all that are not shipped yet. */
             lines?: components["schemas"]["ReturnedLine"][];
+            /** @description Where it has happened; without it, at the location of the token. */
+            location?: string | null;
             /** @description The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
@@ -3704,7 +3860,7 @@ export interface components {
             columns: components["schemas"]["ImportColumn"][];
             /** @description Whether nothing was changed. */
             dry_run: boolean;
-            /** @description One for each item, by item number. */
+            /** @description One for each item and location, by item number. */
             lines: components["schemas"]["StockReportLine"][];
             /** @description How a file was read, and warnings. */
             notes: string[];
@@ -3745,9 +3901,11 @@ export interface components {
              * @description The item number.
              */
             item: number;
+            /** @description The location, for a transfer its start. Missing in a store with only one. */
+            location?: string | null;
             /**
              * Format: int64
-             * @description The units on hand now.
+             * @description The units on hand at the location now.
              */
             on_hand: number;
             /**
@@ -3762,16 +3920,18 @@ export interface components {
             /** @description The first 60 characters of its title. */
             title: string;
         };
-        /** @description `POST /v1/deliveries` and `POST /v1/counts`. */
+        /** @description `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`. */
         StockSheet: {
             /**
              * Format: date-time
              * @description When it has happened, RFC 3339 with an offset; without it, now.
              */
             happened_at?: string | null;
-            /** @description The units. Lines of one item add up. */
+            /** @description The units. Lines of one item and location add up. */
             lines: components["schemas"]["StockSheetLine"][];
-            /** @description The number of the delivery note, or a name for the count. Only a dry run needs none. At most 200 bytes in UTF-8. */
+            /** @description Where it has happened; without it, at the location of the token. */
+            location?: string | null;
+            /** @description The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /** @description Unless it is `false`, each item is booked once for the reference. */
             unique_reference?: boolean | null;
@@ -3783,6 +3943,8 @@ export interface components {
              * @description The item number. Either `item` or `sku` names the item.
              */
             item?: number | null;
+            /** @description The name or the title of its location; without it, that of the request. */
+            location?: string | null;
             /**
              * Format: int64
              * @description The units.
@@ -3821,6 +3983,8 @@ export interface components {
              * @description The time at which it expires, RFC 3339 UTC; missing for never.
              */
             expires_at?: string | null;
+            /** @description The location of its facts that name none. */
+            location?: string | null;
             /** @description Its name. */
             name: string;
             /** @description Its narrow scopes; missing without any. */
@@ -3844,6 +4008,26 @@ export interface components {
         Topics: {
             /** @description The topics that have items, by name. */
             topics: components["schemas"]["Topic"][];
+        };
+        /** @description `POST /v1/transfers`. */
+        Transfer: {
+            /** @description `true`: the goods have moved, so no lack of stock refuses it. */
+            already_moved?: boolean;
+            /** @description The location that gives the units. */
+            from: string;
+            /**
+             * Format: date-time
+             * @description When they have moved, RFC 3339 with an offset. Implies `already_moved`.
+             */
+            happened_at?: string | null;
+            /** @description The units, without a `location`. Lines of one item add up. */
+            lines: components["schemas"]["StockSheetLine"][];
+            /** @description The number of the transfer. Only a dry run needs none. At most 200 bytes in UTF-8. */
+            reference?: string | null;
+            /** @description The location that gets them. */
+            to: string;
+            /** @description Unless it is `false`, each item moves once between these locations for the reference. */
+            unique_reference?: boolean | null;
         };
         /** @description `POST /v1/orders/{id}/unship`. */
         UnshipOrder: {
@@ -3924,6 +4108,7 @@ export type ImportChange = components['schemas']['ImportChange'];
 export type ImportColumn = components['schemas']['ImportColumn'];
 export type Invalidated = components['schemas']['Invalidated'];
 export type Item = components['schemas']['Item'];
+export type ItemLocation = components['schemas']['ItemLocation'];
 export type ItemPage = components['schemas']['ItemPage'];
 export type JoinToken = components['schemas']['JoinToken'];
 export type JournalDay = components['schemas']['JournalDay'];
@@ -3933,6 +4118,8 @@ export type JournalRow = components['schemas']['JournalRow'];
 export type LedgerPage = components['schemas']['LedgerPage'];
 export type LedgerRow = components['schemas']['LedgerRow'];
 export type LineProblem = components['schemas']['LineProblem'];
+export type Location = components['schemas']['Location'];
+export type Locations = components['schemas']['Locations'];
 export type Lookup = components['schemas']['Lookup'];
 export type Machine = components['schemas']['Machine'];
 export type MachineRole = components['schemas']['MachineRole'];
@@ -3987,6 +4174,7 @@ export type Problem = components['schemas']['Problem'];
 export type Purge = components['schemas']['Purge'];
 export type PurgeStatus = components['schemas']['PurgeStatus'];
 export type PutItem = components['schemas']['PutItem'];
+export type PutLocation = components['schemas']['PutLocation'];
 export type RefundOrder = components['schemas']['RefundOrder'];
 export type RequestHistory = components['schemas']['RequestHistory'];
 export type RequestSample = components['schemas']['RequestSample'];
@@ -4011,6 +4199,7 @@ export type Token = components['schemas']['Token'];
 export type Tokens = components['schemas']['Tokens'];
 export type Topic = components['schemas']['Topic'];
 export type Topics = components['schemas']['Topics'];
+export type Transfer = components['schemas']['Transfer'];
 export type UnshipOrder = components['schemas']['UnshipOrder'];
 export type Verification = components['schemas']['Verification'];
 export type WriteOutcome = components['schemas']['WriteOutcome'];
@@ -4474,6 +4663,8 @@ export interface operations {
                 encoding?: string;
                 /** @description The mark before decimals. */
                 decimal?: "point" | "comma";
+                /** @description For a file: the field `location`. */
+                location?: string;
             };
             header?: never;
             path?: never;
@@ -4536,6 +4727,8 @@ export interface operations {
                 encoding?: string;
                 /** @description The mark before decimals. */
                 decimal?: "point" | "comma";
+                /** @description For a file: the field `location`. */
+                location?: string;
             };
             header?: never;
             path?: never;
@@ -4565,7 +4758,7 @@ export interface operations {
                 /** @description The file format. */
                 format?: "csv" | "ndjson";
                 /** @description The exported collection. */
-                what?: "items" | "orders" | "journal" | "ledger" | "sales";
+                what?: "items" | "orders" | "journal" | "ledger" | "sales" | "stock";
                 /** @description Only orders, or rows of journal or ledger, from this time on. */
                 from?: string;
                 /** @description Only orders, or rows of journal or ledger, before this time. */
@@ -4580,6 +4773,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description What sales are grouped by, separated by commas. Default: `item`. */
                 by?: string;
                 /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
@@ -4682,6 +4877,8 @@ export interface operations {
                 q?: string;
                 /** @description Only items at or below their reorder point, or only the others. */
                 reorder?: boolean;
+                /** @description Only items with units or a safety stock at this location. */
+                location?: string;
                 /** @description Only items that have available units, or only those without. */
                 in_stock?: boolean;
                 /** @description Only items with fewer available units: those to be ordered again. */
@@ -4876,6 +5073,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -4986,6 +5185,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5027,6 +5228,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5052,6 +5255,87 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["JournalDays"];
                 };
+            };
+        };
+    };
+    list_locations: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All locations */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Locations"];
+                };
+            };
+        };
+    };
+    put_location: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description Letters, digits, - or _
+                 * @example town
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["PutLocation"];
+            };
+        };
+        responses: {
+            /** @description The location */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Location"];
+                };
+            };
+        };
+    };
+    delete_location: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The name of the location
+                 * @example town
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Removed */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -5126,6 +5410,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5947,6 +6233,46 @@ export interface operations {
             };
         };
     };
+    set_safety_stocks: {
+        parameters: {
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+                /** @description For a file: the field `reference`. */
+                reference?: string;
+                /** @description For a file: the field `happened_at`. */
+                happened_at?: string;
+                /** @description The columns of a file, as in `Code=sku,Found=quantity`. */
+                map?: string;
+                /** @description The encoding of a file, such as `windows-1252`. */
+                encoding?: string;
+                /** @description The mark before decimals. */
+                decimal?: "point" | "comma";
+                /** @description For a file: the field `location`. */
+                location?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StockSheet"];
+                "text/csv": string;
+            };
+        };
+        responses: {
+            /** @description The result for each item */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockReport"];
+                };
+            };
+        };
+    };
     get_sales: {
         parameters: {
             query?: {
@@ -5960,6 +6286,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
                 /** @description What sales are grouped by, separated by commas. Default: `item`. */
                 by?: string;
                 /** @description The maximum number of rows on the page. */
@@ -6149,6 +6477,50 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Topics"];
+                };
+            };
+        };
+    };
+    book_transfer: {
+        parameters: {
+            query?: {
+                /** @description `true`: report the effect, but change nothing. */
+                dry_run?: boolean;
+                /** @description For a file: the field `reference`. */
+                reference?: string;
+                /** @description For a file: the field `happened_at`. */
+                happened_at?: string;
+                /** @description The columns of a file, as in `Code=sku,Found=quantity`. */
+                map?: string;
+                /** @description The encoding of a file, such as `windows-1252`. */
+                encoding?: string;
+                /** @description The mark before decimals. */
+                decimal?: "point" | "comma";
+                /** @description For a file: the field `from`. */
+                from?: string;
+                /** @description For a file: the field `to`. */
+                to?: string;
+                /** @description For a file: the field `already_moved`. */
+                already_moved?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["Transfer"];
+                "text/csv": string;
+            };
+        };
+        responses: {
+            /** @description The result for each item */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockReport"];
                 };
             };
         };

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Mapping
-from typing import Any, Literal, TypedDict, Unpack
+from typing import Any, Literal, NotRequired, TypedDict, Unpack
 from urllib.parse import quote, urlencode
 
 from . import types as t
@@ -27,6 +27,17 @@ class FeedPage(TypedDict):
 
     changes: list[t.Change]
     position: Position
+
+
+class TransferFields(TypedDict):
+    """A `Transfer` without `from`, which cannot be a keyword argument."""
+
+    to: str
+    lines: list[t.StockSheetLine]
+    reference: NotRequired[str | None]
+    unique_reference: NotRequired[bool | None]
+    already_moved: NotRequired[bool]
+    happened_at: NotRequired[str | None]
 
 
 class Operations:
@@ -166,6 +177,44 @@ class Operations:
     ) -> Steps[t.StockReport]:
         """Sets the units on hand, and keeps the movements after `happened_at`."""
         return self._write("POST", _with_query("/v1/counts", {"dry_run": dry_run}), body, key)
+
+    @Operation
+    def book_transfer(
+        self,
+        *,
+        from_: str,
+        key: str | None = None,
+        dry_run: bool = False,
+        **body: Unpack[TransferFields],
+    ) -> Steps[t.StockReport]:
+        """Moves the units of all lines, or of none. `from_` is the field `from`."""
+        path = _with_query("/v1/transfers", {"dry_run": dry_run})
+        return self._write("POST", path, {"from": from_, **body}, key)
+
+    @Operation
+    def set_safety_stocks(
+        self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
+    ) -> Steps[t.StockReport]:
+        """Sets the units that a location keeps out of `available`."""
+        path = _with_query("/v1/safety-stocks", {"dry_run": dry_run})
+        return self._write("POST", path, body, key)
+
+    @Listing
+    def list_locations(self) -> Pages[t.Location]:
+        """Iterates over `main`, and then over the other locations by name."""
+        return self._pages("/v1/locations", "locations", {})
+
+    @Operation
+    def put_location(
+        self, name: str, /, *, key: str | None = None, **body: Unpack[t.PutLocation]
+    ) -> Steps[t.Location]:
+        """Creates or replaces a location."""
+        return self._write("PUT", _path("locations", name), body, key)
+
+    @Operation
+    def delete_location(self, name: str, /, *, key: str | None = None) -> Steps[None]:
+        """Removes a location. That is refused while it holds goods, or a token has it."""
+        return self._write("DELETE", _path("locations", name), None, key)
 
     @Operation
     def reserve(
@@ -380,7 +429,7 @@ class Operations:
     def list_sales(
         self, *, from_: str | None = None, **query: Unpack[t.GetSalesParametersQuery]
     ) -> Pages[t.SalesRow]:
-        """Iterates over the units and the money of a period, `by` item, channel or day."""
+        """Iterates over units and money of a period, `by` item, channel, location or day."""
         return self._pages("/v1/sales", "rows", {"from": from_, **query})
 
     @Operation
@@ -393,11 +442,15 @@ class Operations:
     @Operation
     def position(self) -> Steps[Position]:
         """Returns the present end of the change feed."""
-        return (yield from self._read_changes(None, (), 0))["position"]
+        return (yield from self._read_changes(None, (), 0, None))["position"]
 
     @Listing
     def follow(
-        self, position: Position | None = None, *, kinds: Iterable[str] = ()
+        self,
+        position: Position | None = None,
+        *,
+        kinds: Iterable[str] = (),
+        location: str | None = None,
     ) -> Pages[FeedPage]:
         """Iterates without end over the changes after a position, or over those from now on.
 
@@ -408,7 +461,7 @@ class Operations:
 
         def next_page() -> Steps[list[FeedPage] | None]:
             nonlocal position, wait_ms
-            page = yield from self._read_changes(position, wanted, wait_ms)
+            page = yield from self._read_changes(position, wanted, wait_ms, location)
             has_moved = page["position"] != position
             if wait_ms and not has_moved:
                 # A replica that is cut off has no changes either.
@@ -419,11 +472,11 @@ class Operations:
         return next_page
 
     def _read_changes(
-        self, position: Position | None, kinds: Iterable[str], wait_ms: int
+        self, position: Position | None, kinds: Iterable[str], wait_ms: int, location: str | None
     ) -> Steps[FeedPage]:
         after = _required("`after` of the position", position["after"]) if position else None
         query = {"after": after, "kinds": ",".join(kinds) or None, "limit": FEED_LIMIT}
-        path = _with_query("/v1/changes", {**query, "wait_ms": wait_ms})
+        path = _with_query("/v1/changes", {**query, "wait_ms": wait_ms, "location": location})
         detail = "The store was restored or replaced, so the position of this feed is not valid."
         restored = own_problem(410, "history_gone", "History gone", detail)
         try:
@@ -468,7 +521,7 @@ class Operations:
             if following is None:
                 return None
             page = yield from self._read(path, following)
-            cursor = page["next_cursor"]
+            cursor = page.get("next_cursor")
             following = None if cursor is None else {**query, "cursor": cursor}
             return list(page[rows])
 

@@ -48,6 +48,8 @@ class Change(TypedDict):
     """Log index of the change."""
     kind: str
     """`item`, `order`, `reservation` or `policy`."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     what: str
     """`created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`."""
 
@@ -68,6 +70,8 @@ class ChangeStock(TypedDict):
     """Units to add, or to remove if negative."""
     happened_at: NotRequired[str | None]
     """When it has happened, RFC 3339 with an offset; without it, now."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the token."""
     reason: str
     """`received`, `count`, `damaged`, `returned` or `correction`."""
     reference: NotRequired[str | None]
@@ -107,6 +111,8 @@ class ChannelOrderLine(TypedDict):
 class ChannelReportLine(TypedDict):
     """The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`."""
 
+    location: NotRequired[str | None]
+    """Where all shipped and restocked units of this line have moved."""
     quantity: int
     """Sold units, with the shipped and returned ones, and without the cancelled ones."""
     restocked: NotRequired[int]
@@ -315,6 +321,21 @@ class Invalidated(TypedDict):
     invalidated: bool
 
 
+class ItemLocation(TypedDict):
+    """The units of an item at a location."""
+
+    location: str
+    """The name of the location."""
+    on_hand: int
+    """Units on its shelf."""
+    pooled: bool
+    """Whether reservations and orders may take these units."""
+    safety_stock: NotRequired[int]
+    """Units that it keeps out of `available`. Missing if there are none."""
+    unbooked: NotRequired[int]
+    """Units that have left although the books did not have them. Missing if there are none."""
+
+
 class JournalDay(TypedDict):
     """The sums of one day in one currency."""
 
@@ -370,6 +391,8 @@ class JournalRow(TypedDict):
     """Log index: the `Pygmy-Index` of the write."""
     kind: str
     """`sale`, `return`, `refund` (without goods) or `cancellation`."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     order: int
     """The order number."""
     tax_cents: int
@@ -393,10 +416,14 @@ class LedgerRow(TypedDict):
     """When it has happened, RFC 3339 UTC, if the request has said so."""
     index: int
     """Log index of the change."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     order: NotRequired[int | None]
     """The order that has caused it."""
+    other_location: NotRequired[str | None]
+    """For a transfer: the location at its other end."""
     reason: str
-    """`sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or `deleted`."""
+    """`sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock`, `deleted` or `transfer`. With `location` also `shipped`, `unshipped` and `committed`."""
     reference: NotRequired[str | None]
     """The reference in the request that changed the stock, or that of the order."""
     reservation: NotRequired[int | None]
@@ -418,6 +445,26 @@ class LineProblem(TypedDict):
     """`price_changed`: the current price of the item, in cents."""
     requested: NotRequired[int | None]
     """`out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together."""
+
+
+class Location(TypedDict):
+    """A place at which goods lie."""
+
+    name: str
+    """Its name."""
+    pending: NotRequired[bool]
+    """`true` until its last change of `pooled` has reached all items."""
+    pooled: bool
+    """Whether reservations and orders may take its goods."""
+    title: NotRequired[str | None]
+    """Its name for people, and in the files of other systems."""
+
+
+class Locations(TypedDict):
+    """`GET /v1/locations`."""
+
+    locations: list[Location]
+    """`main`, and then the others by name."""
 
 
 class Lookup(TypedDict):
@@ -982,6 +1029,15 @@ class PutItem(TypedDict):
     """The version that was read: the item is changed only if it still has it. A version in `If-Match` has precedence."""
 
 
+class PutLocation(TypedDict):
+    """`PUT /v1/locations/{name}`."""
+
+    pooled: bool
+    """Whether reservations and orders may take its goods."""
+    title: NotRequired[str | None]
+    """Its name for people, and in the files of other systems. At most 200 bytes in UTF-8."""
+
+
 class RequestSample(TypedDict):
     """The requests of one interval. Percentiles are estimated from a histogram, and null without requests."""
 
@@ -1100,6 +1156,8 @@ class SalesRow(TypedDict):
     """By `day`: the date in the requested time zone, like `2026-12-18`."""
     item: NotRequired[int | None]
     """By `item`: the item number. Missing for shipping, and for refunds that name no units."""
+    location: NotRequired[str | None]
+    """By `location`: where it was sold or refunded. Missing for sales from the pool."""
     refunds_cents: int
     """What they have got back, in cents: 0 or negative."""
     reorder_point: NotRequired[int | None]
@@ -1131,6 +1189,8 @@ class ShipOrder(TypedDict):
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The shipped units. Without lines, all that are not shipped yet."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the token."""
     reference: NotRequired[str | None]
     """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
     unique_reference: NotRequired[bool]
@@ -1157,8 +1217,10 @@ class StockReportLine(TypedDict):
     """The units that this request has added, or removed if negative."""
     item: int
     """The item number."""
+    location: NotRequired[str | None]
+    """The location, for a transfer its start. Missing in a store with only one."""
     on_hand: int
-    """The units on hand now."""
+    """The units on hand at the location now."""
     quantity: int
     """The delivered or counted units."""
     sku: NotRequired[str | None]
@@ -1174,6 +1236,8 @@ class StockSheetLine(TypedDict):
 
     item: NotRequired[int | None]
     """The item number. Either `item` or `sku` names the item."""
+    location: NotRequired[str | None]
+    """The name or the title of its location; without it, that of the request."""
     quantity: int
     """The units."""
     row: NotRequired[int | None]
@@ -1204,6 +1268,8 @@ class Token(TypedDict):
     """The time of its creation, RFC 3339 UTC."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
+    location: NotRequired[str | None]
+    """The location of its facts that name none."""
     name: str
     """Its name."""
     narrow_scopes: NotRequired[list[NarrowScope]]
@@ -1233,6 +1299,20 @@ class Topics(TypedDict):
 
     topics: list[Topic]
     """The topics that have items, by name."""
+
+
+Transfer = TypedDict(
+    'Transfer',
+    {
+        'already_moved': NotRequired[bool],
+        'from': str,
+        'happened_at': NotRequired[str | None],
+        'lines': list[StockSheetLine],
+        'reference': NotRequired[str | None],
+        'to': str,
+        'unique_reference': NotRequired[bool | None],
+    },
+)
 
 
 class UnshipOrder(TypedDict):
@@ -1313,6 +1393,7 @@ class BookCountParametersQuery(TypedDict):
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
+    location: NotRequired[str]
 
 
 class BookDeliveryParametersQuery(TypedDict):
@@ -1323,13 +1404,16 @@ class BookDeliveryParametersQuery(TypedDict):
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
+    location: NotRequired[str]
 
 
 ExportParametersQuery = TypedDict(
     'ExportParametersQuery',
     {
         'format': NotRequired[Literal['csv', 'ndjson']],
-        'what': NotRequired[Literal['items', 'orders', 'journal', 'ledger', 'sales']],
+        'what': NotRequired[
+            Literal['items', 'orders', 'journal', 'ledger', 'sales', 'stock']
+        ],
         'from': NotRequired[str],
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
@@ -1337,6 +1421,7 @@ ExportParametersQuery = TypedDict(
         'decimal': NotRequired[Literal['point', 'comma']],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
+        'location': NotRequired[str],
         'by': NotRequired[str],
         'consistency': NotRequired[Consistency],
         'min_index': NotRequired[int],
@@ -1364,6 +1449,7 @@ class ListItemsParametersQuery(TypedDict):
     q: NotRequired[str]
     """At most 200 bytes in UTF-8."""
     reorder: NotRequired[bool]
+    location: NotRequired[str]
     in_stock: NotRequired[bool]
     available_below: NotRequired[int]
     sort: NotRequired[
@@ -1388,6 +1474,7 @@ class GetItemLedgerParametersQuery(TypedDict):
     sales: NotRequired[bool]
     actor: NotRequired[str]
     channel: NotRequired[str]
+    location: NotRequired[str]
     limit: NotRequired[int]
     cursor: NotRequired[str]
     consistency: NotRequired[Consistency]
@@ -1409,6 +1496,7 @@ ListJournalParametersQuery = TypedDict(
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
+        'location': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1426,6 +1514,7 @@ ListJournalDaysParametersQuery = TypedDict(
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
+        'location': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1433,6 +1522,12 @@ ListJournalDaysParametersQuery = TypedDict(
         'max_staleness_ms': NotRequired[int],
     },
 )
+
+
+class ListLocationsParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
 
 
 ListOrdersParametersQuery = TypedDict(
@@ -1452,6 +1547,7 @@ ListOrdersParametersQuery = TypedDict(
         'sort': NotRequired[Literal['id', '-id']],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
+        'location': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
         'consistency': NotRequired[Consistency],
@@ -1515,6 +1611,17 @@ class GetReservationParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class SetSafetyStocksParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+    reference: NotRequired[str]
+    happened_at: NotRequired[str]
+    map: NotRequired[str]
+    """At most 4096 bytes in UTF-8."""
+    encoding: NotRequired[str]
+    decimal: NotRequired[Literal['point', 'comma']]
+    location: NotRequired[str]
+
+
 GetSalesParametersQuery = TypedDict(
     'GetSalesParametersQuery',
     {
@@ -1523,6 +1630,7 @@ GetSalesParametersQuery = TypedDict(
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
+        'location': NotRequired[str],
         'by': NotRequired[str],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
@@ -1545,6 +1653,22 @@ class ListTopicsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+BookTransferParametersQuery = TypedDict(
+    'BookTransferParametersQuery',
+    {
+        'dry_run': NotRequired[bool],
+        'reference': NotRequired[str],
+        'happened_at': NotRequired[str],
+        'map': NotRequired[str],
+        'encoding': NotRequired[str],
+        'decimal': NotRequired[Literal['point', 'comma']],
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'already_moved': NotRequired[bool],
+    },
+)
+
+
 class VerifyParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
@@ -1558,6 +1682,8 @@ class CancelOrder(TypedDict):
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """Only these unshipped units; the order stays placed. Without it, the whole order."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the sale."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -1615,6 +1741,8 @@ class ChannelReport(TypedDict):
     """When the units have moved, RFC 3339 with an offset; without it, now."""
     lines: list[ChannelReportLine]
     """All lines. A missing SKU has 0 units, also shipped ones."""
+    location: NotRequired[str | None]
+    """Where the units move that this report changes; without it, at the location of the token."""
     revision: int
     """A number that rises with each change of the order. An older report changes nothing."""
 
@@ -1677,6 +1805,8 @@ class CreateToken(TypedDict):
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
     """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    location: NotRequired[str | None]
+    """The location of its facts that name none."""
     name: str
     """A unique name, which the audit log shows: letters, digits, `-` and `_`."""
     narrow_scopes: NotRequired[list[NarrowScope]]
@@ -1729,6 +1859,8 @@ class Identity(TypedDict):
     """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
+    location: NotRequired[str | None]
+    """The location of its facts that name none."""
     name: NotRequired[str | None]
     """The name of its token; null if it has no valid one, and the store requires none."""
     narrow_scopes: NotRequired[list[NarrowScope]]
@@ -1786,7 +1918,7 @@ class Item(TypedDict):
     active: NotRequired[bool | None]
     """`false` if the item is not for sale. Missing otherwise."""
     available: int
-    """`stock - reserved - committed`, but at least 0: units on hand that can be sold now."""
+    """Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but at least 0."""
     backorder_limit: NotRequired[int]
     """Units that may be sold beyond the stock. Missing if there are none."""
     backordered: NotRequired[int]
@@ -1799,6 +1931,8 @@ class Item(TypedDict):
     """The most units that one customer may have in orders and reservations. Missing if there is no limit."""
     id: int
     """The item number."""
+    locations: NotRequired[list[ItemLocation]]
+    """Its units by location. Missing if all are at `main`, without a safety stock."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the item has none."""
     on_hand: NotRequired[int | None]
@@ -1920,6 +2054,8 @@ class NewBatchOrder(TypedDict):
     """The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8."""
     lines: list[NewOrderLine]
     """The ordered items; all lines are sold, or none."""
+    location: NotRequired[str | None]
+    """With `handed_over`: the location of the goods; without it, that of the token."""
     metadata: NotRequired[Metadata | None]
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
@@ -1958,6 +2094,8 @@ class NewOrder(TypedDict):
     """With `already_sold`: the time of the sale, RFC 3339 with an offset."""
     lines: list[NewOrderLine]
     """The ordered items; all lines are sold, or none."""
+    location: NotRequired[str | None]
+    """With `handed_over`: the location of the goods; without it, that of the token."""
     metadata: NotRequired[Metadata | None]
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
@@ -1991,6 +2129,8 @@ class NewReturn(TypedDict):
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: list[ReturnedLine]
     """The returned units, each by `item` or `sku`."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the token."""
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     refund_cents: int
@@ -2025,6 +2165,8 @@ class OrderReturn(TypedDict):
     """Log index of the return: the `Pygmy-Index` of its reply."""
     lines: list[OrderReturnLine]
     """The returned items."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     reason: NotRequired[str | None]
     """The reason, if the request had one."""
     reference: NotRequired[str | None]
@@ -2054,6 +2196,8 @@ class OrderShipment(TypedDict):
     """Log index of the shipment: the `Pygmy-Index` of its reply."""
     lines: list[OrderShipmentLine]
     """The shipped units."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     reference: NotRequired[str | None]
     """The reference, if the request had one."""
     shipped_at: str
@@ -2086,6 +2230,8 @@ class RefundOrder(TypedDict):
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The units that are paid back. They stay where they are."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the sale."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -2114,6 +2260,8 @@ class ReturnOrder(TypedDict):
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: NotRequired[list[ReturnedLine]]
     """The returned units. Without lines it is a refund alone, which needs `refund_cents`."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the token."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -2147,7 +2295,7 @@ class StockReport(TypedDict):
     dry_run: bool
     """Whether nothing was changed."""
     lines: list[StockReportLine]
-    """One for each item, by item number."""
+    """One for each item and location, by item number."""
     notes: list[str]
     """How a file was read, and warnings."""
     ready_count: int
@@ -2161,14 +2309,16 @@ class StockReport(TypedDict):
 
 
 class StockSheet(TypedDict):
-    """`POST /v1/deliveries` and `POST /v1/counts`."""
+    """`POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`."""
 
     happened_at: NotRequired[str | None]
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: list[StockSheetLine]
-    """The units. Lines of one item add up."""
+    """The units. Lines of one item and location add up."""
+    location: NotRequired[str | None]
+    """Where it has happened; without it, at the location of the token."""
     reference: NotRequired[str | None]
-    """The number of the delivery note, or a name for the count. Only a dry run needs none. At most 200 bytes in UTF-8."""
+    """The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, each item is booked once for the reference."""
 
@@ -2226,6 +2376,8 @@ class Order(TypedDict):
     """The shop's own label. Missing if the order has none."""
     lines: list[OrderLine]
     """The sold items."""
+    location: NotRequired[str | None]
+    """Where it has happened, if that is known."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the order has none."""
     placed_at: str
