@@ -1,12 +1,19 @@
-// Checks at the start of a shop that its address and its token will serve.
+// Checks at the start of a shop that its address, its token and its location will serve.
 
 import { type Client, isRefused, PygmyError, type Scope, Unavailable } from "pygmy-client";
 
+import { checkLocation } from "./locations.js";
 import type { Log } from "./settings.js";
 
 /** The feature level with channel orders and with orders that grow. */
 const LEVEL = 15;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
+
+interface Needs {
+  scopes?: Scope[];
+  level?: number;
+  location?: string | undefined;
+}
 
 /**
  * Throws if the settings cannot work. A store that is out of reach is only logged, because a shop
@@ -15,7 +22,7 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 export async function checkAccess(
   client: Client,
   log: Log,
-  { scopes = ["order", "stock"], level = LEVEL }: { scopes?: Scope[]; level?: number } = {},
+  { scopes = ["order", "stock"], level = LEVEL, location }: Needs = {},
 ): Promise<Scope[] | undefined> {
   const failure = (reason: string): Error => new Error(`cannot use Pygmy: ${reason}`);
   const advice = `set \`token\` to the output of \`pygmy token create NAME --scope order,stock\``;
@@ -29,6 +36,7 @@ export async function checkAccess(
     if (found < level) {
       throw failure(`the store is at feature level ${found}; upgrade it to level ${level}`);
     }
+    await checkLocation(client, location);
     if (identity.expires_at && Date.parse(identity.expires_at) < Date.now() + EXPIRY_WARNING_MS) {
       log.warn(`the token for Pygmy expires at ${identity.expires_at}; ${advice}`);
     }

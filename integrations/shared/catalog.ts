@@ -3,17 +3,25 @@
 import { type Client, isRefused } from "pygmy-client";
 
 import { chunks, ensureItem, itemsBySku, type Variant } from "./items.js";
+import { onHandAt, placeFirstStock } from "./locations.js";
 
 const CONCURRENT_WRITES = 25;
 const PROGRESS_STEP = 1000;
 
 type Named = Variant & { sku: string };
 
+interface CopyOptions {
+  location: string | undefined;
+  isDryRun?: boolean;
+  progress?: (line: string) => void;
+}
+
 /** What a copy has done with each variant, or would do. */
 export interface CatalogCopy {
+  location: string | undefined;
   isDryRun: boolean;
   created: Named[];
-  /** Variants whose item existed, with the units that Pygmy has on hand. */
+  /** Variants whose item existed, with the units that Pygmy has on hand at the location. */
   kept: { variant: Named; onHand: number }[];
   withoutSku: Variant[];
   /** Variants that share a SKU. None is copied, because they would share one stock. */
@@ -25,7 +33,7 @@ export interface CatalogCopy {
 export async function copyCatalog(
   client: Client,
   variants: readonly Variant[],
-  { isDryRun = false, progress }: { isDryRun?: boolean; progress?: (line: string) => void } = {},
+  { location, isDryRun = false, progress }: CopyOptions,
 ): Promise<CatalogCopy> {
   const hasSku = (variant: Variant): variant is Named => Boolean(variant.sku?.trim());
   const named = variants.filter(hasSku);
@@ -35,7 +43,7 @@ export async function copyCatalog(
   const duplicates = named.filter(({ sku }) => uses.get(sku) !== 1);
   const withoutSku = variants.filter((variant) => !hasSku(variant));
   const result: CatalogCopy = {
-    isDryRun, created: [], kept: [], withoutSku, duplicates, refused: [],
+    location, isDryRun, created: [], kept: [], withoutSku, duplicates, refused: [],
   };
   let done = 0;
   for (const chunk of chunks(unique, CONCURRENT_WRITES)) {
@@ -50,12 +58,13 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
   const items = await itemsBySku(client, chunk.map(({ sku }) => sku));
   const copy = async (variant: Named): Promise<void> => {
     try {
-      let existing = items.get(variant.sku);
-      if (!existing && !result.isDryRun) {
-        const { item, isNew } = await ensureItem(client, variant);
-        if (!isNew) existing = item;
+      let item = items.get(variant.sku);
+      let isNew = false;
+      if (!result.isDryRun) {
+        if (!item) ({ item, isNew } = await ensureItem(client, variant, result.location));
+        item = await placeFirstStock(client, item);
       }
-      if (existing) result.kept.push({ variant, onHand: existing.stock });
+      if (item && !isNew) result.kept.push({ variant, onHand: onHandAt(item, result.location) });
       else result.created.push(variant);
     } catch (error) {
       if (!isRefused(error, "invalid", "malformed")) throw error;
@@ -69,6 +78,7 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
 export function describeCopy(copy: CatalogCopy): string[] {
   const name = ({ title, id }: Variant): string => `"${title}" (${id})`;
   const units = copy.created.reduce((sum, { onHand }) => sum + Math.max(onHand, 0), 0);
+  const place = copy.location ? `Pygmy at ${copy.location}` : "Pygmy";
   const different = copy.kept.filter(
     ({ variant, onHand }) => variant.isTracked !== false && variant.onHand !== onHand,
   );
@@ -77,8 +87,8 @@ export function describeCopy(copy: CatalogCopy): string[] {
     `items that exist and keep their stock: ${copy.kept.length}`,
     ...different.map(
       ({ variant, onHand }) =>
-        `other stock: ${variant.sku} has ${onHand} units in Pygmy and ${variant.onHand} in this ` +
-        "shop; if Pygmy's number is wrong, count the item",
+        `other stock: ${variant.sku} has ${onHand} units in ${place} and ${variant.onHand} in ` +
+        "this shop; if Pygmy's number is wrong, count the item",
     ),
     ...copy.withoutSku.map((one) => `empty SKU: ${name(one)} is left out; give it a SKU`),
     ...copy.duplicates.map(

@@ -2,6 +2,8 @@
 
 import { type Client, isRefused, type Item } from "pygmy-client";
 
+import { firstStockNote } from "./locations.js";
+
 /** Keeps the URL short enough for proxies. */
 const SKUS_PER_REQUEST = 25;
 
@@ -34,10 +36,14 @@ export async function itemsBySku(client: Client, skus: string[]): Promise<Map<st
   return items;
 }
 
-/** Creates an item with its stock in one write. An item that has the SKU stays as it is. */
+/**
+ * Creates an item with its stock in one write. An item that has the SKU stays as it is. Pass either
+ * one to `placeFirstStock`.
+ */
 export async function ensureItem(
   client: Client,
   variant: Variant & { sku: string },
+  location: string | undefined,
 ): Promise<{ item: Item; isNew: boolean }> {
   try {
     const item = await client.createItem({
@@ -46,6 +52,7 @@ export async function ensureItem(
       topic: cut(variant.topic, 50) || "Other",
       price_cents: variant.priceCents,
       stock: Math.max(variant.onHand, 0),
+      metadata: firstStockNote(variant.onHand, location),
       track_stock: variant.isTracked,
       requires_shipping: variant.requiresShipping,
       backorder_limit: variant.backorderLimit,

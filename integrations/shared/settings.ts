@@ -12,6 +12,8 @@ export interface ShopOptions {
   token?: string | undefined;
   /** The certificate authorities to trust, as PEM, in place of those of the system. */
   ca?: string | Buffer | undefined;
+  /** The pooled location at which this shop's parcels, returns and stock are booked. */
+  location?: string | undefined;
   /** How long the units are held for a payment; by default 900. */
   holdSeconds?: number | undefined;
   /** How long a checkout waits for Pygmy in each call; by default 10,000. */
@@ -25,16 +27,17 @@ export type Log = Record<"info" | "warn" | "error", (message: string) => void>;
 
 /** Adds the defaults. A bad option stops the start of the shop, and not its first checkout. */
 export function shopSettingsOf<T extends ShopOptions>(options: T): T & ShopSettings {
-  const { url, shop, token, holdSeconds = 900, timeoutMs = 10_000 } = options;
+  const { url, shop, token, location, holdSeconds = 900, timeoutMs = 10_000 } = options;
   const expect = (isValid: boolean, name: keyof ShopOptions, rule: string): void => {
     if (!isValid) throw badOption(name, options[name], rule);
   };
   expect(Boolean(url?.length), "url", "the address of a store");
   expect(/^[\w.-]{1,40}$/.test(shop ?? ""), "shop", "1 to 40 letters, digits, or . _ -");
   expect(token?.trim() !== "", "token", "the secret that `pygmy token create` has printed");
+  expect(/^[\w-]{1,64}$/.test(location ?? "main"), "location", "the name of a location");
   expect(Number.isInteger(holdSeconds) && holdSeconds > 0, "holdSeconds", "a positive integer");
   expect(Number.isInteger(timeoutMs) && timeoutMs > 0, "timeoutMs", "a positive integer");
-  return { ...options, holdSeconds, timeoutMs };
+  return { ...options, location: location ?? undefined, holdSeconds, timeoutMs };
 }
 
 export function badOption(name: string, value: unknown, rule: string): TypeError {

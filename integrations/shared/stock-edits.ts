@@ -5,11 +5,16 @@ import { type Client, isRefused, PygmyError } from "pygmy-client";
 /** A count (`set`), or units that are added or removed (`delta`). */
 export type StockEdit = ({ set: number } | { delta: number }) & {
   sku: string;
+  location: string | undefined;
   /** Names this edit, so that it is booked once, however often it is sent. */
   reference: string;
   /** For an edit that is sent later than it was made. */
   happened_at?: string;
 };
+
+const LIES_ELSEWHERE =
+  "was not changed, because this number is the sum of several locations. Count it in Pygmy, or " +
+  "give the plugin the option location.";
 
 /** Its message is meant for the clerk. */
 export class StockEditFailed extends Error {}
@@ -23,7 +28,9 @@ export async function forwardStockEdit(client: Client, edit: StockEdit): Promise
   } catch (error) {
     if (!(error instanceof PygmyError)) throw error;
     if (isRefused(error, "reference_taken") || error.outcome === "applied") return;
-    throw new StockEditFailed(`The stock of ${sku} ${explain(error)}`, { cause: error });
+    const lacksPlace = "set" in change && !change.location && isRefused(error, "wrong_state");
+    const text = lacksPlace ? LIES_ELSEWHERE : explain(error);
+    throw new StockEditFailed(`The stock of ${sku} ${text}`, { cause: error });
   }
 }
 

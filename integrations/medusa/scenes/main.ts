@@ -7,6 +7,7 @@ import { Business } from "./business.js";
 import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
 import * as levels from "./levels.js";
+import * as locations from "./locations.js";
 import * as office from "./office.js";
 import * as operator from "./operator.js";
 
@@ -33,6 +34,7 @@ const SCENES = {
   "an outage": faults.outage,
   "a restore": faults.restore,
   "the plugin is removed, and added again": operator.removal,
+  "a store with several locations": locations.ownLocation,
 };
 
 async function main(url = "", pattern = ""): Promise<void> {

@@ -60,7 +60,7 @@ export async function linkItems(ids: string[] | null): Promise<void> {
 
 /** Creates the missing items with their noted stock, because the reports add what came later. */
 export async function createItems(ids: string[] | null): Promise<CatalogCopy> {
-  const { client, log } = shop();
+  const { client, log, settings } = shop();
   const links = await sql<Pick<Variant, "id" | "sku" | "onHand">>(
     `SELECT id, sku, opening::float8 AS "onHand" FROM pygmy.item
      WHERE NOT is_created AND (? OR id = ANY(?))`,
@@ -69,7 +69,8 @@ export async function createItems(ids: string[] | null): Promise<CatalogCopy> {
   const noted = new Map(links.map((link) => [link.id, link]));
   const present = ids && noted.size === 0 ? [] : await readVariants(ids && [...noted.keys()]);
   const variants = present.map((variant) => ({ ...variant, ...noted.get(variant.id) }));
-  const copy = await copyCatalog(client, variants, { progress: (line) => log.info(line) });
+  const progress = (line: string): void => log.info(line);
+  const copy = await copyCatalog(client, variants, { location: settings.location, progress });
   for (const { variant } of copy.refused) noted.delete(variant.id);
   await sql(
     "UPDATE pygmy.item SET is_created = true, is_own = is_own OR id = ANY(?) WHERE id = ANY(?)",

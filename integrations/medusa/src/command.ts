@@ -23,7 +23,7 @@ export default async function run({ args }: ExecArgs): Promise<void> {
 }
 
 async function dryRun(): Promise<string[]> {
-  const options = { isDryRun: true, progress: console.log };
+  const options = { location: shop().settings.location, isDryRun: true, progress: console.log };
   const copy = await copyCatalog(shop().client, await readVariants(null), options);
   const [orders] = await sql<{ count: string }>(
     `SELECT count(DISTINCT order_id) FROM order_item

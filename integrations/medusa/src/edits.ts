@@ -42,18 +42,20 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
   if (changes.some(({ isValid }) => !isValid)) return;
   const changed = changes.filter((change) => change.delta);
   await checkActive(changed.map(({ sku }) => sku));
+  const { location } = shop().settings;
   const done = [];
   for (const { id, sku, delta } of changed) {
     const reference = referenceOf(`edit-${randomUUID()}`);
     try {
       if (!Number.isInteger(delta)) throw new Error(`Enter whole units for ${sku}.`);
       await createItems([id]);
-      await forwardStockEdit(shop().client, { sku, delta, reference });
+      await forwardStockEdit(shop().client, { sku, delta, reference, location });
     } catch (error) {
       const others = done.length > 0 ? ` The changes of ${done.join(", ")} are saved.` : "";
       throw refusal(messageOf(error) + others);
     }
-    await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?)", reference, sku, delta);
+    const row = [reference, sku, delta, location ?? null];
+    await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?, ?)", ...row);
     done.push(sku);
   }
 }
@@ -92,13 +94,15 @@ export async function withDeletions(
 
 /** After a restore. An edit that the store still has changes nothing. */
 export async function repeatEdit(reference: string, changedAt: Date): Promise<void> {
-  const [edit] = await sql<{ id: string; sku: string; delta: number }>(
-    `SELECT item.id, item.sku, delta FROM pygmy.edit JOIN pygmy.item USING (sku)
+  const [edit] = await sql<{ id: string; sku: string; delta: number; place: string | null }>(
+    `SELECT item.id, item.sku, delta, location AS place FROM pygmy.edit JOIN pygmy.item USING (sku)
      JOIN inventory_item i ON i.id = item.id AND deleted_at IS NULL WHERE reference = ?`,
     reference,
   );
   if (!edit) return;
-  const { id, ...change } = edit;
+  const { id, sku, delta, place } = edit;
+  // The option may have changed since, and a reference is unique only at its location.
+  const change = { sku, delta, location: place ?? undefined };
   await createItems([id]);
   await forwardStockEdit(shop().client, { ...change, reference, happened_at: timeOf(changedAt) });
 }

@@ -8,6 +8,7 @@ import { createItems, linkItems, UNLIMITED } from "./catalog.js";
 import { withLevelsLocked } from "./lock.js";
 import { ORDER_PARTS } from "./schema.js";
 import { itemsBySku } from "./shared/items.js";
+import { unsoldUnits } from "./shared/locations.js";
 import { shop, sql } from "./shop.js";
 
 interface Level {
@@ -56,10 +57,10 @@ async function copyStock(ids: string[]): Promise<void> {
 /** Includes the held units, or Medusa would refuse the customer who holds the last one. */
 function unsold(item: Item): number {
   if (item.active === false) return 0;
-  return item.track_stock === false ? UNLIMITED : item.stock - (item.committed ?? 0);
+  return item.track_stock === false ? UNLIMITED : unsoldUnits(item);
 }
 
-/** Pygmy has one stock for all locations. The oldest level takes a difference as far as it can. */
+/** All levels together show Pygmy's pool. The oldest level takes a difference as far as it can. */
 function spread(total: number, levels: Level[]) {
   let rest = levels.reduce((sum, { stocked }) => sum - stocked, total);
   return levels.flatMap(({ location_id, stocked, reserved }, at) => {

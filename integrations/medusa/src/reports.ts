@@ -74,7 +74,7 @@ export async function reportOrder(
   changedAt = new Date(),
   isLast = false,
 ): Promise<string | undefined> {
-  const { client } = shop();
+  const { client, settings } = shop();
   await admit(id);
   const [sale] = await sql<{ reference: string; revision: number; changed_at: Date }>(
     // The clock keeps the revisions rising if Medusa's database is restored.
@@ -92,7 +92,8 @@ export async function reportOrder(
   const skus = parts.flatMap(({ sku, shipped }) => (shipped > 0 ? [sku] : []));
   const items = await itemsBySku(client, skus);
   await expectItems(id, skus.filter((sku) => !items.has(sku)));
-  const facts = { customer: parts[0]?.customer || undefined, happened_at: timeOf(sale.changed_at) };
+  const customer = parts[0]?.customer || undefined;
+  const facts = { customer, location: settings.location, happened_at: timeOf(sale.changed_at) };
   // It goes before each report, because a restore may have lost it a moment ago.
   const baseline = { ...facts, revision: 1, baseline: true, lines: parts.flatMap(baselineOf) };
   if (baseline.lines.length > 0) {

@@ -12,9 +12,10 @@ import { ca } from "./tls.js";
 
 export const shop = process.env.SHOP ?? "";
 export const setup = JSON.parse(readFileSync(`${shop}.setup.json`, "utf8")) as Setup;
-const { url, password, whenSoldOut, poolSize = 60, alias = shop } = setup;
+const { url, password, location, whenSoldOut, poolSize = 60, alias = shop } = setup;
 const token = setup.hasToken ? readFileSync(`${shop}.token`, "utf8").trim() : undefined;
-const pygmy = PygmyPlugin.init({ url, shop: alias, token, ca, holdSeconds: 1200, whenSoldOut });
+const access = { url, shop: alias, token, ca };
+const pygmy = PygmyPlugin.init({ ...access, location, holdSeconds: 1200, whenSoldOut });
 
 export const bank = new v.PaymentMethodHandler({
   code: "bank",

@@ -10,6 +10,7 @@ import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
 import * as growth from "./growth.js";
 import * as intents from "./intents.js";
+import * as locations from "./locations.js";
 import { mollie } from "./mollie.js";
 import * as office from "./office.js";
 import type { Provider } from "./provider.js";
@@ -47,6 +48,7 @@ const SCENES: Scenes = {
   "east: the search index and the dashboard follow": catalog.searchIndex,
   "east: twelve checkouts while Pygmy hangs": recovery.hangingStore,
   "east: a start during an outage, and a restore": recovery.restoredStore,
+  "east: a store with several locations": locations.ownLocation,
   "east: the plugin is removed, and again before a restart": adoption.removal,
   "a rush of 200 customers for 20 units, with the leader killed": faults.rush,
   "an abandoned cart": checkout.abandonedCart,

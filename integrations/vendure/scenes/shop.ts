@@ -27,6 +27,7 @@ export interface ShopOrder {
 interface Traits {
   /** The name in Pygmy, if it is another one. */
   alias?: string;
+  location?: string;
   whenSoldOut?: "backorder";
   poolSize?: number;
   hasSearch?: boolean;

@@ -35,11 +35,15 @@ function withSkus({ lines }: Order, progress: Progress) {
   });
 }
 
+function factsOf({ settings }: Store, { customer }: Order) {
+  return { customer: customer?.emailAddress, location: settings.location };
+}
+
 /** Comes before every other call, because a restored store may have lost the baseline. */
 async function sendBaseline(store: Store, order: Order, { baseline }: Adopted): Promise<void> {
   const lines = withSkus(order, baseline);
   if (lines.length === 0 || (await store.saleOf(order))) return;
-  const body = { revision: 1, baseline: true, lines, customer: order.customer?.emailAddress };
+  const body = { revision: 1, baseline: true, lines, ...factsOf(store, order) };
   await store.client.reportChannelOrder(store.referenceOf(order), body);
 }
 
@@ -52,8 +56,8 @@ export async function report(
   progress = progressOf(order),
 ): Promise<ChannelOrder> {
   await sendBaseline(store, order, adopted);
-  const customer = order.customer?.emailAddress;
-  const body = { revision: changes + 2, lines: withSkus(order, progress), customer };
+  const facts = factsOf(store, order);
+  const body = { revision: changes + 2, lines: withSkus(order, progress), ...facts };
   const booked = await store.client.reportChannelOrder(store.referenceOf(order), body);
   // Each retry has a higher revision, so a shop whose database was restored catches up.
   if (booked.revision > body.revision) throw new Error("Pygmy has a newer report of the order");

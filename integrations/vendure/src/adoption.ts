@@ -33,7 +33,8 @@ export class Adoption {
   async run(isDryRun: boolean, print: (line: string) => void): Promise<void> {
     const { manager, options } = this.db.rawConnection;
     const { client } = this.store;
-    await checkAccess(client, log);
+    const { location } = this.store.settings;
+    await checkAccess(client, log, { location });
     const { defaultCurrencyCode } = await this.channels.getDefaultChannel();
     const mismatch = await this.policies.check(defaultCurrencyCode);
     if (mismatch) throw new Error(mismatch);
@@ -59,7 +60,7 @@ export class Adoption {
         await remember(db, "adoptedAt", now);
       });
     }
-    const copy = await copyCatalog(client, variants, { isDryRun, progress: print });
+    const copy = await copyCatalog(client, variants, { location, isDryRun, progress: print });
     for (const line of describeCopy(copy)) print(line);
     if (isDryRun) {
       print(`open orders to adopt: ${open.length}`);

@@ -116,13 +116,14 @@ export class Amendments {
   }
 
   private async ship(): Promise<void> {
+    const { location } = this.store.settings;
     for (const fulfillment of this.order.fulfillments.filter(isPacked)) {
       const reference = this.store.nameOf("fulfillment", fulfillment);
       if (this.sale.shipments?.some((booked) => booked.reference === reference)) continue;
       // Vendure also fulfills downloads, which need no shipment in Pygmy.
       const lines = this.select((line) => unitsIn([fulfillment], line), unshipped);
       if (lines.length > 0) {
-        const body = { lines, reference, already_shipped: true };
+        const body = { lines, reference, location, already_shipped: true };
         this.sale = await this.store.client.ship(this.sale.id, body, this.unchanged);
       }
     }
@@ -130,13 +131,13 @@ export class Amendments {
 
   /** Vendure has one step for both: it cancels unshipped units, and takes back shipped ones. */
   private async cancel(): Promise<void> {
-    const { client } = this.store;
+    const { client, settings } = this.store;
     // A sale without units could not grow again.
     if (this.order.state === "Modifying" && !this.order.lines.some((one) => one.quantity)) return;
     const gone = (part: Part): number => kept(part) - unshipped(part);
     const returned = this.select((line, parts) => sum(parts.map(gone)) - line.quantity, gone);
     if (returned.length > 0) {
-      const body = { ...GOODS_ONLY, lines: returned, restock: true };
+      const body = { ...GOODS_ONLY, lines: returned, restock: true, location: settings.location };
       this.sale = await client.returnOrder(this.sale.id, body, this.unchanged);
     }
     const lines = this.select((line, parts) => sum(parts.map(kept)) - line.quantity, unshipped);

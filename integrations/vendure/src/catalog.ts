@@ -25,6 +25,7 @@ import { sum } from "./lines.js";
 import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
 import { ensureItem } from "./shared/items.js";
+import { checkLocation, onHandAt, placeFirstStock } from "./shared/locations.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
 import { log, Store } from "./store.js";
 import { readVariants } from "./variants.js";
@@ -118,9 +119,11 @@ export class Catalog implements OnModuleInit {
         refuse(`another variant has the SKU ${sku}, and both would share one stock. Change it`);
       }
     }
+    const { client, settings } = this.store;
+    const place = (item: Item) => this.store.forClerk(FAILED, () => placeFirstStock(client, item));
     for (const variant of variants) {
       const { sku, onHand } = variant;
-      const create = () => ensureItem(this.store.client, variant);
+      const create = () => ensureItem(client, variant, settings.location);
       let item = await this.itemOf(sku);
       if (!item && !mayCreate && isNew && onHand > 0) refuse(NO_SCOPE);
       // Only the command can tell Pygmy which units of adopted orders have already left.
@@ -128,10 +131,12 @@ export class Catalog implements OnModuleInit {
       if (!item && mayCreate && (isNew || !(await manager.existsBy(PygmyBooking, adopted)))) {
         item = (await this.store.forClerk(FAILED, create)).item;
       }
+      if (item && mayCreate) item = await place(item);
       if (!item) this.store.warnOfUnknown(sku);
       else await this.mirror.copy(ctx, [item]);
-      if (item && onHand > 0 && onHand !== item.stock) {
-        log.warn(`${sku} keeps its ${item.stock} units in Pygmy; if ${onHand} is right, count it`);
+      const kept = item && onHandAt(item, settings.location);
+      if (item && onHand > 0 && onHand !== kept) {
+        log.warn(`${sku} keeps its ${kept} units in Pygmy; if ${onHand} is right, count it`);
       }
     }
   }
@@ -165,7 +170,12 @@ export class Catalog implements OnModuleInit {
       refuse(`a parcel of ${sku} is not booked in Pygmy yet. Try again in a moment`);
     }
     const reference = this.store.nameOf("count", { id: randomUUID() });
-    const edit = { sku, reference, set: sum(stockLevels.map((level) => level.stockOnHand)) };
-    await this.store.forClerk(FAILED, () => forwardStockEdit(this.store.client, edit));
+    const set = sum(stockLevels.map((level) => level.stockOnHand));
+    const { location } = this.store.settings;
+    await this.store.forClerk(FAILED, async () => {
+      // A start during an outage has not checked it.
+      await checkLocation(this.store.client, location);
+      await forwardStockEdit(this.store.client, { sku, reference, set, location });
+    });
   }
 }

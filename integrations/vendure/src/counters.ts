@@ -25,7 +25,7 @@ export async function variantsOf(
   });
 }
 
-/** Pygmy has one stock, so the first location takes the difference. Returns whether any changed. */
+/** The first of Vendure's locations takes the difference. Returns whether any changed. */
 export async function writeCounters(
   db: EntityManager,
   { stockLevels }: ProductVariant,

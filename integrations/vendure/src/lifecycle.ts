@@ -36,8 +36,9 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    const { client } = this.store;
-    const scopes = await checkAccess(client, log, { scopes: ["order"], level: LEVEL_MIN });
+    const { client, settings } = this.store;
+    const needs = { level: LEVEL_MIN, location: settings.location };
+    const scopes = await checkAccess(client, log, { scopes: ["order"], ...needs });
     if (Lifecycle.isCommand) return;
     if (scopes && !scopes.includes("stock")) {
       log.warn("the token lacks the scope stock, so create items and change their stock in Pygmy");

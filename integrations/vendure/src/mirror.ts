@@ -13,6 +13,7 @@ import type { Item } from "pygmy-client";
 
 import { variantsOf, writeCounters } from "./counters.js";
 import { SharedStock, stockOf } from "./stock.js";
+import { Store } from "./store.js";
 
 @Injectable()
 export class Mirror {
@@ -23,6 +24,7 @@ export class Mirror {
     private readonly db: TransactionalConnection,
     private readonly events: EventBus,
     private readonly stock: SharedStock,
+    private readonly store: Store,
   ) {}
 
   async copy(ctx: RequestContext, items: Item[]): Promise<void> {
@@ -30,7 +32,7 @@ export class Mirror {
     this.stock.remember(items);
     const changes = [];
     for (const [productVariant, item] of await variantsOf(manager, items)) {
-      const { stockOnHand, stockAllocated } = stockOf(item);
+      const { stockOnHand, stockAllocated } = stockOf(item, this.store.settings.location);
       const isWritten =
         item.track_stock !== false &&
         (await writeCounters(manager, productVariant, stockOnHand, Math.max(stockAllocated, 0)));

@@ -12,6 +12,7 @@ import { variantsOf, writeCounters } from "./counters.js";
 import { FACTS, recall, remember } from "./memory.js";
 import { Outbox } from "./outbox.js";
 import { chunks, itemsBySku } from "./shared/items.js";
+import { unsoldUnits } from "./shared/locations.js";
 import { Store } from "./store.js";
 import { readVariants, ROWS_PER_QUERY } from "./variants.js";
 
@@ -78,7 +79,7 @@ export class Removal {
       for (const [variant, item] of await variantsOf(manager, [...items.values()])) {
         if (item.track_stock === false) continue;
         const own = owed.get(variant.id) ?? 0;
-        const free = item.available - (item.backordered ?? 0);
+        const free = unsoldUnits(item) - item.reserved;
         await writeCounters(manager, variant, Math.max(free + own, 0), own);
       }
     }
@@ -97,6 +98,7 @@ export class Removal {
       return quantity ? [{ line, quantity }] : [];
     });
     if (!sale || !lines?.length) return;
-    await this.store.client.ship(sale.id, { lines, already_shipped: true });
+    const { location } = this.store.settings;
+    await this.store.client.ship(sale.id, { lines, location, already_shipped: true });
   }
 }

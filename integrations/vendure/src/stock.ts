@@ -19,6 +19,7 @@ import { type Item, PygmyError, type Reservation } from "pygmy-client";
 import { In } from "typeorm";
 
 import { sum } from "./lines.js";
+import { onHandAt } from "./shared/locations.js";
 import { LOG_CONTEXT, Store } from "./store.js";
 
 /** Undefined if Pygmy has not answered since the start. */
@@ -33,10 +34,10 @@ const REMEMBERED_MAX = 100_000;
 const PAUSE_MS = 2000;
 
 /** Vendure packs up to `stockOnHand` units, and sells up to the difference of both numbers. */
-export function stockOf(item: Item): AvailableStock {
+export function stockOf(item: Item, location: string | undefined): AvailableStock {
   const isCounted = item.track_stock !== false;
   const beyond = Math.max((item.backorder_limit ?? 0) - (item.backordered ?? 0), 0);
-  const stockOnHand = isCounted ? item.stock : UNLIMITED;
+  const stockOnHand = isCounted ? onHandAt(item, location) : UNLIMITED;
   const saleable = isCounted ? item.available + beyond : UNLIMITED;
   return { stockOnHand, stockAllocated: stockOnHand - (item.active === false ? 0 : saleable) };
 }
@@ -73,7 +74,8 @@ export class SharedStock extends BaseStockLocationStrategy {
   /** A requested SKU without an item is out of stock. */
   remember(items: Item[], requested: string[] = []): void {
     const stocks = new Map(requested.map((sku) => [sku, NOTHING]));
-    for (const item of items) if (item.sku) stocks.set(item.sku, stockOf(item));
+    const { location } = this.store.settings;
+    for (const item of items) if (item.sku) stocks.set(item.sku, stockOf(item, location));
     for (const [sku, stock] of stocks) {
       if (stock === NOTHING) this.store.warnOfUnknown(sku);
       this.known.delete(sku);

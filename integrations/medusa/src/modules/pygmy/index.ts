@@ -39,7 +39,8 @@ class PygmyService implements Shop {
 
 /** Only the error of a loader stops the start. */
 async function check({ options, logger }: LoaderOptions<unknown>): Promise<void> {
-  await checkAccess(connect(shopSettingsOf(options as PygmyOptions)), logger ?? console);
+  const settings = shopSettingsOf(options as PygmyOptions);
+  await checkAccess(connect(settings), logger ?? console, { location: settings.location });
 }
 
 const definition: ModuleExports = Module(MODULE, { service: PygmyService, loaders: [check] });

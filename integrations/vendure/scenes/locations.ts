@@ -1,0 +1,50 @@
+// A shop in a store with several places, without and with the option `location`.
+
+import assert from "node:assert/strict";
+
+import { adoption } from "./adoption.js";
+import type { Business } from "./business.js";
+import { Purchase } from "./purchase.js";
+import { eventually } from "./script.js";
+
+export async function ownLocation(business: Business): Promise<void> {
+  const { east, store } = business;
+  const expect = (sku: string, shelves: object, onHand: number, saleable: number) =>
+    eventually(async () => {
+      const stocked = (await business.item(sku)).locations?.filter((one) => one.on_hand) ?? [];
+      const found = Object.fromEntries(stocked.map((one) => [one.location, one.on_hand]));
+      assert.deepEqual([found, (await east.stock())[sku]], [shelves, { onHand, saleable }]);
+      assert.equal((await east.counters(sku))[0], onHand);
+    });
+  await adoption(business);
+  await east.offer("rye", 9);
+  for (const to of ["town", "van"]) {
+    await store.putLocation(to, { pooled: to === "town" });
+    const lines = [{ sku: "rye", quantity: 3 }];
+    await store.bookTransfer({ from: "main", to, reference: "first", lines });
+  }
+  await expect("rye", { main: 3, town: 3, van: 3 }, 9, 6);
+  await assert.rejects(east.update("rye", { stockOnHand: 8 }), /Count it in Pygmy/);
+
+  east.traits.location = "van";
+  await assert.rejects(east.command("adopt"), /a pooled location of the store: main, town/);
+  east.traits.location = "town";
+  await east.restartWithPlugin();
+  const purchase = await Purchase.paid(east, { rye: 4 });
+  await purchase.ship({ rye: 2 });
+  await expect("rye", { main: 3, town: 1, van: 3 }, 1, 2);
+  await assert.rejects(purchase.ship({ rye: 2 }), /INSUFFICIENT_STOCK_ON_HAND/);
+  await purchase.cancel({ rye: 3 });
+  await expect("rye", { main: 3, town: 2, van: 3 }, 2, 5);
+  await eventually(() => east.update("rye", { stockOnHand: 7 }));
+  await expect("rye", { main: 3, town: 7, van: 3 }, 7, 10);
+
+  // The first save creates the item, and the second one finishes its transfer.
+  east.wire.before = (request) => !request.includes("/transfers");
+  await assert.rejects(east.offer("curd", 4), /does not answer/);
+  east.wire.mend();
+  await eventually(() => east.offer("curd", 4));
+  await expect("curd", { town: 4 }, 4, 4);
+  delete east.traits.location;
+  await east.restartWithPlugin();
+}
