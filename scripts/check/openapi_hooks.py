@@ -29,7 +29,7 @@ LOG_LENGTH_MIN = 8
 # The limit of the target and the headers of a request together.
 HEADER_BYTES_MAX = 16 * 1024
 # The routes that take either JSON or a file.
-SHEETS = ("/v1/deliveries", "/v1/counts")
+SHEETS = ("/v1/deliveries", "/v1/counts", "/v1/transfers", "/v1/safety-stocks")
 
 
 @schemathesis.hook
@@ -70,6 +70,14 @@ def spoil_targets(case):
         target = case.body.get(name)
         if isinstance(target, str) and target.startswith(("/", "s3://")):
             case.body[name] = "x" + target[1:]
+
+
+def use_main(case: schemathesis.Case) -> None:
+    """Replaces valid names of locations, because a generated one does not exist."""
+    for part in (case.query, case.body, *lines_of(case.body)):
+        name = part.get("location") if hasattr(part, "get") else None
+        if isinstance(name, str) and re.fullmatch("[A-Za-z0-9_-]{1,64}", name):
+            part["location"] = "main"
 
 
 def lines_of(body):
@@ -150,6 +158,7 @@ def filter_case(context, case):
 def before_call(context, case, **kwargs):
     """Sends headers as strings, limits log indexes to the log, and avoids short deadlines."""
     spoil_targets(case)
+    use_main(case)
     # schemathesis may use the number of an order as an X-Request-Id.
     for name, value in list((case.headers or {}).items()):
         if type(value) is int:
@@ -190,15 +199,18 @@ def ndjson(context, value):
 
 
 def can_book(media_type, query):
-    """Whether a delivery or a count has no generated file, map or encoding; none is valid."""
+    """Whether a sheet has no generated file, map or encoding; none is valid."""
     return media_type != "text/csv" and not query.keys() & {"map", "encoding"}
 
 
 def can_export(query):
     """Whether the parameters of an export fit each other."""
     what = query.get("what", "items")
-    # Items have no time and no source.
-    if what == "items" and query.keys() & {"from", "to", "time_zone", "actor", "channel"}:
+    # Items and their stock have no time and no source.
+    is_filtered = query.keys() & {"from", "to", "time_zone", "actor", "channel"}
+    if what in ("items", "stock") and is_filtered:
+        return False
+    if what == "items" and "location" in query:
         return False
     if what != "sales" and "by" in query:
         return False
