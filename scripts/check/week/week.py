@@ -1,19 +1,11 @@
 """Plays a shop's week while its web shop sells, and compares the books with shelf and cash.
 
-    scripts/check/week/week.py PROGRAM
-
 The staff uses the command line, and the till the program of its recipe.
 """
 
-import signal
-import sys
-import tempfile
-import time
 from collections import Counter
-from collections.abc import Iterable
-from contextlib import chdir, closing
+from collections.abc import Callable, Iterable
 from datetime import datetime, timedelta
-from pathlib import Path
 from typing import Any
 
 from secured import Cluster, until
@@ -46,10 +38,10 @@ def sums(rows: Iterable[Any], key: str, field: str) -> Counter[str]:
     return total
 
 
-def open_shop(cluster: Cluster) -> Shelf:
-    for name, options in TOKENS.items():
-        cluster.create_token(name, options)
+def open_shop(cluster: Cluster, week: type["Week"]) -> Shelf:
     cluster.run("owner", "policy set commit_until_shipped=true currency=EUR")
+    for name, options in week.furnish(cluster).items():
+        cluster.create_token(name, options)
     shelf, rows = Shelf(), []
     for sku, cents in PRICES.items():
         shelf.move(sku, FIRST_STOCK)
@@ -61,20 +53,32 @@ def open_shop(cluster: Cluster) -> Shelf:
 
 
 class Week:
+    # The option that names the shelf of the till in a count.
+    counted_location = ""
+
+    @staticmethod
+    def furnish(cluster: Cluster) -> dict[str, str]:
+        """Creates the locations, and returns the options of each token."""
+        return TOKENS
+
     def __init__(self, cluster: Cluster, shelf: Shelf, web: WebShop) -> None:
         self.cluster, self.shelf, self.web = cluster, shelf, web
+        self.shelves = {"main": shelf}
         self.till = Till("till-1", shelf)
         self.channels: dict[str, Takings] = {"web": web.takings, "town": self.till.takings}
 
-    def play(self) -> None:
-        for step in (
+    def steps(self) -> list[Callable[[], None]]:
+        return [
             self.delivery_arrives,
             self.till_is_offline,
             self.count_is_entered_late,
             self.leader_dies_during_upload,
             self.files_come_again,
             self.till_sees_only_its_channel,
-        ):
+        ]
+
+    def play(self) -> None:
+        for step in self.steps():
             print(step.__name__.replace("_", " "), flush=True)
             step()
             self.web.await_parcels()
@@ -108,20 +112,19 @@ class Week:
         for hours, sku in zip((24, 12, 1), PRICES, strict=True):
             self.serve_customers(now - timedelta(hours=hours), sku)
         for sku, units in STOLEN.items():
-            self.shelf.move(sku, -units)
+            self.till.shelf.move(sku, -units)
 
     def count_is_entered_late(self) -> None:
-        with self.shelf.lock:
+        with self.till.shelf.lock:
             counted_at = self.web.now()
-            rows = [(sku, FIRST_STOCK, units) for sku, units in self.shelf.units.items()]
+            rows = [(sku, FIRST_STOCK, units) for sku, units in self.till.shelf.units.items()]
         write_table("count.csv", "SKU,On hand,Counted", rows)
         self.web.await_parcels()
         self.serve_customers(self.web.now(), "LAMP")
         self.vases_break()
+        count = f"count count.csv --happened-at {counted_at.isoformat()} {self.counted_location}"
         for status in ("booked", "already_booked"):
-            self.book_sheet(
-                "ada", f"count count.csv --happened-at {counted_at.isoformat()}", status
-            )
+            self.book_sheet("ada", count, status)
 
     def vases_break(self) -> None:
         self.shelf.move("VASE", -3)
@@ -156,15 +159,20 @@ class Week:
         self.cluster.run("till-1", "refund 1 1.00", refusal="no order 1")
         self.cluster.run("till-1", "export --what orders", refusal="scope")
 
+    def kept_back(self) -> Counter[str]:
+        """Returns the unsold units that the web shop must not offer."""
+        return Counter()
+
     def check_stock(self) -> None:
         committed: Counter[str] = Counter()
         for _, sku, units in self.web.parcels:
             committed[sku] += units
-        unsold = self.shelf.units - committed
+        on_hand = sum((shelf.units for shelf in self.shelves.values()), Counter[str]())
+        unsold = on_hand - committed
         items = self.cluster.read("ada", "items")["items"]
-        expect("on hand", sums(items, "sku", "on_hand"), self.shelf.units)
+        expect("on hand", sums(items, "sku", "on_hand"), on_hand)
         expect("committed", sums(items, "sku", "committed"), committed)
-        expect("available", sums(items, "sku", "available"), unsold)
+        expect("available", sums(items, "sku", "available"), unsold - self.kept_back())
         expect("the ledger", sums(self.cluster.export("ledger"), "sku", "delta"), unsold)
         expect("titles", [item["title"] for item in items], [sku.title() for sku in PRICES])
         low = self.cluster.read("ada", "items --reorder")["items"]
@@ -205,27 +213,3 @@ class Week:
 
         until(has_caught_up, "the killed node catches up")
         self.cluster.run("owner", "verify")
-
-
-def main() -> None:
-    program, start = Path(sys.argv[1]).resolve(), time.monotonic()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with (
-        tempfile.TemporaryDirectory() as scratch,
-        chdir(scratch),
-        closing(Cluster(program)) as cluster,
-    ):
-        try:
-            cluster.start()
-            shelf = open_shop(cluster)
-            with closing(WebShop(cluster, shelf)) as web:
-                Week(cluster, shelf, web).play()
-        except Exception:
-            for log in sorted(Path().glob("*.log")):
-                print(f"--- {log}", *log.read_text().splitlines()[-5:], sep="\n", flush=True)
-            raise
-    seconds = time.monotonic() - start
-    print(f"shelf, cash and books agree after {len(web.sale_times)} web orders and {seconds:.0f} s")
-
-
-main()
