@@ -43,7 +43,7 @@ def sell_again(lost: Order) -> Order:
             unique_reference=True,
             metadata={**lost.get("metadata", {}), "lost_order": former},
             happened_at=lost.get("happened_at") or lost["placed_at"],
-            **fields(lost, "channel", *OF_ORDER),
+            **fields(lost, "channel", "location", *OF_ORDER),
         )
     except ReferenceTaken as error:
         booked = error.problem["order"]
@@ -55,7 +55,8 @@ def sell_again(lost: Order) -> Order:
 def book_again(lost: Order) -> int:
     order = sell_again(lost)
     if lost.get("fulfillment") == "shipped" and order.get("fulfillment") in ("ready", "waiting"):
-        store.ship(order["id"], already_shipped=True, **fields(lost["shipments"][-1], "reference"))
+        parcel = fields(lost["shipments"][-1], "reference", "location")
+        store.ship(order["id"], already_shipped=True, **parcel)
     return order["id"]
 
 
