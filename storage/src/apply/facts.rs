@@ -37,20 +37,31 @@ pub(super) fn begin(
         command.order().or_else(|| command.new_order().map(|_| state.next_order_number())),
     );
     let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
-    let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
-    let location = match location_of(state, (command, author), sale) {
-        Ok(location) => location,
-        // A repeated sale is recognized, even if its location was removed since.
-        Err(unknown) if sale.is_none() => return check_reference(fetched).and(Err(unknown)),
-        Err(unknown) => return Err(unknown),
-    };
+    let may_have_location = command.location().is_some_and(|named| {
+        named.is_some() || author.location.is_some() || state.locations().are_several()
+    });
+    let location =
+        if may_have_location { find_location(state, (command, author), fetched)? } else { None };
     state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
     Ok(())
 }
 
+/// A repeated sale is recognized, even if its location was removed since.
+#[inline(never)]
+fn find_location(
+    state: &State,
+    write: (&Command, &Author),
+    fetched: Option<&Fetched>,
+) -> Result<Option<Arc<str>>, Rejection> {
+    let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
+    match location_of(state, write, sale) {
+        Err(unknown) if sale.is_none() => check_reference(fetched).and(Err(unknown)),
+        found => found,
+    }
+}
+
 /// The location of a fact. A cancellation, a refund or an edit changes its sale, so it has the
 /// sale's location, and not the token's. An order outlives the location of its sale.
-#[inline]
 pub(crate) fn location_of(
     state: &State,
     (command, author): (&Command, &Author),

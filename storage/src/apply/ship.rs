@@ -127,7 +127,10 @@ pub(super) fn take_from_shelf(
     (allocated, waiting): (u64, u64),
     parts: &[(Option<Arc<str>>, u64)],
 ) {
-    if state.item(id).is_some_and(|item| shelves::are_needed(state, item)) {
+    // Allocated units lie on some shelf, so a store with one place needs no look-up.
+    let is_plain =
+        waiting == 0 && state.catalog.stocked().is_empty() && !state.locations().are_several();
+    if !is_plain && state.item(id).is_some_and(|item| shelves::are_needed(state, item)) {
         return update_copy(state, id, Event::Shipped, |state, item| {
             // The order gives up its claim, and the pool loses what its shelves give.
             item.shelves_mut(state.index()).gained += i128::from(allocated);

@@ -66,11 +66,22 @@ impl ChangeRow {
         bytes[..8].copy_from_slice(&self.index.to_le_bytes());
         bytes[8..16].copy_from_slice(&self.id.to_le_bytes());
         bytes[16..].copy_from_slice(&[self.kind as u8, self.action as u8, event as u8]);
+        let hash = codec::hash128(RecordKind::Event as u8, &bytes);
+        if self.source.is_none() && self.former_sku.is_none() {
+            hash
+        } else {
+            hash ^ self.hash_of_texts()
+        }
+    }
+
+    /// Few rows have any.
+    #[inline(never)]
+    fn hash_of_texts(&self) -> u128 {
         let names =
             self.source.as_ref().map_or(0, |source| source.keys().fold(0, u64::wrapping_add));
         let hash = |bytes: &[u8]| codec::hash128(RecordKind::Event as u8, bytes);
         let sku = self.former_sku.as_ref().map_or(0, |sku| hash(sku.as_bytes()));
-        hash(&bytes) ^ u128::from(names) ^ sku
+        u128::from(names) ^ sku
     }
 }
 

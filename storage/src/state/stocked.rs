@@ -13,6 +13,10 @@ impl Stocked {
         self.0.get(location).copied().unwrap_or(0)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Follows the change of an item.
     pub(super) fn update(&mut self, before: Option<&Item>, after: Option<&Item>) {
         let [before, after] = [before, after].map(|it| it.map_or(&[][..], Item::stored_shelves));
