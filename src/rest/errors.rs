@@ -147,7 +147,8 @@ fn detail(rejection: &Rejection) -> String {
             " Try again when they are confirmed, released or expired."
         }
         Rejection::WrongState(WrongState::ItemOwed { .. }) => {
-            " Add them to the stock when they arrive, or cancel their orders."
+            " Add them to the stock when they arrive, or cancel their orders. If a till has sold \
+             them, count its shelf."
         }
         Rejection::WrongState(WrongState::DecimalsInUse { .. }) => {
             " Export the items for a spreadsheet, delete them, set the currency, and import them \
@@ -171,7 +172,8 @@ fn detail(rejection: &Rejection) -> String {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
         Rejection::ReferenceTaken { .. } => " It is booked already.",
-        Rejection::Location(_) | Rejection::AlreadyBooked(()) => " Nothing was changed.",
+        Rejection::Location(why) => &format!(" Nothing was changed.{}", advice(why)),
+        Rejection::AlreadyBooked(()) => " Nothing was changed.",
         Rejection::BookedOtherwise {
             item,
             booked,
@@ -224,6 +226,25 @@ fn detail(rejection: &Rejection) -> String {
         _ => "",
     };
     format!("{}.{next}", capitalized(rejection.to_string()))
+}
+
+fn advice(why: &LocationRefusal) -> &'static str {
+    match why {
+        LocationRefusal::Unknown(_) => " `pygmy location list` shows the names.",
+        LocationRefusal::Taken(_) => " Choose another one.",
+        LocationRefusal::Main => " Transfer its goods instead.",
+        LocationRefusal::TooMany => " Remove unused ones.",
+        LocationRefusal::NeedsShipments => {
+            " Locations need `pygmy policy set commit_until_shipped=true`."
+        }
+        LocationRefusal::HoldsGoods { .. } => " Transfer or count them first.",
+        LocationRefusal::OfToken { .. } => " Revoke the token first.",
+        LocationRefusal::Unnamed { .. } => " Send a count with `location`.",
+        LocationRefusal::Lacks { .. } | LocationRefusal::Claimed { .. } => {
+            " If the units have left already, report that with `happened_at`."
+        }
+        _ => "",
+    }
 }
 
 /// The error of a write that the store refused.

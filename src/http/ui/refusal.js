@@ -5,8 +5,6 @@ import { money } from "./format.js";
 
 /** A sentence of advice that names a field or a route of the API. */
 const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
-/** The same as the end of a sentence, about a location that lacks units. */
-const ABOUT_TIME = /; [^.;]*`happened_at`(?=\.)/;
 const CENTS = /(\d+) cents/g;
 const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
 /** The advice for a delivery note that is booked with another quantity. */
@@ -48,5 +46,5 @@ export function reword(problem, form, lines = []) {
     `${furtherPallet(form.elements.reference.value)} If the first number was a mistake, leave ` +
     "this item out, and use “Count” on its page.";
   const message = problem.message.replace(FOR_COMMAND_LINE, forClerk).replace(FOR_PROGRAMS, "");
-  return named.join(" ") || plain(message.replace(ABOUT_TIME, ""));
+  return named.join(" ") || plain(message);
 }

@@ -136,36 +136,26 @@ fn labels(name: &str, location: &Location) -> [String; 2] {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum LocationRefusal {
-    #[error("no location is named {0:?}; `pygmy location list` shows them")]
+    #[error("no location is named {0:?}")]
     Unknown(Arc<str>),
-    #[error("the location {0} has this name or title; choose another one")]
+    #[error("the location {0} has this name or title")]
     Taken(Arc<str>),
-    #[error("the location main is always pooled, and cannot be removed; transfer its goods")]
+    #[error("the location main is always pooled, and cannot be removed")]
     Main,
-    #[error("the limit of {LOCATIONS_MAX} locations is reached; remove unused ones")]
+    #[error("the limit of {LOCATIONS_MAX} locations is reached")]
     TooMany,
-    #[error(
-        "several locations need `pygmy policy set commit_until_shipped=true`, because only a \
-         shipment says where sold goods leave"
-    )]
+    #[error("with several locations, only a shipment says where sold goods leave")]
     NeedsShipments,
-    #[error(
-        "the location {location} has goods or unbooked units of {items} of the items; transfer or \
-         count them first"
-    )]
+    #[error("the location {location} has goods or unbooked units of {items} of the items")]
     HoldsGoods { location: Arc<str>, items: u64 },
-    #[error("the token {token} books its facts at {location}; revoke it first")]
+    #[error("the token {token} books its facts at {location}")]
     OfToken { location: Arc<str>, token: String },
-    #[error("not all units of {name} lie at main; count each place with `location`")]
+    #[error("not all units of {name} lie at main, so each place needs its own count")]
     Unnamed { item: ItemId, name: String },
-    #[error(
-        "the location {location} has {on_hand} of {name}, not {requested}; name another one, or \
-         report what has happened with `happened_at`"
-    )]
+    #[error("the location {location} has {on_hand} of {name}, not {requested}")]
     Lacks { item: ItemId, name: String, location: Arc<str>, requested: u64, on_hand: u64 },
     #[error(
-        "the pool can spare {free} of {name}, not {requested}, because the rest is reserved or \
-         sold; if they have left already, report that with `happened_at`"
+        "the pool can spare {free} of {name}, not {requested}, because the rest is reserved or sold"
     )]
     Claimed { item: ItemId, name: String, requested: u64, free: u64 },
 }
