@@ -225,6 +225,11 @@ impl Params {
         self.text(name).filter(|text| !text.trim().is_empty())
     }
 
+    /// [`Params::form_field`] without taking it.
+    pub(super) fn peek(&self, name: &str) -> Option<&str> {
+        self.remaining.get(name).map(String::as_str).filter(|text| !text.trim().is_empty())
+    }
+
     /// A parameter as a number within a range.
     pub(super) fn number(
         &mut self,

@@ -4,10 +4,7 @@ use std::sync::Arc;
 
 use pygmy_client::api::{CreateToken, REFERENCE_BYTES_MAX};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::{
-    model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter},
-    query::View,
-};
+use pygmy_storage::model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter};
 
 use crate::{errors::not_applied, validation::Validator};
 
@@ -84,15 +81,6 @@ pub(super) fn confine_filter(author: &Author, filter: &mut SourceFilter) -> Resu
         filter.channel = author.channel.as_ref().map(Arc::clone);
     }
     Ok(())
-}
-
-/// Refuses to list the stock of an unknown location, which would look like an empty one.
-pub(super) fn check_known(view: &View, location: Option<&str>) -> Result<(), ApiError> {
-    let found = location.map(|name| view.state.locations().find(name)).transpose();
-    found.map(drop).map_err(|why| {
-        let detail = format!("The parameter location is invalid: {why}.");
-        ApiError::new(Code::Malformed, detail).error("location", why.to_string())
-    })
 }
 
 fn check_own(author: &Author, named: Option<&str>) -> Result<(), ApiError> {

@@ -21,6 +21,7 @@ use pygmy_storage::model::{ChangeKind, LogIndex};
 use crate::{
     extract::Params,
     feed::{FeedOptions, Kinds, Selection, read_changes},
+    handlers::locations::Located,
     node_api::Api,
     openapi,
     render::{self, json_reply},
@@ -66,7 +67,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
 pub(super) async fn changes(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let after = params.number("after", 0..=u64::MAX);
     let wanted = Selection {

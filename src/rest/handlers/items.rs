@@ -22,7 +22,7 @@ use crate::{
     blocking::compute,
     errors,
     extract::{Id, Json, MergePatch, Params, PathText, parse_write},
-    facts::check_known,
+    handlers::locations::Located,
     item_fields,
     listing::{self, Cart},
     node_api::Api,
@@ -46,7 +46,7 @@ use crate::{
 pub(crate) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     if let Some(cart) = listing::cart(&mut params) {
@@ -61,7 +61,6 @@ pub(crate) async fn list(
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
     let reply = api.read(freshness).await?;
-    check_known(&reply.view, location.as_deref())?;
     let read = {
         let (view, listing) = (reply.view.clone(), listing.clone());
         move || {

@@ -15,7 +15,10 @@ use pygmy_storage::{
     },
 };
 
-use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi, render};
+use crate::{
+    blocking::read_blocking, extract::Params, handlers::locations::Located, node_api::Api, openapi,
+    render,
+};
 
 /// After this many rows, a page of days ends with the day that it has reached.
 const SUMMED_ROWS_MAX: usize = 500_000;
@@ -130,7 +133,7 @@ pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
 pub(super) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
-    params: Params,
+    Located(params): Located,
 ) -> Result<Response, ApiError> {
     answer(&api, &headers, params, |view, query| {
         let mut journal = query.position.read(view, query.period_ms)?;
@@ -167,7 +170,7 @@ pub(super) async fn list(
 pub(super) async fn days(
     State(api): State<Api>,
     headers: HeaderMap,
-    params: Params,
+    Located(params): Located,
 ) -> Result<Response, ApiError> {
     answer(&api, &headers, params, sum_days).await
 }

@@ -1,12 +1,12 @@
-//! `/v1/locations`.
+//! `/v1/locations`, and the parameter that names one.
 
 use std::time::Instant;
 
 use axum::{
-    extract::State,
+    extract::{FromRequestParts, State},
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, StatusCode};
+use http::{HeaderMap, StatusCode, request::Parts};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{
     endpoints::paths,
@@ -144,6 +144,30 @@ pub(super) async fn delete(
         _ => return Ok(errors::refused(&reply)),
     };
     Ok(with_write_headers(&reply, response))
+}
+
+/// The query parameters of a read that takes `location`. An unknown name is refused, because it
+/// would look like a place where nothing has happened.
+pub(crate) struct Located(pub(super) Params);
+
+impl FromRequestParts<Api> for Located {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
+        let params = Params::from_request_parts(parts, api).await?;
+        let Some(name) = params.peek("location") else { return Ok(Self(params)) };
+        let is_known = |state: &pygmy_storage::state::State| state.locations().may_have_had(name);
+        // Only the leader can say that it was not added a moment ago.
+        if api.node.peek(is_known).unwrap_or(false)
+            || api.peek(Freshness::Linearizable, is_known).await?.1
+        {
+            return Ok(Self(params));
+        }
+        let detail =
+            format!("No location is named {name:?}. `pygmy location list` shows the names.");
+        Err(ApiError::new(Code::Malformed, detail)
+            .error("location", "is not the name of a location"))
+    }
 }
 
 fn check_name(name: &str) -> Result<(), ApiError> {

@@ -28,6 +28,7 @@ use crate::{
     errors,
     extract::{self, Id, Json, Params, parse_write},
     facts::confine_filter,
+    handlers::locations::Located,
     node_api::{Api, ReadReply},
     openapi,
     render::{self, versioned_reply, with_location},
@@ -317,7 +318,7 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
 pub(super) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let newest_first = params.form_choice("sort", &["id", "-id"]) == "-id";

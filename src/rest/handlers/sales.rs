@@ -19,6 +19,7 @@ use super::journal::date;
 use crate::{
     blocking::scan,
     extract::{self, Params},
+    handlers::locations::Located,
     node_api::Api,
     openapi, render,
 };
@@ -54,7 +55,7 @@ const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
 pub(super) async fn get(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (request, limit) = (SalesRequest::of(&mut params), params.limit());

@@ -17,6 +17,7 @@ use crate::{
     blocking::read_blocking,
     errors,
     extract::{self, Id, Json, Params, PathText, parse_write},
+    handlers::locations::Located,
     node_api::Api,
     openapi,
     render::{self, json_reply, with_write_headers},
@@ -196,7 +197,7 @@ pub(super) async fn ledger(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());

@@ -266,7 +266,19 @@ async fn reads_show_locations() {
     }
     let stock = store.get("/v1/export?what=stock&location=town").await;
     assert_eq!(stock.text().lines().skip(1).collect::<Vec<_>>(), ["1,L,Title 1,town,true,3,0,0"]);
-    store.get("/v1/items?location=moon").await.problem(Code::Malformed, None);
+}
+
+#[tokio::test]
+async fn reads_refuse_only_names_that_never_were() {
+    let store = lamps().await;
+    assert_eq!(store.send(request("DELETE", "/v1/locations/van")).await.status, 204);
+    let lists = ["items?", "items/1/ledger?", "orders?", "journal?", "sales?", "changes?"];
+    for path in
+        lists.into_iter().chain(["journal/days?", "export?what=ledger&", "export?what=stock&"])
+    {
+        store.get(&format!("/v1/{path}location=Town")).await.problem(Code::Malformed, None);
+        assert_eq!(store.get(&format!("/v1/{path}location=van")).await.status, 200, "{path}");
+    }
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! The places at which a store keeps goods.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, LazyLock},
 };
 
@@ -36,8 +36,8 @@ pub struct Locations {
     further: BTreeMap<Arc<str>, Location>,
     /// The first item that the last change has not reached yet.
     sweep_from: Option<ItemId>,
-    /// Whether there has ever been a further one.
-    were_several: bool,
+    /// The first [`LOCATIONS_MAX`] removed ones, which the history may name.
+    removed: BTreeSet<Arc<str>>,
 }
 
 #[doc(hidden)]
@@ -48,7 +48,14 @@ impl Locations {
 
     /// Whether records may name another location than `main`.
     pub fn were_several(&self) -> bool {
-        self.were_several
+        self.are_several() || !self.removed.is_empty()
+    }
+
+    /// Whether records may name this location.
+    pub fn may_have_had(&self, name: &str) -> bool {
+        self.find(name).is_ok()
+            || self.removed.contains(name)
+            || self.removed.len() == LOCATIONS_MAX
     }
 
     /// `main`, and then the others by name.
@@ -107,12 +114,14 @@ impl Locations {
             }
         };
         self.further.insert(name.into(), Location { is_pending, ..new.clone() });
-        self.were_several = true;
         Ok(())
     }
 
     pub(crate) fn remove(&mut self, name: &str) {
         self.further.remove(name);
+        if self.removed.len() < LOCATIONS_MAX {
+            self.removed.insert(name.into());
+        }
         self.sweep_from = Some(0);
     }
 

@@ -44,7 +44,9 @@ use self::{
     row_writer::{Format, RowWriter},
 };
 use super::sales::SalesRequest;
-use crate::{blocking::read_blocking, extract::Params, facts::check_known, node_api::Api, openapi};
+use crate::{
+    blocking::read_blocking, extract::Params, handlers::locations::Located, node_api::Api, openapi,
+};
 
 /// The rows of an exported collection. Its functions may wait for the disk.
 trait Source: Send {
@@ -102,7 +104,7 @@ fn source(what: &str, location: Option<&str>, params: &mut Params) -> Box<dyn So
 pub(super) async fn export(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let format = match params.choice("format", &["csv", "ndjson"]) {
@@ -133,7 +135,6 @@ pub(super) async fn export(
     let reply = api.read(freshness).await?;
     let view = Arc::clone(&reply.view);
     match what {
-        "stock" => check_known(&view, location.as_deref())?,
         "journal" | "sales" => api.require_stock_and_money(Some(&view))?,
         "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
         _ => {}
