@@ -334,6 +334,22 @@ async fn orders_outlive_their_location() {
 }
 
 #[tokio::test]
+async fn retry_after_new_title_denies_no_booking() {
+    let store = lamps().await;
+    let since = store.position().0.to_string();
+    let note = |place| {
+        file("/v1/deliveries?reference=r", &format!("sku,quantity,location\nL,1,{place}\n"))
+    };
+    let attempt = || note("Our van").header("idempotency-key", "k");
+    for request in [attempt(), put("/v1/locations/van", &json!({ "pooled": false }))] {
+        ok(&store, request).await;
+    }
+    let retry = store.send(attempt().header("pygmy-retry-since", &since)).await;
+    assert_eq!(retry.json()["outcome"], "unknown");
+    assert_eq!(ok(&store, note("van")).await["lines"][0]["status"], "already_booked");
+}
+
+#[tokio::test]
 async fn corrected_place_of_shipment_keeps_counts() {
     let store = lamps().await;
     for (revision, location, time) in [(1, None, Some(minutes_ago(5))), (2, Some("town"), None)] {

@@ -66,7 +66,7 @@ fn locations_have_a_limit() {
 }
 
 #[test]
-fn sweep_survives_sales_and_restart() {
+fn sweep_survives_sales_restart_and_maintenance() {
     let mut m = with_branches();
     for id in 1..=300 {
         m.run(put(id, 100, 0));
@@ -75,6 +75,7 @@ fn sweep_survives_sales_and_restart() {
     m.run(set("town", false));
     assert!(matches!(m.run(order(&[(1, 1)])), Outcome::Rejected(_)));
     assert_eq!(m.run(order(&[(300, 1)])), Outcome::Ordered(1));
+    m.run(Command::SetMaintenance(true));
     for next in [Some(257), None] {
         m = m.restarted();
         m.run(Command::Tick);

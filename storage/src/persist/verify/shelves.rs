@@ -44,3 +44,32 @@ impl ShelfChecks {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{Location, StockReason};
+
+    #[test]
+    fn wrong_shelf_is_found() {
+        let (mut state, town) = (State::default(), Arc::from("town"));
+        state.begin_entry(1, 0);
+        state.cluster.locations_mut().put(&town, &Location::default()).unwrap();
+        let row = state.at(Some(&town), |state| state.ledger_row(1, 3, StockReason::Received));
+        for (units, is_pooled, finding) in [
+            (3, false, ""),
+            (2, false, "its ledger gives 3"),
+            (0, false, "the item none"),
+            (3, true, "does not match its location"),
+        ] {
+            let (mut checks, mut findings) = (ShelfChecks::default(), Findings::default());
+            let mut item = Item { id: 1, ..Item::default() };
+            item.shelves_mut(1).put(Shelf { units, ..Shelf::empty(&town, is_pooled) });
+            checks.add(&state, &row);
+            checks.check(&state, &item, &mut findings);
+            checks.finish(&mut findings);
+            let found = findings.mismatches.concat();
+            assert!(found.ends_with(finding) && found.is_empty() == finding.is_empty(), "{found}");
+        }
+    }
+}

@@ -184,3 +184,25 @@ fn fact_booked_twice_is_found() {
         expect_strict(Plot::LateFacts, &replies, ledger, &[1000, 2000, -1000, -700]);
     }
 }
+
+#[test]
+fn wrong_shelf_is_found() {
+    let shelves = |town| {
+        let van = json!({"location": "van", "pooled": false, "on_hand": 2});
+        json!([{"location": "main", "on_hand": 2}, town, van])
+    };
+    let replies = [
+        ("transfer", json!({"lines": [{"status": "already_booked"}]})),
+        ("item", json!({"stock": 9, "available": 6, "locations": shelves(json!({"on_hand": 5}))})),
+        ("too many", json!({"code": "out_of_stock"})),
+        ("sale", json!({"fulfillment": "ready"})),
+        ("promised", json!({"code": "out_of_stock"})),
+        ("item", json!({"stock": 4, "locations": shelves(json!({"on_hand": 0, "unbooked": 1}))})),
+        ("order", json!({"lines": [{"backordered": 4}]})),
+        ("order", json!({"lines": [{"backordered": 2}]})),
+        ("order", json!({"fulfillment": "ready"})),
+        ("ship", json!({"fulfillment": "shipped"})),
+        ("item", json!({"stock": 0, "available": 0})),
+    ];
+    expect_strict(Plot::Locations, &replies, &[4, 5, -2, 2, -6, -6, 3], &[6000, 6000]);
+}
