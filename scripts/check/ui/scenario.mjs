@@ -96,6 +96,10 @@ const STEPS = [
   locations.draftStaysAtItsBranch,
   locations.itemShowsItsShelves,
   locations.ordersNameTheirLocation,
+  locations.reservationsHaveNoLocation,
+  locations.scanWithoutDestinationIsIgnored,
+  locations.arrowKeysReachEachLocation,
+  locations.refusedShipmentStatesOutcomeOnce,
   serving.facadeServesPagesWithoutNodes,
 ];
 

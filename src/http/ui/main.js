@@ -73,7 +73,7 @@ async function show() {
 
 async function navigate() {
   await show();
-  document.querySelector("main").focus();
+  (document.querySelector("main [data-focus]") ?? document.querySelector("main")).focus();
   scrollTo(0, 0);
 }
 

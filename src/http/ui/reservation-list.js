@@ -33,7 +33,7 @@ function parametersOf({ reference, state }) {
 
 export function page(context) {
   const { query } = context;
-  const source = sourceFilter(query);
+  const source = sourceFilter(query, { hasLocation: false });
   const form = filters(
     () => restart(valuesOf(form)),
     field("Find", "reference", {

@@ -113,7 +113,12 @@ export function page({ id, query, signal }) {
   const kind = KINDS[id];
   if (!can("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
   const place = placeOf(kind, query);
-  if (place.isMissing) return [heading(kind.title, "This needs two locations."), place.chooser];
+  if (place.isMissing) {
+    takeScans(signal, () => {
+      throw new Error("Choose two locations first.");
+    });
+    return [heading(kind.title, "This needs two locations."), place.chooser];
+  }
   let file, fileTime;
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;

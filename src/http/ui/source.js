@@ -25,13 +25,13 @@ export const sourceOf = ({ actor, channel, happened_at, location }) => [
 ];
 
 /** In a store without tokens, a field is hidden until `reveal` gets a row with a value for it. */
-export function sourceFilter(query) {
+export function sourceFilter(query, { hasLocation = true } = {}) {
   const fields = [
     field("Actor", "actor", { value: query.get("actor"), placeholder: "Token name" }),
     !isConfined() && field("Channel", "channel", { value: query.get("channel") }),
   ].filter(Boolean);
   for (const one of fields) one.hidden = !token && !one.control.value;
-  const place = locationFilter(query);
+  const place = hasLocation && locationFilter(query);
   if (place) fields.push(place);
   function reveal(rows) {
     for (const one of fields) one.hidden &&= !rows.some((row) => row[one.control.name]);

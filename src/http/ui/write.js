@@ -32,7 +32,8 @@ export async function write(attempt) {
       const reason = (await attempt.explain?.(problem)) || problem.message;
       // After "The order has changed", the usual sentence would read as a contradiction.
       const isConflict = problem.code === "version_mismatch";
-      return `${reason} ${isConflict ? "Your entry was not stored." : "Nothing was changed."}`;
+      const result = isConflict ? "Your entry was not stored." : "Nothing was changed.";
+      return reason.includes(result) ? reason : `${reason} ${result}`;
     } else if (problem.code === KEY_FORGOTTEN) {
       const advice = "Check whether it has happened before you enter it again.";
       notify("warn", `${attempt.name}: the store no longer knows the outcome. ${advice}`);

@@ -141,3 +141,39 @@ export async function ordersNameTheirLocation() {
   await open(page, "/files?location=town");
   assert.match(await download(page, "Export stock"), /ARC-1.*town/);
 }
+
+export async function reservationsHaveNoLocation() {
+  await open(page, "/reservations");
+  await see(page, "h1", "Reservations");
+  assert.equal(await choice(page).count(), 0);
+}
+
+export async function scanWithoutDestinationIsIgnored() {
+  await open(page, "/move");
+  await see(page, ".heading", "This needs two locations");
+  await scan(page, "ARC-1");
+  await see(page, ".notice", "Choose two locations first");
+  await press(page.locator(".notice", { hasText: "Choose two" }), "Dismiss");
+}
+
+export async function arrowKeysReachEachLocation() {
+  await open(page, "/count");
+  await see(page, "h1", "Count the stock");
+  await choice(page).focus();
+  for (const name of ["town", "van"]) {
+    await page.keyboard.press("ArrowDown");
+    await page.locator(`select:focus [value=${name}][selected]`).waitFor({ state: "attached" });
+  }
+}
+
+export async function refusedShipmentStatesOutcomeOnce() {
+  await hideTimeouts(page);
+  const { id } = await api("POST", "/v1/orders", lamps(5));
+  await open(page, `/orders/${id}`);
+  const dialog = await openForm(page, /^Ship/);
+  await choice(dialog).selectOption("town");
+  await press(dialog, "Ship");
+  const refusal = await dialog.locator(".note.bad").innerText();
+  assert.equal(refusal.match(/Nothing was changed/g).length, 1, refusal);
+  await press(dialog, "Close");
+}
