@@ -100,6 +100,7 @@ const STEPS = [
   locations.scanWithoutDestinationIsIgnored,
   locations.arrowKeysReachEachLocation,
   locations.refusedShipmentStatesOutcomeOnce,
+  locations.shelfNumbersCanBeLeftOut,
   serving.facadeServesPagesWithoutNodes,
 ];
 

@@ -123,7 +123,7 @@ export function page({ id, query, signal }) {
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;
   const draft = createDraft(kind, place, invalidate, signal);
-  const fields = place.fields.location ? { ...FIELDS, location: "Location" } : FIELDS;
+  const fields = place.at ? { ...FIELDS, location: "Location" } : FIELDS;
   const columns = columnChooser(fields, check);
   const typed = card("Scan or type", entryForm(add, signal), draft.list);
   const fileName = h("strong");

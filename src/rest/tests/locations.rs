@@ -122,6 +122,25 @@ async fn planned_transfer_makes_no_customer_wait() {
 }
 
 #[tokio::test]
+async fn file_of_transfer_lists_one_end() {
+    let store = lamps().await;
+    let list = |rows| {
+        file(
+            "/v1/transfers?from=main&to=van&reference=r",
+            &format!("SKU,Location,Quantity\n{rows}"),
+        )
+    };
+    for rows in ["L,town,1\n", "L,main,1\nL,van,1\n", "L,van,1\nL,main,1\n"] {
+        assert!(refused(&store, list(rows), Code::Invalid).await.contains("its start"));
+    }
+    assert_eq!(store.send(list("L,A-3,1\n")).await.json()["columns"][1]["field"], "location");
+    for rows in ["L,main,1\n", "L,Our van,1\n"] {
+        ok(&store, list(rows)).await;
+        assert_eq!(shelves(&store).await, "main 4, outlet 4, town 3, van 1");
+    }
+}
+
+#[tokio::test]
 async fn safety_stock_is_kept_for_till() {
     let store = lamps().await;
     ok(&store, at("safety-stocks", "town", 2)).await;

@@ -33,7 +33,7 @@ pub enum Purpose {
     Delivery,
     /// They are on the shelf.
     Count,
-    /// They move between two locations, which the file does not name.
+    /// They move between two locations.
     Transfer,
     /// They are kept out of the pool.
     Safety,

@@ -28,9 +28,6 @@ const LOCATION_CHARS_MAX: usize = 200;
 const ADDED_UP: &str = "The file names several locations. They were added up, because the store \
                         has only one. To keep them apart, first add them with pygmy location set.";
 
-const SEVERAL_STARTS: &str = "The file names several locations, and a transfer has one start. Keep \
-                              only its rows. If they are shelves, leave the column out with a map.";
-
 /// The line of a row without a quantity, by its SKU and its location in lower case.
 type Blanks = HashMap<(String, Option<String>), u64>;
 
@@ -48,7 +45,6 @@ pub(super) struct Table<'a> {
     /// The line, SKU, location and quantity of each row. A later row may show what `1.000` means.
     rows: Vec<(u64, String, Option<String>, Cell<'static>)>,
     location: Option<usize>,
-    reads_locations: bool,
     is_own_export: bool,
     first_line_without_sku: Option<u64>,
     first_closing_line: Option<u64>,
@@ -72,7 +68,7 @@ impl<'a> Table<'a> {
         if !is_row && !has_names && cells.iter().any(|cell| cell.text.parse::<f64>().is_ok()) {
             return Err(bad(line, NEEDS_HEADER));
         }
-        let reads_locations = options.has_locations && purpose != Purpose::Transfer;
+        let reads_locations = options.has_locations;
         let names: Vec<_> = cells.iter().map(|cell| short(cell.text.trim())).collect();
         let shopify = Shopify::of(&names);
         let header = (!is_row).then_some(Header { names, purpose, map, reads_locations, shopify });
@@ -82,7 +78,6 @@ impl<'a> Table<'a> {
             width: cells.len(),
             places: header.as_ref().map_or(Some([0, 1]), |header| header.places(&examples).ok()),
             location: header.as_ref().and_then(Header::location),
-            reads_locations,
             is_own_export: header.as_ref().is_some_and(Header::is_own_export),
             first_line_without_sku: None,
             header,
@@ -123,7 +118,7 @@ impl<'a> Table<'a> {
         let text = match export.is_some() && shopify::is_not_stocked(text, cells) {
             false => text,
             // The books may still have these goods there, as at `main` before the first count.
-            true if self.reads_locations && !text.is_empty() => "0",
+            true if self.options.has_locations && !text.is_empty() => "0",
             true => return Ok(()),
         };
         let completed = export.map(|export| export.sku(sku, cells));
@@ -165,18 +160,15 @@ impl<'a> Table<'a> {
         let is_count = self.purpose == Purpose::Count;
         let mut locations = self.rows.iter().filter_map(|row| row.2.as_ref());
         let has_several = locations.next().is_some_and(|first| locations.any(|it| it != first));
-        if is_count && has_several && !self.reads_locations {
+        if is_count && has_several && !self.options.has_locations {
             file.notes.push(ADDED_UP.to_owned());
-        }
-        if self.purpose == Purpose::Transfer && has_several {
-            return Err(Refusal::malformed(SEVERAL_STARTS));
         }
         let may_be_oversold = is_count
             && self.header.as_ref().is_some_and(|header| header.shopify.is_some())
             && shopify::is_current(&file.quantity_column);
         let (mut blanks, mut first_negative_line) = (Blanks::new(), None);
         for (line, sku, location, Cell { mut text, kind }) in self.rows {
-            let location = location.filter(|_| self.reads_locations);
+            let location = location.filter(|_| self.options.has_locations);
             if may_be_oversold
                 && text.trim_start_matches('\'').parse::<i64>().is_ok_and(i64::is_negative)
             {

@@ -131,8 +131,7 @@ fn location_column_needs_store_with_locations() {
     let file = "SKU,Filiale,Qty\nA, Town ,1\nA,van,2\nB,,3\n";
     assert_eq!(located(file, Count, ""), "A@Town=1 A@van=2 B@=3");
     assert_eq!(located(file, Count, "Filiale="), "A@=1 A@=2 B@=3");
-    assert!(located(file, Transfer, "").contains("one start"));
-    assert_eq!(located(file, Transfer, "Filiale="), "A@=1 A@=2 B@=3");
+    assert_eq!(located(file, Transfer, ""), "A@Town=1 A@van=2 B@=3");
     let plain = read(file.as_bytes(), Count, &StockOptions::default()).unwrap();
     assert!(plain.rows[0].location.is_none() && plain.notes[0].contains("added up"));
     assert_eq!(plain.left_out, ["Filiale"]);

@@ -177,3 +177,13 @@ export async function refusedShipmentStatesOutcomeOnce() {
   assert.equal(refusal.match(/Nothing was changed/g).length, 1, refusal);
   await press(dialog, "Close");
 }
+
+export async function shelfNumbersCanBeLeftOut() {
+  await open(page, "/move?to=van");
+  await fill(page, { Reference: "T-3" });
+  await drop(page, "picks.csv", Buffer.from("SKU,Quantity,Lagerort\nARC-1,1,A-3\n"));
+  await settle(page, "Choose the columns above");
+  await page.getByLabel("Lagerort").selectOption("");
+  await settle(page, "This is a preview");
+  await book("from main to van");
+}

@@ -145,8 +145,6 @@ impl Sheet {
             validator.check(location.is_some(), "/from", "is needed");
             validator.check_name(Some(to), "", "to");
             validator.check(location.as_ref() != Some(to), "/to", "must differ from `from`");
-            let has_none = lines.iter().all(|line| line.location.is_none());
-            validator.check(has_none, "/lines", "cannot have a `location` in a transfer");
         }
         for (at, line) in lines.iter().enumerate() {
             validator.check(
@@ -183,9 +181,22 @@ impl Sheet {
         let known = view.state.locations().by_label();
         let found = self.body.lines.iter().enumerate().map(|(at, line)| {
             let find = |label: &String| known.get(&label.trim().to_ascii_lowercase()).copied();
-            line.location.as_ref().map_or(usual, find).cloned().ok_or_else(|| no_location(at, line))
+            let unknown = || no_location(at, line).columns(self.report.columns.clone());
+            line.location.as_ref().map_or(usual, find).cloned().ok_or_else(unknown)
         });
-        found.collect()
+        let found: Vec<_> = found.collect::<Result<_, _>>()?;
+        let Booking::Transfer { to, .. } = &self.booking else { return Ok(found) };
+        // The list of a transfer is mostly an export of its start or of its end.
+        let end = if *found[0] == **to { found.first() } else { usual };
+        let Some(at) = found.iter().position(|one| Some(one) != end) else { return Ok(Vec::new()) };
+        let detail = format!(
+            "The line of {} is at {}, but all lines of a transfer must be at its start, or all at \
+             its end. Nothing was changed. Check the start, or remove the other lines.",
+            name(&self.body.lines[at]),
+            found[at]
+        );
+        Err(ApiError::new(Code::Invalid, detail)
+            .error(format!("/lines/{at}/location"), "does not fit the transfer"))
     }
 
     /// `own` is the location of the token.
