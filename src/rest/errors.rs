@@ -237,7 +237,9 @@ fn advice(why: &LocationRefusal) -> &'static str {
         LocationRefusal::NeedsShipments => {
             " Locations need `pygmy policy set commit_until_shipped=true`."
         }
-        LocationRefusal::HoldsGoods { .. } => " Transfer or count them first.",
+        LocationRefusal::HoldsGoods { .. } => {
+            " `pygmy export --what stock` lists them. Transfer or count them first."
+        }
         LocationRefusal::OfToken { .. } => " Revoke the token first.",
         LocationRefusal::Unnamed { .. } => " Send a count with `location`.",
         LocationRefusal::Lacks { .. } | LocationRefusal::Claimed { .. } => {

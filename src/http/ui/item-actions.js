@@ -4,7 +4,7 @@ import { get, getMoney, hasChannels, hasFacts, prepare } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link, select } from "./dom.js";
 import { count, storeCurrency, toCents, withSku } from "./format.js";
-import { MAIN, hasLocations, titleOf } from "./locations.js";
+import { hasLocations, ownLocation, titleOf } from "./locations.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
@@ -83,7 +83,7 @@ async function creationForm() {
   return {
     action: "Create",
     subject: "new item",
-    hint: hasLocations() && `Its first units are booked at ${titleOf(MAIN)}.`,
+    hint: hasLocations() && `Its first units are booked at ${titleOf(ownLocation())}.`,
     fields: fieldsOf({}, currency, await newerFields(), topics),
     request: (values) =>
       prepare("POST", "/v1/items", {

@@ -201,6 +201,29 @@ async fn token_gives_its_facts_a_location() {
 }
 
 #[tokio::test]
+async fn first_stock_lies_where_its_token_is() {
+    let store = lamps().await;
+    let token = json!({ "name": "t", "scopes": ["admin"], "location": "town" });
+    let created = ok(&store, post("/v1/tokens", &token)).await;
+    let bearer = format!("Bearer {}", created["secret"].as_str().unwrap());
+    let item =
+        |sku| json!({ "sku": sku, "title": "T", "topic": "A", "price_cents": 5, "stock": 4 });
+    for (sku, create) in [
+        ("A", post("/v1/items", &item("A"))),
+        ("B", put("/v1/items/90", &item("B"))),
+        ("C", file("/v1/import", "sku,title,topic,price_cents,stock\nC,T,A,5,4\n")),
+    ] {
+        let (lines, mut receipt) = (json!([{ "sku": sku, "quantity": 3 }]), sale(3, None));
+        receipt["lines"] = lines.clone();
+        for request in [create, post("/v1/orders", &receipt)] {
+            ok(&store, request.header("authorization", &bearer)).await;
+        }
+        refused(&store, post("/v1/orders", &json!({ "lines": lines })), Code::OutOfStock).await;
+    }
+    assert_eq!(ids(&store, "/v1/items?location=town&in_stock=true").await.len(), 4);
+}
+
+#[tokio::test]
 async fn location_with_goods_stays() {
     let (store, remove) =
         (lamps().await, |name| request("DELETE", &format!("/v1/locations/{name}")));

@@ -10,8 +10,8 @@ use super::{
 use crate::{
     disk::level::{FORMER_SKUS, RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
-        CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item, ItemId,
-        LedgerRow, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
+        Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
+        ItemId, LedgerRow, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
         NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
         WrongState,
     },
@@ -21,12 +21,12 @@ use crate::{
 /// Refused rows that the outcome of an import lists. Keeps its record small.
 pub const IMPORT_REFUSALS_MAX: usize = 100;
 
-pub(super) fn put(state: &mut State, put: &PutItem) -> Result<Outcome, Rejection> {
+pub(super) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outcome, Rejection> {
     let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
     let item = edited(state, put.attributes(), put.id, before.as_deref());
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
-    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock)?))
+    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, by)?))
 }
 
 /// The units on hand that a request sets; see [`PutItem::on_hand`].
@@ -47,6 +47,7 @@ fn replace(
     mut item: Item,
     before: Option<&Item>,
     (stock, shortage): (Option<u64>, Shortage),
+    by: &Author,
 ) -> Result<Arc<Item>, Rejection> {
     if let Some(sku) = &item.sku
         && let Some(&owner) = state.catalog.skus().get(sku)
@@ -65,9 +66,14 @@ fn replace(
     let only_at_main = item.check_only_at_main();
     if let Some(stock) = stock.filter(|units| only_at_main.is_ok() || *units != item.on_hand()) {
         only_at_main?;
-        StockMove::count(state, &item, stock, shortage, reason)?
-            .in_edit()
-            .apply(state, &mut item)?;
+        // The first stock is a delivery. A later one replaces the units that its author has read.
+        let own = by.location.as_deref().filter(|_| before.is_none());
+        let location = own.map(|name| Arc::clone(state.locations().or_main(name)));
+        state.at(location.as_ref(), |state| {
+            StockMove::count(state, &item, stock, shortage, reason)?
+                .in_edit()
+                .apply(state, &mut item)
+        })?;
     }
     // Nothing is refused from here on.
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
@@ -82,10 +88,14 @@ fn replace(
     Ok(item)
 }
 
-pub(super) fn create(state: &mut State, create: &CreateItem) -> Result<Outcome, Rejection> {
+pub(super) fn create(
+    state: &mut State,
+    create: &CreateItem,
+    by: &Author,
+) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
     let item = edited(state, create.attributes(), id, None);
-    let item = replace(state, item, None, (Some(create.stock), Shortage::Refused))?;
+    let item = replace(state, item, None, (Some(create.stock), Shortage::Refused), by)?;
     state.catalog.skip_ids_below(id + 1);
     Ok(Outcome::Item(item))
 }
@@ -104,6 +114,7 @@ pub(super) fn patch(
     state: &mut State,
     id: ItemId,
     patch: &PatchItem,
+    by: &Author,
 ) -> Result<Outcome, Rejection> {
     let before = existing(state, id)?;
     check(patch.precondition, Some(&before))?;
@@ -113,7 +124,9 @@ pub(super) fn patch(
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
         true => Ok(Outcome::Item(before)),
-        false => replace(state, item, Some(&before), (stock, Shortage::Refused)).map(Outcome::Item),
+        false => {
+            replace(state, item, Some(&before), (stock, Shortage::Refused), by).map(Outcome::Item)
+        }
     }
 }
 
@@ -176,10 +189,10 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
 
-pub(super) fn put_many(state: &mut State, import: &PutItems) -> Outcome {
+pub(super) fn put_many(state: &mut State, import: &PutItems, by: &Author) -> Outcome {
     let mut outcome = ImportOutcome::default();
     for (position, row) in (0u32..).zip(&import.rows) {
-        match put_row(state, row, import.stock) {
+        match put_row(state, row, import.stock, by) {
             Ok(Some(Event::Created)) => outcome.created += 1,
             Ok(Some(_)) => outcome.replaced += 1,
             Ok(None) => outcome.unchanged += 1,
@@ -199,6 +212,7 @@ fn put_row(
     state: &mut State,
     row: &PutItemsRow,
     stock: ImportStock,
+    by: &Author,
 ) -> Result<Option<Event>, Rejection> {
     let of_sku = row.sku.as_deref().and_then(|sku| state.catalog.skus().get(sku)).copied();
     let id = match (row.by_sku, of_sku) {
@@ -227,7 +241,7 @@ fn put_row(
         None => Event::Created,
     };
     let shortage = if state.level() >= TRUE_COUNTS { Shortage::Owed } else { Shortage::Refused };
-    replace(state, item, before.as_deref(), (stock, shortage))?;
+    replace(state, item, before.as_deref(), (stock, shortage), by)?;
     if row.by_sku && of_sku.is_none() {
         state.catalog.skip_ids_below(id + 1);
     }

@@ -134,7 +134,7 @@ pub fn try_apply(
             let mut attempt = 0;
             let outcome = loop {
                 let outcome = match facts::begin(&mut target.state, proposal, fetched.as_ref()) {
-                    Ok(()) => execute(target, &proposal.command, fetched.as_ref()),
+                    Ok(()) => execute(target, proposal, fetched.as_ref()),
                     Err(reason) => Outcome::Rejected(reason),
                 };
                 match &outcome {
@@ -190,8 +190,8 @@ fn prune(target: &mut ApplyState, before: &RecordCounts) {
     }
 }
 
-fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>) -> Outcome {
-    let state = &mut target.state;
+fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetched>) -> Outcome {
+    let (state, Proposal { command, author, .. }) = (&mut target.state, proposal);
     let stock_search = || fetched?.stock.as_ref();
     let result = match command {
         Command::PlaceOrder(order)
@@ -204,14 +204,14 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
                 })
         }
         Command::PlaceOrders(batch) => Ok(batch::place_orders(target, batch)),
-        Command::PutItem(put) => items::put(state, put),
-        Command::CreateItem(create) => items::create(state, create),
-        Command::PatchItem(patch) => items::patch(state, patch.id, patch),
+        Command::PutItem(put) => items::put(state, put, author),
+        Command::CreateItem(create) => items::create(state, create, author),
+        Command::PatchItem(patch) => items::patch(state, patch.id, patch, author),
         Command::PatchItemOfSku { sku, patch } => {
-            with_sku(state, sku).and_then(|id| items::patch(state, id, patch))
+            with_sku(state, sku).and_then(|id| items::patch(state, id, patch, author))
         }
         Command::DeleteItem(delete) => items::delete(state, delete),
-        Command::PutItems(import) => Ok(items::put_many(state, import)),
+        Command::PutItems(import) => Ok(items::put_many(state, import, author)),
         Command::ChangeStock(change) => book_stock::one(state, change.item, change, stock_search()),
         Command::BookStock(request) => {
             book_stock::many(state, request, stock_search()).map(Arc::new).map(Outcome::StockBooked)
