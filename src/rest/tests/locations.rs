@@ -376,6 +376,22 @@ async fn orders_outlive_their_location() {
 }
 
 #[tokio::test]
+async fn delivery_outlives_its_location() {
+    let store = lamps().await;
+    let further = [1, 2].map(|item| json!({ "item": item, "quantity": 2 }));
+    let further = json!({ "reference": "r", "location": "van", "lines": further });
+    let repeats = || [at("deliveries", "van", 2), transfer("van", "main", 2)];
+    for request in repeats() {
+        ok(&store, request).await;
+    }
+    assert_eq!(store.send(request("DELETE", "/v1/locations/van")).await.status, 204);
+    for request in repeats() {
+        assert_eq!(ok(&store, request).await["lines"][0]["status"], "already_booked");
+    }
+    refused(&store, post("/v1/deliveries", &further), Code::Invalid).await;
+}
+
+#[tokio::test]
 async fn retry_after_new_title_denies_no_booking() {
     let store = lamps().await;
     let since = store.position().0.to_string();

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::fetch::{Fetched, check_reference};
 use crate::{
     model::{
-        Author, CLOCK_SKEW_MS, Command, DAY_MS, FACT_AGE_DAYS, LogTimeMs, Order, OrderChange,
-        Proposal, Rejection, Source, TimeRefusal,
+        Author, CLOCK_SKEW_MS, Command, DAY_MS, FACT_AGE_DAYS, LocationRefusal, LogTimeMs, Order,
+        OrderChange, Proposal, Rejection, Source, StockSearch, TimeRefusal,
     },
     state::State,
 };
@@ -46,7 +46,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// A repeated sale is recognized, even if its location was removed since.
+/// A repeated fact is recognized, even if its location was removed since.
 #[inline(never)]
 fn find_location(
     state: &State,
@@ -54,7 +54,15 @@ fn find_location(
     fetched: Option<&Fetched>,
 ) -> Result<Option<Arc<str>>, Rejection> {
     let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
+    let is_booked = |StockSearch { shelves, .. }: &StockSearch| {
+        !shelves.is_empty() && shelves.values().all(|past| past.booked.is_some())
+    };
     match location_of(state, write, sale) {
+        Err(Rejection::Location(LocationRefusal::Unknown(name)))
+            if fetched.and_then(|it| it.stock.as_ref()).is_some_and(is_booked) =>
+        {
+            Ok(Some(name))
+        }
         Err(unknown) if sale.is_none() => check_reference(fetched).and(Err(unknown)),
         found => found,
     }

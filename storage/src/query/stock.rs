@@ -22,7 +22,9 @@ impl View {
         let Some(mut question) = Question::of(state, command) else { return Ok(()) };
         // `apply` refuses such a count, unless it is a repetition.
         question.count_ms.take_if(|ms| age_days(state, *ms) > COUNT_AGE_DAYS);
-        let own = location_of(state, (command, author), None).unwrap_or_default();
+        // A repetition may name a location that was removed since.
+        let named = command.location().and_then(|name| name.as_deref());
+        let own = named.map(Arc::from).or_else(|| author.location.clone());
         let shelves = question.lines.iter().filter_map(|(id, named)| {
             let (item, location) =
                 (state.item(*id)?, named.as_ref().or(own.as_ref()).unwrap_or(&MAIN));
