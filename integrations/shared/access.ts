@@ -3,7 +3,7 @@
 import { type Client, isRefused, PygmyError, type Scope, Unavailable } from "pygmy-client";
 
 import { checkLocation } from "./locations.js";
-import type { Log } from "./settings.js";
+import { badOption, type Log } from "./settings.js";
 
 /** The feature level with channel orders and with orders that grow. */
 const LEVEL = 15;
@@ -36,7 +36,8 @@ export async function checkAccess(
     if (found < level) {
       throw failure(`the store is at feature level ${found}; upgrade it to level ${level}`);
     }
-    await checkLocation(client, location);
+    const rule = await checkLocation(client, location);
+    if (rule) throw badOption("location", location, rule);
     if (identity.expires_at && Date.parse(identity.expires_at) < Date.now() + EXPIRY_WARNING_MS) {
       log.warn(`the token for Pygmy expires at ${identity.expires_at}; ${advice}`);
     }

@@ -62,7 +62,9 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
       let isNew = false;
       if (!result.isDryRun) {
         if (!item) ({ item, isNew } = await ensureItem(client, variant, result.location));
-        item = await placeFirstStock(client, item);
+        // An earlier attempt has created the item, and failed before its stock was placed.
+        isNew ||= item.metadata?.pygmy_first_stock !== undefined;
+        item = await placeFirstStock(client, item, result.location);
       }
       if (item && !isNew) result.kept.push({ variant, onHand: onHandAt(item, result.location) });
       else result.created.push(variant);

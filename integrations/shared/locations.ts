@@ -1,24 +1,24 @@
 // What a shop needs in a store that has its stock in several places.
 
-import type { Client, Item } from "pygmy-client";
+import { type Client, isRefused, type Item } from "pygmy-client";
 
-import { badOption } from "./settings.js";
+export const MAIN = "main";
+const NO_NOTE = { pygmy_first_stock: null };
 
-const MAIN = "main";
-
-/** Throws unless a shop with this option `location` would book its goods where they are. */
-export async function checkLocation(client: Client, location: string | undefined): Promise<void> {
+/** Returns what the option `location` must be, if the shop would book goods at a wrong place. */
+export async function checkLocation(
+  client: Client,
+  location: string | undefined,
+): Promise<string | undefined> {
   if (location === undefined) {
     // The shop would show the units of all locations, and book them at one.
     const own = (await client.request("GET", "/v1/identity", {})).location;
-    if (own) throw badOption("location", location, `set, because the token books at "${own}"`);
-    return;
+    return own ? `set, because the token books at "${own}"` : undefined;
   }
   const pooled = [];
   for await (const one of client.listLocations()) if (one.pooled) pooled.push(one.name);
-  if (!pooled.includes(location)) {
-    throw badOption("location", location, `a pooled location of the store: ${pooled.join(", ")}`);
-  }
+  if (pooled.includes(location)) return undefined;
+  return `a pooled location of the store: ${pooled.join(", ")}`;
 }
 
 /** The units at a location, or without one all units. */
@@ -39,17 +39,37 @@ export function unsoldUnits(item: Item): number {
   return Math.min(units, item.available + item.reserved);
 }
 
-/** The store puts a first stock at `main`. This metadata stays until the units have moved on. */
-export function firstStockNote(units: number, location = MAIN): Item["metadata"] {
-  return units > 0 && location !== MAIN ? { pygmy_first_stock: `${units} ${location}` } : undefined;
+/** A new item cannot name the place of its stock. This metadata stays until the units are there. */
+export function firstStockNote(units: number, location: string | undefined): Item["metadata"] {
+  return units > 0 && location ? { pygmy_first_stock: `${units} ${location}` } : undefined;
+}
+
+/** Where the first stock was booked, which depends on the token that has created the item. */
+async function firstLocation(client: Client, id: number, cursor?: string): Promise<string> {
+  const input = { path: { id }, query: { sales: false, cursor } };
+  const { rows, next_cursor } = await client.request("GET", "/v1/items/{id}/ledger", input);
+  return next_cursor ? firstLocation(client, id, next_cursor) : (rows.at(-1)?.location ?? MAIN);
 }
 
 /** Moves the units of that note once, also if their shop was killed after creating the item. */
-export async function placeFirstStock(client: Client, item: Item): Promise<Item> {
+export async function placeFirstStock(
+  client: Client,
+  item: Item,
+  location: string | undefined,
+): Promise<Item> {
   const [units, to] = item.metadata?.pygmy_first_stock?.split(" ") ?? [];
   if (!to) return item;
   const lines = [{ item: item.id, quantity: Number(units) }];
   const fact = { reference: "first-stock", happened_at: item.created_at };
-  await client.bookTransfer({ ...fact, from: MAIN, to, lines });
-  return client.patchItem(item.id, { metadata: { pygmy_first_stock: null } });
+  const from = await firstLocation(client, item.id);
+  try {
+    if (from !== to) await client.bookTransfer({ ...fact, from, to, lines });
+  } catch (error) {
+    if (to === location || !isRefused(error, "invalid")) throw error;
+    // The noted location is gone. The note changes first, or two shops could both move the units.
+    const metadata = firstStockNote(Number(units), location) ?? NO_NOTE;
+    const noted = await client.patchItem(item.id, { metadata }, { ifVersion: item.version });
+    return placeFirstStock(client, noted, location);
+  }
+  return client.patchItem(item.id, { metadata: NO_NOTE });
 }

@@ -2,6 +2,8 @@
 
 import { type Client, isRefused, PygmyError } from "pygmy-client";
 
+import { checkLocation } from "./locations.js";
+
 /** A count (`set`), or units that are added or removed (`delta`). */
 export type StockEdit = ({ set: number } | { delta: number }) & {
   sku: string;
@@ -12,6 +14,7 @@ export type StockEdit = ({ set: number } | { delta: number }) & {
   happened_at?: string;
 };
 
+const BAD_OPTION = "was not changed. The plugin's option location must be";
 const LIES_ELSEWHERE =
   "was not changed, because this number is the sum of several locations. Count it in Pygmy, or " +
   "give the plugin the option location.";
@@ -23,6 +26,9 @@ export async function forwardStockEdit(client: Client, edit: StockEdit): Promise
   const { sku, ...change } = edit;
   const reason = "set" in change ? "count" : "correction";
   try {
+    // The location may have changed since the start, and a start during an outage checks nothing.
+    const rule = "happened_at" in edit ? undefined : await checkLocation(client, edit.location);
+    if (rule) throw new StockEditFailed(`The stock of ${sku} ${BAD_OPTION} ${rule}.`);
     const body = { ...change, reason, unique_reference: true };
     await client.request("POST", "/v1/skus/{sku}/stock", { path: { sku }, body });
   } catch (error) {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { eventually } from "../../vendure/scenes/script.js";
+import { ask, eventually } from "../../vendure/scenes/script.js";
 import type { Business } from "./business.js";
 import { Cart } from "./cart.js";
 
@@ -42,4 +42,46 @@ export async function ownLocation(business: Business): Promise<void> {
   await assert.rejects(west.enterStock("rye", 3), /Pygmy refuses it/);
   await west.enterStock("rye", 5);
   await expect({ main: 1, town: 5 }, 5);
+}
+
+/** The shop's stall closes while the shop runs. It moves to the mall, and gets a token there. */
+export async function closedLocation(business: Business): Promise<void> {
+  const { west, store } = business;
+  const shelves = async (sku: string) => {
+    await west.idle();
+    const { locations, on_hand } = await business.item(sku);
+    return locations?.map((one) => `${one.location} ${one.on_hand}`) ?? [`main ${on_hand}`];
+  };
+  await store.request("PUT", "/v1/policy/stock", { body: { commit_until_shipped: true } });
+  for (const name of ["stall", "mall"]) await store.putLocation(name, { pooled: true });
+  const { secret: token } = await store.request("POST", "/v1/tokens", {
+    body: { name: "mall", scopes: ["order", "stock"], location: "mall" },
+  });
+  await west.offer("malt", 3);
+  await west.idle();
+  await west.enterStock("malt", 5);
+  const early = await Cart.paid(west, { malt: 1 });
+  const parcel = await early.pack({ malt: 1 });
+  await west.idle();
+  await ask("back-up");
+
+  await west.restart({ location: "stall" });
+  await store.putLocation("stall", { pooled: false });
+  await assert.rejects(west.enterStock("malt", 9), /was not changed.*a pooled location/);
+  await eventually(() => store.deleteLocation("stall"));
+  await Cart.paid(west, { malt: 2 });
+  await eventually(async () => assert.equal((await business.item("malt")).committed, 2));
+  await west.offer("hops", 4);
+  await eventually(() => business.item("hops"));
+
+  west.configure({ token });
+  await assert.rejects(west.run("dry-run"), { stdout: /the token books at \\?"mall/ });
+  await west.restart({ token, location: "mall" });
+  await eventually(async () => assert.deepEqual(await shelves("hops"), ["mall 4"]));
+  await west.post(`${parcel}/cancel`);
+  assert.deepEqual(await shelves("malt"), ["main 5"]);
+
+  await ask("restore");
+  await eventually(async () => assert.deepEqual(await shelves("hops"), ["mall 4"]));
+  assert.deepEqual(await shelves("malt"), ["main 5"]);
 }

@@ -35,6 +35,7 @@ const SCENES = {
   "a restore": faults.restore,
   "the plugin is removed, and added again": operator.removal,
   "a store with several locations": locations.ownLocation,
+  "a closed location, a token with a location, and a restore": locations.closedLocation,
 };
 
 async function main(url = "", pattern = ""): Promise<void> {

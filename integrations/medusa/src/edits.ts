@@ -7,6 +7,7 @@ import { PygmyError } from "pygmy-client";
 import { createItems, linkItems } from "./catalog.js";
 import { timeOf } from "./reports.js";
 import { itemsBySku } from "./shared/items.js";
+import { MAIN } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
 import { explain, forwardStockEdit } from "./shared/stock-edits.js";
 import { referenceOf, refusal, shop, sql } from "./shop.js";
@@ -54,7 +55,7 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
       const others = done.length > 0 ? ` The changes of ${done.join(", ")} are saved.` : "";
       throw refusal(messageOf(error) + others);
     }
-    const row = [reference, sku, delta, location ?? null];
+    const row = [reference, sku, delta, location ?? MAIN];
     await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?, ?)", ...row);
     done.push(sku);
   }
@@ -94,15 +95,14 @@ export async function withDeletions(
 
 /** After a restore. An edit that the store still has changes nothing. */
 export async function repeatEdit(reference: string, changedAt: Date): Promise<void> {
-  const [edit] = await sql<{ id: string; sku: string; delta: number; place: string | null }>(
-    `SELECT item.id, item.sku, delta, location AS place FROM pygmy.edit JOIN pygmy.item USING (sku)
+  const [edit] = await sql<{ id: string; sku: string; delta: number; location: string }>(
+    `SELECT item.id, item.sku, delta, location FROM pygmy.edit JOIN pygmy.item USING (sku)
      JOIN inventory_item i ON i.id = item.id AND deleted_at IS NULL WHERE reference = ?`,
     reference,
   );
   if (!edit) return;
-  const { id, sku, delta, place } = edit;
-  // The option may have changed since, and a reference is unique only at its location.
-  const change = { sku, delta, location: place ?? undefined };
+  // Option and token may have changed since, and a reference is unique only at its location.
+  const { id, ...change } = edit;
   await createItems([id]);
   await forwardStockEdit(shop().client, { ...change, reference, happened_at: timeOf(changedAt) });
 }

@@ -103,7 +103,12 @@ export async function reportOrder(
   }
   const lines = parts.map(lineOf).filter(({ quantity }) => quantity > 0);
   if (isLast) for (const line of lines) line.shipped = line.quantity;
-  const booked = await client.reportChannelOrder(reference, { ...facts, revision, lines });
+  const report = { ...facts, revision, lines };
+  const booked = await client.reportChannelOrder(reference, report).catch((error: unknown) => {
+    if (skus.length > 0 || isLast || !isRefused(error, "invalid")) throw error;
+    // The location may be gone. A sale needs none, and must be booked before its hold expires.
+    return client.reportChannelOrder(reference, { ...report, location: undefined });
+  });
   await expectItems(id, booked.unknown_skus);
   if (lines.every(({ quantity, shipped }) => quantity === shipped)) {
     const close = "UPDATE pygmy.sale SET is_open = false WHERE order_id = ? AND revision = ?";

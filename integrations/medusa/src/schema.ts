@@ -30,7 +30,7 @@ const TABLES = `
   CREATE TABLE IF NOT EXISTS pygmy.hold (
     cart_id text PRIMARY KEY, lines text NOT NULL, expires_at timestamptz NOT NULL);
   CREATE TABLE IF NOT EXISTS pygmy.edit (
-    reference text PRIMARY KEY, sku text NOT NULL, delta float8 NOT NULL, location text,
+    reference text PRIMARY KEY, sku text NOT NULL, delta float8 NOT NULL, location text NOT NULL,
     changed_at timestamptz NOT NULL DEFAULT now())`;
 
 /** Joins a variant `v` with its present parts `k`. */

@@ -45,6 +45,32 @@ export async function ownLocation(business: Business): Promise<void> {
   east.wire.mend();
   await eventually(() => east.offer("curd", 4));
   await expect("curd", { town: 4 }, 4, 4);
-  delete east.traits.location;
+
+  // The option counts, whatever the location of the token.
+  const { secret } = await store.request("POST", "/v1/tokens", {
+    body: { name: "van", scopes: ["order", "stock"], location: "van" },
+  });
+  east.wire.token = secret;
+  await east.offer("oat", 2);
+  await expect("oat", { town: 2 }, 2, 2);
+  assert.equal((await business.item("oat")).committed, 0);
+  const open = await Purchase.paid(east, { curd: 2 });
+  const parcel = await open.ship({ curd: 2 });
+  await expect("curd", { town: 2 }, 2, 2);
+  await store.putLocation("stall", { pooled: true });
+  east.traits.location = "stall";
   await east.restartWithPlugin();
+  await open.moveParcel(parcel, "Cancelled");
+  await expect("curd", { town: 4 }, 0, 2);
+  delete east.traits.location;
+  await assert.rejects(east.command("adopt"), /the token books at "van"/);
+  east.wire.mend();
+
+  // The stall closes while the shop runs.
+  await store.deleteLocation("stall");
+  await assert.rejects(east.update("rye", { stockOnHand: 1 }), /not changed.*a pooled location/);
+  await assert.rejects(east.offer("whey", 3), /No location is named/);
+  await east.restartWithPlugin();
+  await east.offer("whey", 3);
+  await expect("whey", {}, 3, 3);
 }

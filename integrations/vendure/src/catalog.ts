@@ -25,7 +25,7 @@ import { sum } from "./lines.js";
 import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
 import { ensureItem } from "./shared/items.js";
-import { checkLocation, onHandAt, placeFirstStock } from "./shared/locations.js";
+import { onHandAt, placeFirstStock } from "./shared/locations.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
 import { log, Store } from "./store.js";
 import { readVariants } from "./variants.js";
@@ -120,7 +120,8 @@ export class Catalog implements OnModuleInit {
       }
     }
     const { client, settings } = this.store;
-    const place = (item: Item) => this.store.forClerk(FAILED, () => placeFirstStock(client, item));
+    const place = (item: Item) =>
+      this.store.forClerk(FAILED, () => placeFirstStock(client, item, settings.location));
     for (const variant of variants) {
       const { sku, onHand } = variant;
       const create = () => ensureItem(client, variant, settings.location);
@@ -171,11 +172,7 @@ export class Catalog implements OnModuleInit {
     }
     const reference = this.store.nameOf("count", { id: randomUUID() });
     const set = sum(stockLevels.map((level) => level.stockOnHand));
-    const { location } = this.store.settings;
-    await this.store.forClerk(FAILED, async () => {
-      // A start during an outage has not checked it.
-      await checkLocation(this.store.client, location);
-      await forwardStockEdit(this.store.client, { sku, reference, set, location });
-    });
+    const edit = { sku, reference, set, location: this.store.settings.location };
+    await this.store.forClerk(FAILED, () => forwardStockEdit(this.store.client, edit));
   }
 }
