@@ -76,7 +76,9 @@ def use_main(case: schemathesis.Case) -> None:
     """Replaces valid names of locations, because a generated one does not exist."""
     for part in (case.query, case.body, *lines_of(case.body)):
         name = part.get("location") if hasattr(part, "get") else None
-        if isinstance(name, str) and re.fullmatch("[A-Za-z0-9_-]{1,64}", name):
+        # In a query, the document allows any text.
+        valid = "(?s).+" if part is case.query else "[A-Za-z0-9_-]{1,64}"
+        if isinstance(name, str) and re.fullmatch(valid, name):
             part["location"] = "main"
 
 
