@@ -15,7 +15,7 @@ async fn bearer(store: &Store, name: &str, scopes: &[&str]) -> String {
 }
 
 fn order() -> Value {
-    json!({ "lines": [{ "item": 1, "quantity": 1 }], "customer": "ada", "reference": "ada-1" })
+    json!({ "lines": [{ "item": 1, "quantity": 1 }], "customer": "ida", "reference": "ida-1" })
 }
 
 /// The node requires no token, as behind a facade that does.
@@ -53,11 +53,11 @@ async fn checkout_learns_no_customer_from_reservations() {
     let store = Store::start().await;
     let checkout = bearer(&store, "web", &["checkout"]).await;
     for _ in 0..2 {
-        assert!(store.send(post("/v1/reservations", &order())).await.text().contains("ada"));
+        assert!(store.send(post("/v1/reservations", &order())).await.text().contains("ida"));
     }
     let cart = put("/v1/reservations/1/lines", &json!({ "lines": order()["lines"] }));
     let reply = store.send(cart.header("authorization", &checkout)).await;
-    assert!(reply.status == 200 && !reply.text().contains("ada"), "{reply:?}");
+    assert!(reply.status == 200 && !reply.text().contains("ida"), "{reply:?}");
     for (method, path, status) in [
         ("POST", "/v1/reservations/1/extend", 200),
         ("POST", "/v1/reservations/1/confirm", 201),
@@ -65,9 +65,9 @@ async fn checkout_learns_no_customer_from_reservations() {
         ("DELETE", "/v1/reservations/2", 200),
     ] {
         let reply = store.send(request(method, path).header("authorization", &checkout)).await;
-        assert!(reply.status == status && !reply.text().contains("ada"), "{path}: {reply:?}");
+        assert!(reply.status == status && !reply.text().contains("ida"), "{path}: {reply:?}");
     }
-    assert_eq!(store.get("/v1/orders/1").await.json()["customer"], "ada");
+    assert_eq!(store.get("/v1/orders/1").await.json()["customer"], "ida");
 }
 
 /// Released programs refuse a scope that they do not know.
