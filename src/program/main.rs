@@ -2,7 +2,6 @@
 
 use std::{process::ExitCode, time::Duration};
 
-use clap::Parser;
 use pygmy::cli::{Cli, Exit, interrupted, run};
 
 #[global_allocator]
@@ -19,7 +18,7 @@ async fn return_free_memory() -> ! {
 }
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = Cli::parse_with_tips();
     match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime.block_on(async {
             let interrupted = interrupted(&cli);

@@ -84,6 +84,15 @@ async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
     assert!(!local.0.directory().join("run/node1").exists());
 }
 
+#[test]
+fn up_suggests_only_what_works() {
+    let local = Local::new();
+    let output = local.run(&["up"]);
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+    assert!(!successful(&["up"], output).contains(" buy "));
+    local.ok(&["up", "--example"], " buy 5; ");
+}
+
 #[tokio::test]
 async fn up_starts_restored_store() {
     let local = Local::new();

@@ -4,6 +4,7 @@ mod catalog;
 mod cluster_settings;
 mod facts;
 mod flag_names;
+mod guess;
 mod item_name;
 mod join;
 mod local;
@@ -58,6 +59,9 @@ pub(super) use self::{
 };
 use crate::client::is_key;
 
+/// The heading of the flags that say how to reach a store.
+const CONNECTION: &str = "Connection";
+
 const EXIT_CODES: &str = "\
 Exit codes:
   0  success
@@ -80,7 +84,7 @@ fn parse_duration(text: &str, seconds: RangeInclusive<u64>) -> Option<Duration> 
     Duration::try_from(duration).ok().filter(|duration| seconds.contains(&duration.as_secs()))
 }
 
-/// Pygmy, the world's smallest book store: a replicated catalog and order store.
+/// Pygmy: one replicated catalog, stock and order store for your web shops, tills and marketplaces.
 #[derive(Debug, Parser)]
 #[command(name = "pygmy", version, after_help = EXIT_CODES, max_term_width = 100)]
 #[command(help_template = overview::template())]
@@ -118,7 +122,7 @@ The first start writes the configuration files. A later one starts the missing p
     Start(LocalProcess),
     /// Run a node
     #[command(after_help = "Examples:
-  pygmy serve --single --data /var/lib/pygmy
+  pygmy serve --single --data shop-data
   pygmy serve --config config/cluster/node1.toml
   pygmy serve --config config/cluster/node2.toml --join
   pygmy serve --config config/cluster/node1.toml --set raft.heartbeat_ms=50")]

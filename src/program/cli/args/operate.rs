@@ -352,6 +352,7 @@ pub(in crate::cli) struct Wait {
     pub(in crate::cli) given: Given,
     /// URL of the store: a facade or a node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
+    #[arg(help_heading = super::CONNECTION)]
     pub(in crate::cli) url: String,
     #[command(flatten)]
     pub(in crate::cli) ca: CaFile,
@@ -384,6 +385,7 @@ pub(in crate::cli) struct Bench {
     pub(in crate::cli) given: Given,
     /// URL of the store: a facade or a node; with --direct any node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
+    #[arg(help_heading = super::CONNECTION)]
     pub(in crate::cli) url: String,
     #[command(flatten)]
     pub(in crate::cli) ca: CaFile,

@@ -49,6 +49,16 @@ mod tests {
     use crate::cli::Cli;
 
     #[test]
+    fn help_lists_connection_flags_apart() {
+        let help = Cli::command().find_subcommand_mut("buy").unwrap().render_help().to_string();
+        let (own, connection) = help.split_once("\nConnection:\n").unwrap();
+        for flag in ["--url <", "--token-file <", "--ca-file <", "--timeout <"] {
+            assert!(connection.contains(flag) && !own.contains(flag), "{flag}: {help}");
+        }
+        assert!(own.contains("--json"), "{help}");
+    }
+
+    #[test]
     fn help_lists_each_command_once() {
         let mut program = Cli::command();
         let help = program.render_help().to_string();

@@ -26,11 +26,13 @@ pub(in crate::cli) struct Remote {
     /// URL of the store: a facade, a node, or several nodes separated by commas. A machine that has
     /// joined a cluster uses that one in place of the default
     #[arg(long, env = "PYGMY_URL", default_value = URL_DEFAULT)]
+    #[arg(help_heading = super::CONNECTION)]
     pub(in crate::cli) url: String,
     #[command(flatten)]
     pub(in crate::cli) ca: CaFile,
     /// Time limit for all attempts, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 15, value_parser = seconds())]
+    #[arg(help_heading = super::CONNECTION)]
     pub(in crate::cli) timeout: u64,
 }
 

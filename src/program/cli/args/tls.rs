@@ -11,6 +11,7 @@ use crate::{cli::CommandError, client::Trust};
 pub(in crate::cli) struct CaFile {
     /// Certificate authorities to trust, as PEM; requires TLS [default: those of the system]
     #[arg(long, env = "PYGMY_CA_FILE", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(help_heading = super::CONNECTION)]
     ca_file: Option<OsString>,
 }
 
@@ -35,6 +36,7 @@ impl CaFile {
 pub(in crate::cli) struct MemberScheme {
     /// Scheme of requests that go directly to members [default: that of --url]
     #[arg(long, value_name = "SCHEME", value_parser = ["http", "https"])]
+    #[arg(help_heading = super::CONNECTION)]
     member_scheme: Option<String>,
 }
 

@@ -16,6 +16,7 @@ use crate::{
 pub(in crate::cli) struct TokenSource {
     /// File with an access token [default: the token in PYGMY_TOKEN]
     #[arg(long, value_name = "FILE", env = "PYGMY_TOKEN_FILE")]
+    #[arg(help_heading = super::CONNECTION)]
     token_file: Option<PathBuf>,
 }
 

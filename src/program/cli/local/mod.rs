@@ -8,7 +8,10 @@ mod profile;
 pub(super) mod restore;
 pub(crate) mod shop;
 
-use std::{fs, time::Duration};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
 
 use futures_util::future::join_all;
 use pygmy_storage::disk::DirVolume;
@@ -27,7 +30,7 @@ use super::{
     no, print, print_error,
 };
 use crate::{
-    client::{Client, Timeouts},
+    client::{Client, ItemQuery, Timeouts},
     partial_file::cannot,
 };
 
@@ -108,9 +111,13 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     for node in processes.iter().filter(|process| !process.is_facade()) {
         output.text += &format!("  {}  {}\n", node.name, node.url()?);
     }
+    // Of the sample items, this finds the one that the tutorial buys.
+    let first = store.items(&ItemQuery { limit: Some(5), ..ItemQuery::default() }).await;
+    let item = first.ok().and_then(|page| Some(page.items.last()?.id));
+    let buy = item.map(|id| format!("{program} buy {id}; ")).unwrap_or_default();
     output.text += &format!(
         "\nTry:\n  {url}/ui/ in a browser\n  curl {url}/v1/items\n  {program} shop\n  {}; \
-         {program} buy 5; {}",
+         {buy}{}",
         local.command("kill", "leader"),
         local.command("status", ""),
     );
@@ -170,20 +177,23 @@ async fn start_and_wait(
     };
     let url = last.url()?;
     let answers = async {
-        let wait = |url, ready, quiet| {
+        let wait = |url, ready| {
             wait::wait(Wait {
                 given: Given::URL,
                 ca: Default::default(),
                 url,
                 timeout: START_TIMEOUT_S,
                 ready,
-                quiet,
+                // A refused connection is no news while the processes start.
+                quiet: true,
             })
         };
-        say(wait(url.clone(), ready, false).await?.text);
+        let (began, what) = (Instant::now(), if ready { "is ready" } else { "answers" });
+        wait(url.clone(), ready).await?;
+        say(format!("{url} {what} after {:.1} s", began.elapsed().as_secs_f64()));
         // A majority answers without a node that is about to fail.
         for process in processes {
-            wait(process.url()?, true, true).await?;
+            wait(process.url()?, true).await?;
             // A marker that stays is harmless while the node has its data.
             let _ = fs::remove_file(process.join_marker());
         }
