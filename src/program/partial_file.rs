@@ -8,19 +8,22 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use crate::{ownership::Owner, permissions::explain};
+
 /// Why a file was not written.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
     /// The path cannot be that of a file.
     #[error("{} is not the name of a file", .0.display())]
     Name(PathBuf),
-    /// An operation failed.
+    /// An operation failed, with this kind of error.
     #[error("{0}")]
-    Failed(String),
+    Failed(String, io::ErrorKind),
 }
 
 pub(crate) fn cannot(action: &str, file: &Path, error: &io::Error) -> FileError {
-    FileError::Failed(format!("cannot {action} {}: {error}", file.display()))
+    let message = format!("cannot {action} {}: {}", file.display(), explain(file, error));
+    FileError::Failed(message, error.kind())
 }
 
 /// A temporary file in the directory of the final one. It is removed unless it is committed.
@@ -52,6 +55,20 @@ impl Partial {
             .map_err(|error| cannot("keep the owner of", &self.file, &error))
     }
 
+    pub(crate) fn give_to(&self, Owner { user, group }: Owner) -> Result<(), FileError> {
+        fchown(&self.out, Some(user), Some(group))
+            .map_err(|error| cannot("change the owner of", &self.file, &error))
+    }
+
+    /// If root writes it, gives it to the owner of the file that it replaces, or else to the owner
+    /// of its directory, so that a service can read it.
+    pub(crate) fn leave_to_service(&self) {
+        if let Some(owner) = std::path::absolute(&self.file).ok().and_then(|f| Owner::foreign(&f)) {
+            // Root in a container may lack the right, and then keeps the file.
+            let _ = self.give_to(owner);
+        }
+    }
+
     fn create_with_mode(file: &Path, content: &str, mode: u32) -> Result<Self, FileError> {
         let Some(name) = file.file_name() else {
             return Err(FileError::Name(file.to_owned()));
@@ -66,9 +83,10 @@ impl Partial {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 let path = path.display();
-                return Err(FileError::Failed(format!(
+                let message = format!(
                     "another {content} is being written to {path}; wait until it is complete"
-                )));
+                );
+                return Err(FileError::Failed(message, io::ErrorKind::WouldBlock));
             }
             Err(TryLockError::Error(error)) => return Err(cannot("lock", &path, &error)),
         }

@@ -38,6 +38,7 @@ mod reservations;
 mod rolling_restart;
 mod s3_server;
 mod scheduled_backups;
+mod services;
 mod several_addresses;
 mod shop_month;
 mod signals;

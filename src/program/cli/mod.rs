@@ -123,7 +123,7 @@ impl From<FileError> for CommandError {
     fn from(error: FileError) -> Self {
         match error {
             FileError::Name(_) => Self::usage(error.to_string()),
-            FileError::Failed(message) => no(message),
+            FileError::Failed(message, _) => no(message),
         }
     }
 }

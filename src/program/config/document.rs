@@ -274,7 +274,11 @@ impl Document {
 pub(super) fn read_text(path: &Path) -> Result<String, String> {
     let mut bytes = Vec::new();
     let read = |file: File| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes);
-    File::open(path).and_then(read).map_err(|error| format!("cannot be read: {error}"))?;
+    File::open(path).and_then(read).map_err(|error| {
+        let is_denial = error.kind() == std::io::ErrorKind::PermissionDenied;
+        let remedy = if is_denial { "; give this user access with chown or chmod" } else { "" };
+        format!("cannot be read: {}{remedy}", crate::permissions::explain(path, &error))
+    })?;
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(format!("is larger than the limit of {FILE_BYTES_MAX} bytes"));
     }

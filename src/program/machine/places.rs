@@ -2,14 +2,16 @@
 
 use std::{
     env,
-    path::{Path, PathBuf},
+    path::{self, Path, PathBuf},
 };
 
 use super::{Credentials, Facts};
-use crate::api::MachineRole;
+use crate::{api::MachineRole, ownership::Owner};
 
 /// The variable that names another directory.
 pub(crate) const VARIABLE: &str = "PYGMY_DIR";
+/// It exists while systemd runs; see sd_booted(3).
+const SYSTEMD: &str = "/run/systemd/system";
 
 /// The files of the node or the facade of this machine.
 #[derive(Debug, Clone)]
@@ -28,8 +30,36 @@ pub(crate) struct Service {
     pub(crate) unit: &'static str,
     /// The directory of its state. It belongs to the user of the service.
     pub(crate) home: &'static str,
-    /// The configuration as the package has installed it.
+    /// The package's example of its configuration.
     pub(crate) shipped: &'static str,
+}
+
+impl Service {
+    /// The service that runs the node of a configuration file, which need not exist yet. A
+    /// container may have the package and no systemd.
+    pub(crate) fn of_node(file: &Path) -> Option<Self> {
+        let resolved = |file: &Path| {
+            let missing = || {
+                let file = path::absolute(file).ok()?;
+                Some(file.parent()?.canonicalize().ok()?.join(file.file_name()?))
+            };
+            file.canonicalize().ok().or_else(missing)
+        };
+        let place = Place::of_service(MachineRole::Member);
+        let is_its_file = resolved(file)? == resolved(&place.config)?;
+        place.service.filter(|service| {
+            is_its_file && Path::new(service.shipped).exists() && Path::new(SYSTEMD).is_dir()
+        })
+    }
+
+    /// Its user, if root must give files to that user.
+    pub(crate) fn owner(self) -> Option<Owner> {
+        Owner::foreign(Path::new(self.home))
+    }
+
+    pub(crate) fn start_command(self) -> String {
+        format!("systemctl enable --now {}", self.unit)
+    }
 }
 
 impl Place {
@@ -67,7 +97,7 @@ impl Place {
         }
     }
 
-    fn of_service(role: MachineRole) -> Self {
+    pub(crate) fn of_service(role: MachineRole) -> Self {
         let (unit, home, config, shipped) = match role {
             MachineRole::Member => (
                 "pygmy-node",

@@ -13,7 +13,10 @@ use parking_lot::Mutex;
 use pygmy_base::task::spawn_blocking;
 use serde::{Deserialize, Serialize};
 
-use crate::partial_file::{Partial, cannot};
+use crate::{
+    ownership::Handover,
+    partial_file::{Partial, cannot},
+};
 
 const FILE: &str = "positions.json";
 
@@ -39,8 +42,11 @@ pub(crate) struct Positions {
 
 impl Positions {
     pub(crate) fn open(directory: &Path) -> anyhow::Result<Arc<Self>> {
+        let handover = Handover::if_foreign(directory);
         let lock = fs::create_dir_all(directory).and_then(|()| File::open(directory));
         let lock = lock.map_err(|error| cannot("open", directory, &error))?;
+        // Root in a container may lack the right, and then keeps a new directory.
+        let _ = handover.as_ref().map(Handover::complete);
         match lock.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
@@ -83,10 +89,7 @@ impl Positions {
         let current = self.current.lock().clone();
         if saved.as_ref() != Some(&current) {
             let mut partial = Partial::create(&self.file, "list of positions")?;
-            // Root may set a position for a service.
-            if rustix::process::geteuid().is_root() {
-                partial.keep_owner()?;
-            }
+            partial.leave_to_service();
             let written = writeln!(partial.out, "{}", serde_json::to_string_pretty(&current)?);
             written.map_err(|error| cannot("write", &partial.path, &error))?;
             partial.commit()?;

@@ -8,6 +8,7 @@ mod open_files;
 pub(crate) mod relay;
 mod reload;
 pub(crate) mod restart;
+pub(crate) mod service_manager;
 pub(crate) mod supervise;
 mod token_requirement;
 
@@ -32,6 +33,7 @@ use pygmy_http::{
     tls::Tls,
 };
 use pygmy_raft::{
+    identity::Identity,
     network::http::HttpTransport,
     production::{self, Node, peer_router},
 };
@@ -127,6 +129,9 @@ async fn start_node(
         let volume = Arc::new(DirVolume::open(&config.node.data_dir, cache_bytes)?);
         let transport =
             HttpTransport::new().context("cannot create the client for other members")?;
+        if config.cluster.join && matches!(Identity::load(&*volume), Ok(None)) {
+            service_manager::report_started("waiting to join the cluster");
+        }
         let node = production::start(volume.clone(), config.settings(), transport.with_tls(tls));
         tokio::select! {
             // The node must not be polled after a cancellation: its timers end with the runtime.
@@ -268,6 +273,7 @@ pub(crate) async fn run_node(
         upkeep.spawn(machines::run_member(node.clone(), credentials));
     }
     lifecycle.serve(app);
+    service_manager::report_started("running");
 
     let mut established = spawn(production::establish(&node));
     let mut is_establishing = true;
@@ -359,6 +365,7 @@ pub(crate) async fn run_facade(
     let delay = Duration::from_millis(section.shutdown_delay_ms);
     let facade = pygmy_facade::start_with(settings, nodes_tls);
     lifecycle.serve(facade.app());
+    service_manager::report_started("running");
     let token = token_file.zip(section.token.clone());
     let following = token.map(|(file, token)| facade_token::follow(facade.clone(), file, token));
     let _following = tokio::task::JoinSet::from_iter(following);

@@ -10,7 +10,7 @@ use pygmy_http::{
     serve::{Limits, serve},
 };
 
-use super::{DRAIN, StopSignals, bind};
+use super::{DRAIN, StopSignals, bind, service_manager};
 use crate::{config::relay::RelayConfig, relay::Relay};
 
 /// Few, so that the clients of the listener cannot take the files that deliveries need.
@@ -37,6 +37,7 @@ pub(crate) async fn run(config: RelayConfig) -> anyhow::Result<()> {
         tracing::info!(signal, "stopping");
     };
     let serving = serve(listener, app, limits, pending(), DRAIN);
+    service_manager::report_started("running");
     tokio::select! {
         ended = relay.run(stop) => ended,
         ended = serving => ended.context("the listener failed"),

@@ -8,13 +8,16 @@ use std::{
     time::SystemTime,
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use bytes::Bytes;
 use pygmy_base::task::spawn_blocking;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::{Listing, Part};
-use crate::partial_file::Partial;
+use crate::{
+    partial_file::{FileError, Partial},
+    permissions::explain,
+};
 
 /// The free space that files leave on the disk of the data directory.
 const FREE_BYTES_MIN: u64 = 256 << 20;
@@ -45,9 +48,29 @@ impl Directory {
             (THREADS.acquire().await?, self.clone(), self.root.join(path));
         spawn_blocking(move || {
             let _permit = permit;
-            work(&directory, &path)
+            work(&directory, &path).map_err(|error| directory.with_remedy(&path, error))
         })
         .await?
+    }
+
+    /// Adds the usual reason to a refusal of the system.
+    fn with_remedy(&self, path: &Path, error: anyhow::Error) -> anyhow::Error {
+        let (text, kind) = match (error.downcast_ref(), error.downcast_ref::<io::Error>()) {
+            (Some(FileError::Failed(text, kind)), _) => (text.clone(), *kind),
+            (_, Some(cause)) => (explain(path, cause), cause.kind()),
+            _ => return error,
+        };
+        match kind {
+            ErrorKind::PermissionDenied if rustix::process::geteuid().is_root() => anyhow!(text),
+            ErrorKind::PermissionDenied => {
+                anyhow!("{text}. Members that share a directory need equal user ids")
+            }
+            ErrorKind::ReadOnlyFilesystem => anyhow!(
+                "{text}. Under systemd, add ReadWritePaths=-{} to the service",
+                self.root.display()
+            ),
+            _ => error,
+        }
     }
 
     pub(super) async fn list(&self, folder: &str) -> anyhow::Result<Listing> {
@@ -83,7 +106,9 @@ impl Directory {
     }
 
     pub(super) fn download(&self, path: &str, out: &mut impl Write) -> anyhow::Result<()> {
-        io::copy(&mut File::open(self.root.join(path))?, out)?;
+        let path = self.root.join(path);
+        let mut file = File::open(&path).map_err(|error| self.with_remedy(&path, error.into()))?;
+        io::copy(&mut file, out)?;
         Ok(())
     }
 

@@ -26,7 +26,11 @@ use super::{
     source_reads::{ReadError, Retries},
 };
 use crate::{
-    cli::{CommandError, CommandOutput, Exit, args::Backup, cluster::serve::with_causes, no},
+    cli::{
+        CommandError, CommandOutput, Exit, args::Backup, cluster::serve::with_causes, no,
+        print_error,
+    },
+    ownership::Handover,
     partial_file::{Partial, cannot},
 };
 
@@ -165,8 +169,15 @@ async fn read_directory(
         if !DirVolume::exists(&root) {
             return Err(io::Error::other("it is not a data directory; see data_dir in [node]"));
         }
+        // Opening the databases creates files.
+        let handover = Handover::if_foreign(&root);
         let volume: Arc<dyn Volume> = Arc::new(DirVolume::open(&root, CACHE_BYTES)?);
-        offline_backup::export(&volume, &mut BufWriter::new(out))
+        let exported = offline_backup::export(&volume, &mut BufWriter::new(out));
+        if let Some(Err(error)) = handover.map(|handover| handover.complete()) {
+            let root = root.display();
+            print_error(&format!("root still has files in {root}: {error}; run chown -R on it"));
+        }
+        exported
     };
     let exported = spawn_blocking(export).await.map_err(io::Error::other);
     let Extent { member, unconfirmed, log_damage } =

@@ -9,7 +9,7 @@ use std::{
     sync::Arc,
 };
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use indicatif::{ProgressBar, ProgressBarIter, ProgressFinish, ProgressStyle};
 use pygmy_storage::Error;
 use tokio::runtime::Handle;
@@ -22,6 +22,7 @@ use crate::{
     },
     cli::{CommandError, Exit},
     config::backup_schedule::{Location, Target},
+    permissions::explain,
 };
 
 /// The meaning of an argument.
@@ -71,7 +72,7 @@ impl Source {
             anyhow::ensure!(listing.files.len() + listing.folders.len() > 0, "it does not exist");
             return Ok(Self::Folder(repository));
         }
-        let file = File::open(argument)?;
+        let file = File::open(argument).map_err(|error| anyhow!(explain(argument, &error)))?;
         let kind = file.metadata()?.file_type();
         Ok(if kind.is_dir() {
             Self::Folder(Repository::open(&Target::Directory(argument.to_owned()), None).await?)

@@ -9,5 +9,6 @@ pub(super) mod policy;
 pub(super) mod relay;
 pub(super) mod rolling_restart;
 pub(super) mod serve;
+pub(super) mod service;
 pub(super) mod tokens;
 pub(super) mod watch;

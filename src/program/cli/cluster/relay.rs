@@ -12,6 +12,9 @@ use crate::{
 };
 
 pub(in crate::cli) async fn run(args: Relay) -> Result<CommandOutput, CommandError> {
+    if !args.check && args.set_position.is_empty() && args.resend.is_none() {
+        server::service_manager::attach();
+    }
     let sources = Sources { file: Some(args.config), ..serve::sources(&args.set) };
     let config = RelayConfig::load(&sources)?;
     if args.check {

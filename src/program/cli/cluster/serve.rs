@@ -4,6 +4,7 @@ use std::{ffi::OsString, num::NonZero, path::Path};
 
 use pygmy_http::traces;
 
+use super::service;
 use crate::{
     api::MachineRole,
     backup::repository::check_variables,
@@ -13,7 +14,7 @@ use crate::{
     },
     config::{FacadeConfig, LogSection, NodeConfig, Sources},
     logging,
-    server::{self, Threads, restart},
+    server::{self, Threads, restart, service_manager},
 };
 
 pub(in crate::cli) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
@@ -29,6 +30,7 @@ pub(in crate::cli) async fn node(args: Serve) -> Result<CommandOutput, CommandEr
     }
     let is_single = args.own.single;
     if !args.overrides.check {
+        service_manager::attach();
         refresh(&Sources { file: args.own.config.clone(), ..sources.clone() }).await?;
     }
     let (config, sources) = load_node(args.own, sources)?;
@@ -60,6 +62,7 @@ pub(in crate::cli) async fn run_file(
     config: NodeConfig,
     file: &Path,
 ) -> Result<CommandOutput, CommandError> {
+    service_manager::attach();
     let arguments = vec!["serve".into(), "--config".into(), file.into()];
     run_node(config, Sources::file(file).with_process_env(), arguments).await
 }
@@ -70,6 +73,8 @@ async fn run_node(
     sources: Sources,
     arguments: Vec<OsString>,
 ) -> Result<CommandOutput, CommandError> {
+    let (file, data) = (sources.file.clone(), config.node.data_dir.clone());
+    service::check_user(file.as_deref(), &data)?;
     let threads = Threads {
         count: config.threads(cpu_count()),
         batch_scheduling: config.node.batch_scheduling,
@@ -79,6 +84,7 @@ async fn run_node(
         server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await
     };
     ended(restart::supervise(arguments, server).await)
+        .map_err(|error| service::advise(file.as_deref(), &data, error))
 }
 
 /// Loads the configuration of a node.
@@ -146,6 +152,7 @@ async fn refresh(sources: &Sources) -> Result<(), CommandError> {
 }
 
 async fn run_facade(sources: Sources) -> Result<CommandOutput, CommandError> {
+    service_manager::attach();
     refresh(&sources).await?;
     let config = FacadeConfig::load_with_credentials(&sources)?;
     log_to(&config.log)?;

@@ -67,10 +67,7 @@ impl ConfirmedFile {
 fn rewrite(path: &Path, is_reset: bool) -> anyhow::Result<Offers> {
     let offers = read(path, is_reset).map_err(|error| cannot("read", path, &error))?;
     let partial = Partial::create(path, "list of confirmed stock")?;
-    // Root may reset the file of a service.
-    if rustix::process::geteuid().is_root() {
-        partial.keep_owner()?;
-    }
+    partial.leave_to_service();
     write(&partial.out, &offers).map_err(|error| cannot("write", path, &error))?;
     partial.commit()?;
     Ok(offers)

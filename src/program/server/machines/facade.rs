@@ -6,9 +6,12 @@ use anyhow::Result;
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
 
 use super::with_files;
-use crate::machine::{
-    self, Credentials,
-    protocol::{self, CallError, Caller, Renewal},
+use crate::{
+    machine::{
+        self, Credentials,
+        protocol::{self, CallError, Caller, Renewal},
+    },
+    server::service_manager,
 };
 
 /// The longest interval of calls. A short certificate gets this many of them in its life.
@@ -41,6 +44,7 @@ pub(super) async fn await_certificate(credentials: &Credentials, seeds: &[String
                 // The log is set up with the configuration, which needs the certificate.
                 if failures.due("renewal").is_some() {
                     eprintln!("{error}; waiting for a member");
+                    service_manager::report_started("waiting for a certificate from a member");
                 }
             }
             ended => return ended,

@@ -2,8 +2,8 @@
 
 use std::{
     fs, io,
-    os::unix::fs::{DirBuilderExt, MetadataExt, lchown},
-    path::{self, Path, PathBuf},
+    os::unix::fs::DirBuilderExt,
+    path::{self, PathBuf},
     sync::Arc,
 };
 
@@ -18,6 +18,7 @@ use pygmy_storage::{
 use crate::{
     cli::check::backup_source::{BackupFile, as_damage, bar},
     config::NodeConfig,
+    ownership::{Handover, Owner},
 };
 
 /// The folder for downloads and replays. It is on the disk that must hold the store anyway.
@@ -30,13 +31,13 @@ const STEP_BYTES: u64 = 1 << 20;
 pub(super) struct Destination {
     root: PathBuf,
     volume: Arc<DirVolume>,
-    /// The first directory that the restore creates or fills, and its user and group. Set if root
-    /// restores for another user.
-    owner: Option<(PathBuf, u32, u32)>,
+    /// Set if root restores for another user.
+    handover: Option<Handover>,
 }
 
 impl Destination {
-    pub(super) fn open(config: &NodeConfig) -> anyhow::Result<Self> {
+    /// The files go to the owner of the directory or its parent, or else to that of the `service`.
+    pub(super) fn open(config: &NodeConfig, service: Option<Owner>) -> anyhow::Result<Self> {
         let root = path::absolute(&config.node.data_dir)?;
         let scratch = root.join(SCRATCH);
         if scratch.exists() && !DirVolume::is_locked(&root) {
@@ -49,10 +50,10 @@ impl Destination {
                 RestoreError::NotEmpty { location: root.display().to_string(), found }.into()
             );
         }
-        let owner = service_owner(&root);
+        let handover = Owner::foreign(&root).or(service).map(|owner| Handover::new(&root, owner));
         let volume = Arc::new(DirVolume::open(&root, config.storage.cache_mb << 20)?);
         check_empty(&*volume)?;
-        let destination = Self { root, volume, owner };
+        let destination = Self { root, volume, handover };
         let created = fs::DirBuilder::new().mode(0o700).create(&scratch);
         created.with_context(|| format!("creating {}", scratch.display()))?;
         Ok(destination)
@@ -109,18 +110,7 @@ impl Destination {
     }
 
     fn keep_owner(&self) -> io::Result<()> {
-        let Some((top, user, group)) = &self.owner else { return Ok(()) };
-        let mut pending = vec![top.clone()];
-        while let Some(path) = pending.pop() {
-            lchown(&path, Some(*user), Some(*group))?;
-            if path == *top || path.symlink_metadata()?.is_dir() {
-                for entry in fs::read_dir(&path)? {
-                    pending.push(entry?.path());
-                }
-                pending.retain(|path| !path.ends_with("lost+found"));
-            }
-        }
-        Ok(())
+        self.handover.as_ref().map_or(Ok(()), Handover::complete)
     }
 }
 
@@ -131,12 +121,4 @@ impl Drop for Destination {
         self.volume.remove_if_unused();
         let _ = self.keep_owner();
     }
-}
-
-/// For root: the owner of a directory, or else that of the nearest existing parent.
-fn service_owner(root: &Path) -> Option<(PathBuf, u32, u32)> {
-    let top = root.ancestors().take_while(|path| !path.exists()).last().unwrap_or(root);
-    let found = root.ancestors().find_map(|path| fs::metadata(path).ok())?;
-    let is_for_other = rustix::process::geteuid().is_root() && found.uid() != 0;
-    is_for_other.then(|| (top.to_owned(), found.uid(), found.gid()))
 }

@@ -12,7 +12,7 @@ mod report;
 use std::{
     fs::{self, File},
     io::BufWriter,
-    path::Path,
+    path::{self, Path, PathBuf},
     sync::Arc,
 };
 
@@ -40,6 +40,7 @@ use super::{
     source_reads::{ReadError, Retries},
 };
 use crate::{
+    api::MachineRole,
     backup::encoding::Identities,
     cli::{
         CommandError, CommandOutput, Exit,
@@ -48,6 +49,7 @@ use crate::{
         no,
     },
     config::NodeConfig,
+    machine::places::{Place, Service},
 };
 
 /// The data directory of a replay, in the scratch folder.
@@ -75,6 +77,8 @@ struct Job {
     correct_times: bool,
     json: bool,
     now_ms: LogTimeMs,
+    /// The service that runs the node.
+    service: Option<Service>,
     /// The command that starts the node, unless `pygmy up` does that.
     serve_with: Option<String>,
 }
@@ -85,13 +89,18 @@ pub(in crate::cli) async fn restore(
     is_local: bool,
 ) -> Result<CommandOutput, CommandError> {
     let Restore { file, own, skip_orders, dry_run, correct_times, json, .. } = args;
-    let mut serve_with = match &own.config {
-        Some(file) => format!("pygmy serve --config {}", file.display()),
-        None => "pygmy serve --single".to_owned(),
+    let is_default = |data: &PathBuf| {
+        path::absolute(data).is_ok_and(|data| data == Place::of_service(MachineRole::Member).data)
     };
-    if let Some(data) = &own.data {
-        serve_with += &format!(" --data {}", data.display());
-    }
+    let service = own.config.as_deref().and_then(Service::of_node);
+    let is_moved = args.set.iter().any(|(key, _)| key == "node.data_dir");
+    let service = service.filter(|_| !is_moved && own.data.as_ref().is_none_or(is_default));
+    let data = own.data.as_ref().map(|data| format!(" --data {}", data.display()));
+    let serve_with = match (service, &own.config, data.unwrap_or_default()) {
+        (Some(service), ..) => service.start_command(),
+        (None, Some(file), data) => format!("pygmy serve --config {}{data}", file.display()),
+        (None, None, data) => format!("pygmy serve --single{data}"),
+    };
     let time_ms = args.time.map(|time| time.as_millisecond().try_into().unwrap_or(0));
     let job = Job {
         is_single: own.single,
@@ -105,6 +114,7 @@ pub(in crate::cli) async fn restore(
         dry_run,
         correct_times,
         json,
+        service,
         serve_with: (!is_local).then_some(serve_with),
     };
     // First, so that a wrong name leads to this error only.
@@ -161,7 +171,7 @@ impl Job {
             fs::set_permissions(&scratch, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
             return Ok(prepare(scratch.path())?.1);
         }
-        let destination = Destination::open(&self.config)?;
+        let destination = Destination::open(&self.config, self.service.and_then(Service::owner))?;
         let (backup, outcome) = prepare(&destination.scratch())?;
         let restored = destination.restore(&self.config, &backup, self.latest_ms())?;
         Ok(Outcome { restored: Some(restored), ..outcome })

@@ -9,8 +9,9 @@ use pygmy_storage::{model::LogTimeMs, persist::snapshot::Contents};
 use serde::Serialize;
 
 use super::{Job, amend::Repeated};
-use crate::cli::{
-    CommandOutput, Exit, cluster::cluster_settings::shown_keys, text::printable::printable,
+use crate::{
+    cli::{CommandOutput, Exit, cluster::cluster_settings::shown_keys, text::printable::printable},
+    ownership::Owner,
 };
 
 /// What a restore has done, or a dry run would do.
@@ -112,12 +113,22 @@ impl Outcome {
         let next = job.serve_with.as_ref().filter(|_| self.restored.is_some());
         lines.extend(next.map(|command| format!("Next: {command}")));
         if next.is_some() && !job.is_single {
-            lines.push(
+            let data = std::path::absolute(&job.config.node.data_dir).ok();
+            let owner = data.filter(|_| job.service.is_none()).and_then(|d| Owner::foreign(&d));
+            lines.extend(owner.map(|Owner { user, .. }| {
+                format!(
+                    "Run it as user id {user}, who owns the data, or start that user's service."
+                )
+            }));
+            let join = match job.service {
+                Some(_) => "First write `join = true` in [cluster] of its file,",
+                None => "Add --join",
+            };
+            lines.push(format!(
                 "On each other member, move only the data directory away, and start the member. \
-                 Add --join unless the cluster is from `pygmy cluster init`.\nWhen all are back, \
+                 {join} unless the cluster is from `pygmy cluster init`.\nWhen all are back, \
                  rotate the cluster secret to lock out lost machines, and start the facades."
-                    .to_owned(),
-            );
+            ));
         }
         CommandOutput { text: lines.join("\n"), note, exit }
     }

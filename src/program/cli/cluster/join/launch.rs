@@ -9,22 +9,22 @@ use std::{
 };
 
 use pygmy_storage::disk::DirVolume;
-use tokio::process::Command;
 
 use super::{
-    POLL_INTERVAL,
     config_file::{self, Draft},
     sources,
 };
 use crate::{
     api::MachineRole,
-    cli::{CommandError, CommandOutput, args::MachineFlags, cluster::serve, no, print},
+    cli::{
+        CommandError, CommandOutput,
+        args::MachineFlags,
+        cluster::{serve, service},
+        no, print,
+    },
     client::{Bearer, Client, Timeouts, Trust},
     config::{FacadeConfig, NodeConfig},
-    machine::{
-        self,
-        places::{Place, Service},
-    },
+    machine::{self, places::Place},
     partial_file::cannot,
 };
 
@@ -149,7 +149,7 @@ impl Launch {
     fn start_command(&self) -> String {
         let verb = if self.role == MachineRole::Member { "serve" } else { "facade" };
         match self.place.service {
-            Some(service) => format!("systemctl enable --now {}", service.unit),
+            Some(service) => service.start_command(),
             None => format!("pygmy {verb} --config {}", self.place.config.display()),
         }
     }
@@ -166,11 +166,7 @@ impl Launch {
             return Ok(CommandOutput::ok(written));
         }
         if let Some(service) = self.place.service {
-            return tokio::select! {
-                biased;
-                error = run_service(service) => Err(error),
-                text = ready => text.map(CommandOutput::ok),
-            };
+            return service::start_until(service, ready).await.map(CommandOutput::ok);
         }
         let announce = async {
             match ready.await {
@@ -184,21 +180,4 @@ impl Launch {
             never = announce => never,
         }
     }
-}
-
-/// Enables and starts a service, and returns when it has failed.
-async fn run_service(Service { unit, .. }: Service) -> CommandError {
-    let systemctl = async |arguments: &[&str]| {
-        let output = Command::new("systemctl").args(arguments).arg(unit).output().await;
-        let output = output.map_err(|error| format!("cannot run systemctl: {error}"))?;
-        let error = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        output.status.success().then_some(()).ok_or(error)
-    };
-    if let Err(error) = systemctl(&["enable", "--now"]).await {
-        return no(format!("{error}\nThe files are written; start the service {unit} yourself"));
-    }
-    while systemctl(&["is-active", "--quiet"]).await.is_ok() {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-    no(format!("the service {unit} has stopped; `journalctl -u {unit}` shows why"))
 }

@@ -30,7 +30,7 @@ use self::{
     config_file::Draft,
     token::{AnyToken, Token},
 };
-use super::{machines, serve};
+use super::{machines, serve, service};
 use crate::{
     cli::{
         CommandError, CommandOutput, Exit,
@@ -38,6 +38,7 @@ use crate::{
         no,
     },
     config::{NodeConfig, Sources},
+    machine::places::Service,
 };
 
 /// Between two requests for the status of the cluster.
@@ -88,7 +89,7 @@ fn sources(file: &Path) -> Sources {
 }
 
 fn written(file: &Path) -> String {
-    format!("wrote {0}; `pygmy serve --config {0}` starts this node", file.display())
+    format!("wrote {}; `{}` starts this node", file.display(), service::start_command(file))
 }
 
 async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandError> {
@@ -105,12 +106,17 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
         ));
     };
     let file = args.config.clone().unwrap_or_else(|| PathBuf::from(format!("{name}.toml")));
-    let data = args.data.clone().unwrap_or_else(|| file.with_file_name(format!("{name}-data")));
+    let service = Service::of_node(&file);
+    let data = args.data.clone().unwrap_or_else(|| match service {
+        Some(service) => Path::new(service.home).join("data"),
+        None => file.with_file_name(format!("{name}-data")),
+    });
     if file.exists() {
         return Err(no(format!(
-            "cannot write {0}: the file already exists; start its node with `pygmy serve --config \
-             {0}`, or name a new file with --config",
-            file.display()
+            "cannot write {}: the file already exists; start its node with `{}`, or name a new \
+             file with --config",
+            file.display(),
+            service::start_command(&file)
         )));
     }
     let draft = Draft::new(&args, name, &token, &data)?;
@@ -132,9 +138,19 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
             data.display()
         )));
     }
+    if let Some(owner) = service.and_then(Service::owner) {
+        partial.give_to(owner)?;
+    }
     partial.commit()?;
     if args.start.no_start {
         return Ok(CommandOutput::ok(written(&file)));
+    }
+    if let Some(service) = service {
+        let joined = async {
+            progress::show(inquiry, own.name, id, learner).await;
+            Ok(CommandOutput::ok(format!("{name} has joined, as the service {}.", service.unit)))
+        };
+        return service::start_until(service, joined).await;
     }
     serve::log_to(&config.log)?;
     tracing::info!("{} again", written(&file));

@@ -14,11 +14,12 @@ use crate::{
     cli::{
         CommandError, CommandOutput,
         args::{StartMember, UpdateMember},
-        cluster::serve,
+        cluster::{serve, service},
         no,
     },
     config::NodeConfig,
-    machine::Facts,
+    machine::{Facts, places::Service},
+    ownership::has_files_of_root,
     partial_file::cannot,
 };
 
@@ -70,6 +71,12 @@ pub(super) async fn update(args: UpdateMember) -> Result<CommandOutput, CommandE
     }
     if args.start.no_start {
         return Ok(CommandOutput::ok(written(&args.config)));
+    }
+    // The service cannot take the place of a node that root has been running.
+    if let Some(service) = Service::of_node(&file).filter(|_| !has_files_of_root(data)) {
+        service::start(service).await?;
+        let text = format!("wrote {}, and started the service {}", file.display(), service.unit);
+        return Ok(CommandOutput::ok(text));
     }
     serve::log_to(&config.log)?;
     tracing::info!("{} again", written(&args.config));

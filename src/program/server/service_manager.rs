@@ -1,0 +1,36 @@
+//! Tells systemd when the start of a server has succeeded; see sd_notify(3).
+//!
+//! A start has succeeded when all that depends on this machine alone has worked. It does not wait
+//! for other machines, because the first member of a cluster starts before them. `/readyz` says
+//! whether the server can answer requests.
+//!
+//! No stop is announced, because a restart in place must not look like one.
+
+use std::{
+    io::{self, IsTerminal},
+    sync::atomic::{AtomicBool, Ordering},
+};
+
+use sd_notify::NotifyState;
+use tokio::signal::unix::{SignalKind, signal};
+
+/// A program that embeds a server decides for itself when it has started.
+static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
+
+/// Makes this process a server. From now on SIGHUP does not end it, unless it has a terminal.
+pub(crate) fn attach() {
+    IS_ATTACHED.store(true, Ordering::Relaxed);
+    if !io::stderr().is_terminal() {
+        // The handler outlives its receiver. The server reports a failure when it installs its own.
+        drop(signal(SignalKind::hangup()));
+    }
+}
+
+/// Ends the start. `status` appears in `systemctl status`, and a later call replaces it.
+pub(crate) fn report_started(status: &str) {
+    if IS_ATTACHED.load(Ordering::Relaxed)
+        && let Err(error) = sd_notify::notify(&[NotifyState::Ready, NotifyState::Status(status)])
+    {
+        tracing::warn!(%error, "cannot report the start to the socket in NOTIFY_SOCKET");
+    }
+}
