@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the Debian package in target/package, and checks its configuration files and units.
 # With Python 3.11 and npm, it adds the clients for Python and TypeScript and the plugins for shops.
+# With a file as its argument, it builds only the Debian package, under that name.
 # PYGMY_BIN names another binary and skips the build; DEBFULLNAME and DEBEMAIL name the maintainer.
 
 set -euo pipefail
@@ -39,11 +40,10 @@ gzip -9n "$share"/man/man1/*
 "$BIN" completions fish | put "$share/fish/vendor_completions.d/pygmy.fish"
 sed -e 's|^data_dir = .*|data_dir = "/var/lib/pygmy/data"|' \
     -e 's|^secret = .*|secret_file = "/etc/pygmy/secret"|' config/cluster/node1.toml |
-    put "$root/etc/pygmy/node.toml"
-put "$root/etc/pygmy/facade.toml" <config/cluster/facade.toml
-# `pygmy cluster init` and `join` replace a file only if it still equals its copy.
-install -m 644 -t "$share/pygmy" "$root"/etc/pygmy/*.toml
-printf '/etc/pygmy/%s.toml\n' node facade | put "$root/DEBIAN/conffiles"
+    put "$share/pygmy/node.toml"
+put "$share/pygmy/facade.toml" <config/cluster/facade.toml
+# It stays empty: dpkg would ask at an upgrade whether to replace a file that `cluster init` wrote.
+install -d "$root/etc/pygmy"
 put "$root/DEBIAN/control" <<END
 Package: pygmy
 Version: $("$BIN" --version | cut -d' ' -f2)
@@ -58,8 +58,8 @@ Description: replicated store for a product catalog and its orders
 END
 
 PYGMY_CLUSTER_SECRET="only for this check" \
-    "$root/usr/bin/pygmy" serve --check --config "$root/etc/pygmy/node.toml"
-"$root/usr/bin/pygmy" facade --check --config "$root/etc/pygmy/facade.toml"
+    "$root/usr/bin/pygmy" serve --check --config "$share/pygmy/node.toml"
+"$root/usr/bin/pygmy" facade --check --config "$share/pygmy/facade.toml"
 if command -v systemd-analyze >/dev/null; then
     # The program of a unit must exist. Unknown keys are only reported, without an exit code.
     cp -r "$units" "$scratch/units"
@@ -68,7 +68,8 @@ if command -v systemd-analyze >/dev/null; then
     if grep -q pygmy "$scratch/report"; then exit 1; fi
 fi
 mkdir -p "$TARGET/package"
-dpkg-deb --root-owner-group --build "$root" "$TARGET/package"
+dpkg-deb --root-owner-group --build "$root" "${1:-$TARGET/package}"
+[[ $# == 0 ]] || exit 0
 
 if command -v npm >/dev/null &&
     python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
