@@ -26,7 +26,7 @@ IMAGE ?= localhost/pygmy
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
-	medusa-lint-check medusa-check shops-check
+	medusa-lint-check medusa-check shops-check systemd-check
 
 help:
 	@echo "Run a cluster:"
@@ -81,6 +81,7 @@ help:
 	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
+	@echo "make systemd-check                      try the package on an emulated Debian machine; as root"
 	@echo
 	@echo "Measure:"
 	@echo "make instructions                       count instructions with valgrind and compare them"
@@ -105,6 +106,9 @@ image:
 
 image-check:
 	scripts/check/image-check.sh
+
+systemd-check:
+	scripts/check/systemd-check.sh
 
 test:
 	@scripts/check/test.sh $(SWEEPS)
