@@ -3,9 +3,9 @@
 # compares the replies with those in the documents.
 #
 #   scripts/examples-check.sh             takes half a minute after the build
-#   scripts/examples-check.sh --record    writes the replies to docs/api/ instead
+#   scripts/examples-check.sh --record    renews the replies that docs/api/ shows instead
 #
-# Needs curl and python3. The servers listen on free ports of loopback, store their data in a
+# Needs curl, jq and python3. The servers listen on free ports of loopback, store their data in a
 # temporary directory, and stop with this script. PYGMY_BIN names another binary and skips the
 # build.
 
@@ -15,7 +15,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh
 
-for command in curl python3; do
+for command in curl jq python3; do
     command -v "$command" >/dev/null ||
         die "$command is missing; on Debian: apt-get install $command"
 done

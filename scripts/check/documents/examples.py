@@ -157,7 +157,7 @@ def run_page(page, text, url, record):
     for block in examples(page):
         try:
             output = run(block.code, url)
-            if record:
+            if record and block.output is not None:
                 reply = recorded(output)
                 out += [text[done : block.output_span[0]], "\n" if reply else "", reply]
                 done = block.output_span[1]
