@@ -23,6 +23,7 @@ use super::{
 
 const CONFIG: &str = "--config=/etc/pygmy/node.toml";
 const START: &str = "systemctl enable --now pygmy-node";
+const AS_SERVICE: [&str; 4] = ["setpriv", "--reuid=64999", "--regid=64999", "--clear-groups"];
 const ENTER: &str = "for each in usr/share var/lib run etc; do mount --bind \"$0/$each\" /$each || \
                      exit; done; PATH=$0/bin:$PATH exec \"$@\"";
 
@@ -109,8 +110,7 @@ async fn root_serves_where_no_service_is_harmed() {
     chown(machine.path("var/lib/pygmy/data/LOCK"), Some(0), Some(0)).unwrap();
     machine.serves(&["serve", CONFIG]).await;
 
-    let as_service = ["setpriv", "--reuid=64999", "--regid=64999", "--clear-groups"];
-    let error = finish(machine.command(&as_service, &["serve", CONFIG]), 1).await;
+    let error = finish(machine.command(&AS_SERVICE, &["serve", CONFIG]), 1).await;
     assert!(error.contains("chown -R pygmy: /var/lib/pygmy/data"), "{error}");
 }
 
@@ -125,7 +125,7 @@ async fn update_starts_service() {
 }
 
 #[tokio::test]
-async fn join_with_secret_writes_file_for_service() {
+async fn join_with_secret_starts_service() {
     let Some(machine) = Machine::new("a join with the package") else { return };
     let cluster = Cluster::start(Spec::one()).await;
     let config = format!("--config={}", cluster.config("node1").display());
@@ -138,4 +138,20 @@ async fn join_with_secret_writes_file_for_service() {
     assert!(written.contains(START), "{written}");
     assert_eq!(machine.path("etc/pygmy/node.toml").metadata().unwrap().uid(), SERVICE_USER);
     assert!(machine.run(&join, 1).await.contains(START));
+
+    fs::remove_file(machine.path("etc/pygmy/node.toml")).unwrap();
+    let service = async {
+        await_log(&machine.path("run/calls"), START).await;
+        spawn(machine.command(&AS_SERVICE, &["serve", CONFIG]), &machine.path("log"))
+    };
+    let (joined, _node) = tokio::join!(machine.run(&join, 0), service);
+    assert!(joined.contains("new has joined"), "{joined}");
+}
+
+#[tokio::test]
+async fn service_is_told_how_to_join_again() {
+    let Some((machine, _)) = Machine::restored("a damaged service").await else { return };
+    fs::remove_dir_all(machine.path("var/lib/pygmy/data/db/log")).unwrap();
+    let error = finish(machine.command(&AS_SERVICE, &["serve", CONFIG]), 1).await;
+    assert!(error.contains("`join = true` in [cluster] of /etc/pygmy/node.toml"), "{error}");
 }

@@ -39,6 +39,7 @@ fn parse(line: &[OsString]) -> Result<Cli, clap::Error> {
             && let Some(name) = meant(first, second).or_else(|| meant(second, first))
         {
             let tip = format!("the command for that is 'pygmy {name}'; see 'pygmy help {name}'");
+            error.remove(ContextKind::SuggestedSubcommand);
             error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
         }
         error
@@ -76,6 +77,7 @@ mod tests {
         ] {
             let error = error_of(line);
             assert!(error.contains(&format!("is 'pygmy {name}';")), "{line}: {error}");
+            assert_eq!(error.matches("tip:").count(), 1, "{line}: {error}");
         }
         assert!(!error_of("pygmy order first").contains("the command for that"));
     }
