@@ -16,6 +16,7 @@ use pygmy_client::{
 };
 use pygmy_http::{
     outcome::{Date, KeyMaker, as_unknown, is_generated},
+    prefer::PREFER,
     problem::{ApiError, Code},
     request_headers,
 };
@@ -85,6 +86,10 @@ pub(super) async fn complete(
     mut request: UpstreamRequest,
 ) -> Response {
     write.keyed &= request.headers.contains_key(header::IDEMPOTENCY_KEY);
+    // The cache needs the items in the reply. This facade's middleware then removes the body.
+    if core.cache.is_followed() {
+        request.headers.remove(PREFER);
+    }
     match (
         request_headers::timeout(&request.headers, core.settings.deadline),
         attempts_of(core, &request),

@@ -22,6 +22,7 @@ pub mod metrics;
 pub mod offload;
 pub mod origin;
 pub mod outcome;
+pub mod prefer;
 pub mod problem;
 pub mod rate_limit;
 pub mod reply_budget;
@@ -102,8 +103,8 @@ pub fn is_tracking(name: &str) -> bool {
 }
 
 /// The middleware of nodes and facades: the key and the outcome of a write, the request id, unread
-/// request bodies, the check of the origin, compression, `Cache-Control`, metrics and traces.
-/// `maker` and `index` are those of `WriteRequest::begin`.
+/// request bodies, the check of the origin, `Prefer`, compression, `Cache-Control`, metrics and
+/// traces. `maker` and `index` are those of `WriteRequest::begin`.
 pub async fn around<F: Future<Output = Response>>(
     origins: &Origins,
     metrics: &RequestMetrics,
@@ -119,6 +120,7 @@ pub async fn around<F: Future<Output = Response>>(
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let write = WriteRequest::begin(&mut request, maker, index);
+    let is_minimal = write.is_some() && prefer::is_minimal(request.headers());
     let unread = Unread::track(&mut request);
     let origin = origins.allowed_origin(request.headers());
     let scope = RequestScope::of(&request);
@@ -134,6 +136,9 @@ pub async fn around<F: Future<Output = Response>>(
         origins.add_headers(origin, &mut response);
         if let Some(unread) = unread {
             unread.discard(&mut response).await;
+        }
+        if is_minimal {
+            prefer::minimize(&mut response);
         }
         match write {
             Some(write) => write.finish(response),

@@ -57,7 +57,8 @@ const METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PUT, PAT
 pub const EXPOSED: &str = "age, allow, etag, idempotency-key, idempotent-replayed, location, \
                            pygmy-code, pygmy-index, pygmy-node, pygmy-outcome, pygmy-staleness-ms, \
                            ratelimit, ratelimit-policy, retry-after, x-cache, x-request-id, \
-                           pygmy-cluster-id, pygmy-recorded, pygmy-retry-since, pygmy-echo";
+                           pygmy-cluster-id, pygmy-recorded, pygmy-retry-since, pygmy-echo, \
+                           preference-applied";
 
 /// The time that a browser may cache the reply to a preflight, in seconds.
 const PREFLIGHT_AGE_S: u64 = 600;

@@ -9,14 +9,14 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{
-    HeaderValue, StatusCode,
+    HeaderMap, HeaderValue, StatusCode,
     header::{CONTENT_TYPE, ETAG, LOCATION},
 };
 use jiff::fmt::temporal::DateTimePrinter;
 use pygmy_client::api::{self, header};
 use pygmy_http::{
     frames::REPLY_BODY_MAX,
-    header_value,
+    header_value, prefer,
     problem::{ApiError, Code},
     request_id,
 };
@@ -52,9 +52,7 @@ pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: 
     let mut bytes = Vec::with_capacity(size);
     match serde_json::to_writer(&mut bytes, body) {
         Ok(()) => {
-            let mut response = Response::new(Body::from(bytes));
-            *response.status_mut() = status;
-            response.headers_mut().reserve(HEADERS);
+            let mut response = reply_of(status, Body::from(bytes));
             let json = HeaderValue::from_static("application/json");
             response.headers_mut().insert(CONTENT_TYPE, json);
             response
@@ -64,6 +62,13 @@ pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: 
             ApiError::new(Code::Internal, "The reply could not be encoded.").into_response()
         }
     }
+}
+
+fn reply_of(status: StatusCode, body: Body) -> Response {
+    let mut response = Response::new(body);
+    *response.status_mut() = status;
+    response.headers_mut().reserve(HEADERS);
+    response
 }
 
 /// Adds the headers that every reply to a write has.
@@ -87,13 +92,18 @@ pub(super) fn etag(version: u64) -> HeaderValue {
     header_value::number_between("\"", version, "\"")
 }
 
-/// The reply to a write that shows an object with a version.
-pub(super) fn versioned_reply(
-    reply: &Reply,
+/// The reply to a write that shows an object with a version. The object is not rendered for a
+/// request that prefers a minimal reply.
+pub(super) fn versioned_reply<T: Serialize>(
+    (request, reply): (&HeaderMap, &Reply),
     status: StatusCode,
-    (body, version): (&impl Serialize, u64),
+    version: u64,
+    body: impl FnOnce() -> T,
 ) -> Response {
-    let mut response = json_reply(status, body);
+    let mut response = match prefer::is_minimal(request) {
+        true => reply_of(status, Body::empty()),
+        false => json_reply(status, &body()),
+    };
     response.headers_mut().insert(ETAG, etag(version));
     with_write_headers(reply, response)
 }

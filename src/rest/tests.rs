@@ -37,6 +37,7 @@ mod orders;
 mod origins;
 mod outcomes;
 mod policy;
+mod prefer;
 mod rate_limit;
 mod reads;
 mod refunds;

@@ -411,7 +411,7 @@ pub(super) async fn write(
         Some(revision) => row.at(revision),
         None => row.until(reply.applied.index),
     };
-    Ok(versioned_reply(&reply, StatusCode::OK, (&render::order(&row), row.version())))
+    Ok(versioned_reply((headers, &reply), StatusCode::OK, row.version(), || render::order(&row)))
 }
 
 /// Reads an order that a write has changed. It may have later changes, too.

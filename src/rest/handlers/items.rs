@@ -237,7 +237,7 @@ pub(super) async fn create(
         item_fields::create(body)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&api, &reply))
+    Ok(item_reply(&api, (&headers, &reply)))
 }
 
 /// `PUT /v1/items/{id}`
@@ -288,17 +288,17 @@ pub(crate) async fn put(
         item_fields::put(id, body, precondition)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&api, &reply))
+    Ok(item_reply(&api, (&headers, &reply)))
 }
 
 /// The reply to `POST` and `PUT`: 201 with the item's path if it is new, 200 otherwise.
-fn item_reply(api: &Api, reply: &Reply) -> Response {
+fn item_reply(api: &Api, (headers, reply): (&HeaderMap, &Reply)) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
             let created = item.created_index == item.version;
             let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-            let shown = item_fields::details(item, api.node.level());
-            let response = versioned_reply(reply, status, (&shown, item.version));
+            let shown = || item_fields::details(item, api.node.level());
+            let response = versioned_reply((headers, reply), status, item.version, shown);
             match created {
                 true => with_location(response, "/v1/items/", item.id),
                 false => response,
@@ -309,11 +309,11 @@ fn item_reply(api: &Api, reply: &Reply) -> Response {
 }
 
 /// The reply to a change of an existing item.
-pub(super) fn changed_reply(api: &Api, reply: &Reply) -> Response {
+pub(super) fn changed_reply(api: &Api, (headers, reply): (&HeaderMap, &Reply)) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
-            let shown = item_fields::details(item, api.node.level());
-            versioned_reply(reply, StatusCode::OK, (&shown, item.version))
+            let shown = || item_fields::details(item, api.node.level());
+            versioned_reply((headers, reply), StatusCode::OK, item.version, shown)
         }
         _ => errors::refused_item(reply),
     }
@@ -362,7 +362,7 @@ pub(super) async fn patch(
         item_fields::patch(Some(id), body, precondition).map(Command::PatchItem)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&api, &reply))
+    Ok(changed_reply(&api, (&headers, &reply)))
 }
 
 /// `PATCH /v1/skus/{sku}`
@@ -409,7 +409,7 @@ pub(super) async fn patch_of_sku(
         Ok(Command::PatchItemOfSku { sku, patch })
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&api, &reply))
+    Ok(changed_reply(&api, (&headers, &reply)))
 }
 
 /// Keeps a text that no item can have out of the log.

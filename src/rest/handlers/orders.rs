@@ -80,7 +80,7 @@ pub(crate) async fn create(
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(errors::not_applied)?;
     let reply = api.write(&headers, command).await?;
-    Ok(sale_reply(&api, &reply, Customer::Shown, deadline).await)
+    Ok(sale_reply(&api, (&headers, &reply), Customer::Shown, deadline).await)
 }
 
 /// The reply to a write that places one order. It shows the order as it was placed, also when it is
@@ -90,14 +90,16 @@ pub(crate) async fn create(
 /// the same sale, only one must ship the goods.
 pub(super) async fn sale_reply(
     api: &Api,
-    reply: &Reply,
+    (headers, reply): (&HeaderMap, &Reply),
     customer: Customer,
     deadline: Instant,
 ) -> Response {
     match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Ordered(id), Some(order)) => {
-            let shown = customer.in_order(render::order(&FullOrder::as_placed(Arc::clone(order))));
-            let response = versioned_reply(reply, StatusCode::CREATED, (&shown, order.index));
+            let shown =
+                || customer.in_order(render::order(&FullOrder::as_placed(Arc::clone(order))));
+            let response =
+                versioned_reply((headers, reply), StatusCode::CREATED, order.index, shown);
             with_location(response, "/v1/orders/", *id)
         }
         (Outcome::Rejected(why), Some(order)) => {

@@ -79,7 +79,7 @@ pub(crate) async fn create(
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(reservation_reply(&reply, StatusCode::CREATED, Customer::Shown))
+    Ok(reservation_reply((&headers, &reply), StatusCode::CREATED, Customer::Shown))
 }
 
 fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
@@ -97,13 +97,17 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
 }
 
 /// The reply to a write that creates, changes or releases a reservation.
-fn reservation_reply(reply: &Reply, status: StatusCode, customer: Customer) -> Response {
+fn reservation_reply(
+    (headers, reply): (&HeaderMap, &Reply),
+    status: StatusCode,
+    customer: Customer,
+) -> Response {
     match &reply.applied.outcome {
         Outcome::Reservation(reservation) => {
-            let shown = customer.in_reservation(render::reservation(reservation));
-            let response = versioned_reply(reply, status, (&shown, shown.version));
+            let shown = || customer.in_reservation(render::reservation(reservation));
+            let response = versioned_reply((headers, reply), status, reservation.version(), shown);
             match status == StatusCode::CREATED {
-                true => with_location(response, "/v1/reservations/", shown.id),
+                true => with_location(response, "/v1/reservations/", reservation.id),
                 false => response,
             }
         }
@@ -189,7 +193,8 @@ pub(crate) async fn confirm(
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Confirm(confirm)).await?;
-    Ok(orders::sale_reply(&api, &reply, Customer::for_client(&api, &headers), deadline).await)
+    Ok(orders::sale_reply(&api, (&headers, &reply), Customer::for_client(&api, &headers), deadline)
+        .await)
 }
 
 /// `POST /v1/reservations/{id}/extend`
@@ -233,7 +238,7 @@ pub(super) async fn extend(
         Ok(ReservationChange::Extend { ttl_ms: ttl_seconds.saturating_mul(1000) })
     })?;
     let reply = write(&api, &headers, id, change).await?;
-    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
+    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 
 /// `PUT /v1/reservations/{id}/lines`
@@ -282,7 +287,7 @@ pub(super) async fn replace_lines(
     })?;
     replace.version = required_version(&api, &headers, id).await?;
     let reply = api.write(&headers, Command::ReplaceLines(replace)).await?;
-    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
+    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 
 /// `DELETE /v1/reservations/{id}`
@@ -314,7 +319,7 @@ pub(super) async fn release(
 ) -> Result<Response, ApiError> {
     params.finish().map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Release).await?;
-    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
+    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 
 /// `GET /v1/reservations/{id}`

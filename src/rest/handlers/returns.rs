@@ -52,7 +52,7 @@ pub(super) async fn create(
     let order = parse_write(|| params.finish().and_then(|()| to_command(body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
     let reply = api.write(&headers, Command::PlaceOrder(order)).await?;
-    Ok(sale_reply(&api, &reply, Customer::Shown, deadline).await)
+    Ok(sale_reply(&api, (&headers, &reply), Customer::Shown, deadline).await)
 }
 
 fn to_command(body: api::NewReturn) -> Result<PlaceOrder, ApiError> {

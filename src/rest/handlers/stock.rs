@@ -64,7 +64,7 @@ pub(super) async fn change(
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(id, params, body, precondition))?;
     let reply = api.write(&headers, Command::ChangeStock(change)).await?;
-    Ok(changed_reply(&api, &reply))
+    Ok(changed_reply(&api, (&headers, &reply)))
 }
 
 /// `POST /v1/skus/{sku}/stock`
@@ -101,7 +101,7 @@ pub(super) async fn change_of_sku(
         to_command(0, params, body, precondition)
     })?;
     let reply = api.write(&headers, Command::ChangeStockOfSku { sku, change }).await?;
-    Ok(changed_reply(&api, &reply))
+    Ok(changed_reply(&api, (&headers, &reply)))
 }
 
 fn to_command(

@@ -131,6 +131,26 @@ async fn write_invalidates_exactly_its_changes() {
     }
 }
 
+/// Without the items of the reply, each such write would empty the cache.
+#[tokio::test]
+async fn minimal_reply_is_requested_only_without_cache() {
+    let store = Store::of_three().await;
+    let client = store.facade(|settings| settings.cache_entries = 100).await;
+    let (status, body) = (StatusCode::CREATED, with_lines(&[5]).to_string());
+    let script = Script { status, body, sets: vec![(5, 1_000)] };
+    store.state().scripts.insert((Method::POST, "/v1/reservations".to_owned()), script);
+    let reserve = async || {
+        let request = Request::post("/v1/reservations").header("prefer", "return=minimal");
+        assert_eq!(client.send(request.body(Body::empty()).unwrap()).await.status, status);
+        let seen = store.nodes.iter().flat_map(|node| node.requests_to("/v1/reservations"));
+        seen.filter(|seen| seen.headers.contains_key("prefer")).count()
+    };
+    assert_eq!(reserve().await, 1);
+    warm(&client).await;
+    assert_eq!(reserve().await, 1);
+    assert!(is_hit(&client, "/lookup/6").await);
+}
+
 #[tokio::test]
 async fn write_invalidates_while_feed_is_down() {
     let store = Store::of_three().await;
