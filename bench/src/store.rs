@@ -3,6 +3,7 @@
 //! The generator shares the machine with the store, so it uses hyper's connections without a pool.
 //! Each client has its own connections and drives them in its own task. No request is retried.
 
+mod channel;
 mod checkout;
 
 use std::{
@@ -41,12 +42,21 @@ pub struct Store {
     spread_writes: bool,
     /// The items of the carts, if a purchase is a whole checkout.
     cart_items: Option<Items>,
+    calls: Calls,
     /// A random number in all idempotency keys, which makes those of different runs distinct.
     run: u64,
     /// The number of created sessions.
     sessions: Cell<u64>,
     /// The task that keeps the leader up to date.
     leader_task: RefCell<JoinSet<()>>,
+}
+
+/// The calls that buy a cart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Calls {
+    Checkout,
+    MinimalCheckout,
+    ChannelOrder,
 }
 
 /// The addresses of the store.
@@ -135,6 +145,21 @@ impl Store {
         self
     }
 
+    /// Lets the writes of [checkouts](Self::checkouts) prefer replies without a body.
+    #[must_use]
+    pub fn minimal_replies(mut self) -> Self {
+        self.calls = Calls::MinimalCheckout;
+        self
+    }
+
+    /// Replaces each [checkout](Self::checkouts) by the hold and the report of a sales channel. The
+    /// channel has items of its own, which [`prepare`](crate::prepare()) creates for this target.
+    #[must_use]
+    pub fn channel_orders(mut self) -> Self {
+        self.calls = Calls::ChannelOrder;
+        self
+    }
+
     async fn new(
         members: &[(String, String)],
         leader: Option<&str>,
@@ -177,6 +202,7 @@ impl Store {
             timeout,
             spread_writes: false,
             cart_items: None,
+            calls: Calls::Checkout,
             run,
             sessions,
             leader_task,
@@ -218,6 +244,7 @@ impl Target for Store {
             timeout: self.timeout,
             spread_writes: self.spread_writes,
             carts: self.cart_items.map(|items| Carts::new(items, self.sessions.get())),
+            calls: self.calls,
             run: self.run,
             session: self.sessions.get(),
             client,
@@ -236,6 +263,7 @@ pub struct StoreSession {
     timeout: Duration,
     spread_writes: bool,
     carts: Option<Carts>,
+    calls: Calls,
     run: u64,
     /// Its number among the sessions of the run, which makes its idempotency keys unique.
     session: u64,
@@ -272,6 +300,7 @@ impl StoreSession {
                 });
                 request(Method::POST, Uri::from_static("/v1/orders/batch"), None, body)
             }
+            Kind::Put if self.calls == Calls::ChannelOrder => self.put_channel_item(item),
             Kind::Put => {
                 let uri = self.uri(format_args!("/v1/items/{item}"));
                 let cents = operation.number % 10_000;
@@ -353,7 +382,12 @@ impl Session for StoreSession {
     async fn perform(&mut self, operation: &Operation<'_>) -> Result<(), Fault> {
         if let (Kind::Buy, Some(carts)) = (operation.kind, &mut self.carts) {
             let cart = carts.fill(operation.item());
-            return self.checkout(cart, operation.number).await;
+            return match self.calls {
+                Calls::ChannelOrder => self.channel_order(cart, operation.number).await,
+                Calls::Checkout | Calls::MinimalCheckout => {
+                    self.checkout(cart, operation.number).await
+                }
+            };
         }
         let (request, is_batch) = (self.request(operation), operation.kind == Kind::Batch);
         let reply = self.exchange(request, is_batch).await?;

@@ -58,6 +58,10 @@ elif [[ -n ${BEFORE:-} ]]; then
     set -- --before "$before" --before-name "$(git rev-parse --short "$BEFORE^{commit}")" "$@"
 fi
 
+if commit=$(git describe --always --dirty --exclude '*' 2>/dev/null); then
+    set -- --name "$commit" "$@"
+fi
+
 target="${CARGO_TARGET_DIR:-target}/release"
 cargo build --release --package pygmy --package pygmy-baselines --bins \
     ${features[@]+"${features[@]}"}

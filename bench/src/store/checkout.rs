@@ -1,9 +1,9 @@
 //! A whole checkout: reads a cart, reserves it, confirms the reservation, and ships the order.
 
 use bytes::Bytes;
-use http::{Method, Uri};
+use http::{HeaderValue, Method, Uri};
 
-use super::{StoreSession, request, write};
+use super::{Calls, StoreSession, request, write};
 use crate::{cart::CART_ITEMS, target::Fault};
 
 impl StoreSession {
@@ -35,7 +35,10 @@ impl StoreSession {
         (number, step): (u64, usize),
         body: Bytes,
     ) -> Result<u64, Fault> {
-        let request = request(Method::POST, uri, Some(self.key(number, step)), body);
+        let mut request = request(Method::POST, uri, Some(self.key(number, step)), body);
+        if self.calls == Calls::MinimalCheckout {
+            request.headers_mut().insert("prefer", HeaderValue::from_static("return=minimal"));
+        }
         Ok(self.exchange(request, false).await?.created)
     }
 }

@@ -14,7 +14,7 @@ const POSTGRES: &str = SystemName::Postgres.name();
 /// The checkouts beside those of PostgreSQL. Empty without measurements.
 pub(crate) fn checkouts(results: &Results) -> String {
     let mut rows = String::new();
-    for phase in PHASES.iter().filter(|phase| phase.work == Work::Checkouts) {
+    for phase in PHASES.iter().filter(|phase| phase.work.sells_carts()) {
         let of = |system: &str| {
             let summary = results.summary(phase.name, system);
             let cpu = summary.and_then(|summary| summary.server_cpu_us);
@@ -40,7 +40,7 @@ pub(crate) fn sale_day(results: &Results) -> String {
         let row = match phase.work {
             Work::Expiry => expiry(&rounds),
             Work::Drop => drop_sale(&rounds),
-            Work::Operations(_) | Work::Checkouts => None,
+            _ => None,
         };
         rows.extend(row);
     }

@@ -30,6 +30,9 @@ struct Cli {
     /// The `pygmy` program to measure
     #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
     bin: PathBuf,
+    /// Name it like this in the results [default: its version]
+    #[arg(long)]
+    name: Option<String>,
     /// Also measure this earlier build of `pygmy`, in some phases
     #[arg(long, value_name = "PATH", conflicts_with = "from")]
     before: Option<PathBuf>,
@@ -165,6 +168,7 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
     Ok(RunSpec {
         before,
         program: cli.bin.clone(),
+        name: cli.name.clone(),
         baselines: cli.baselines.clone(),
         phases: cli.phases.clone(),
         rounds: cli.rounds,

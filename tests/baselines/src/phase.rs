@@ -66,6 +66,10 @@ pub enum Work {
     Operations(Route),
     /// Whole checkouts.
     Checkouts,
+    /// Whole checkouts whose writes prefer replies without a body.
+    MinimalCheckouts,
+    /// Orders of a sales channel, each of a hold and a report.
+    ChannelOrders,
     /// Whole checkouts at a fixed rate, while many holds expire.
     Expiry,
     /// The sale of few units to many customers, through a fail-over.
@@ -76,6 +80,11 @@ impl Work {
     /// Whether it needs the systems with TLS.
     pub(crate) fn is_secured(self) -> bool {
         !matches!(self, Self::Operations(_))
+    }
+
+    /// Whether it measures how many carts are sold in a second.
+    pub(crate) fn sells_carts(self) -> bool {
+        matches!(self, Self::Checkouts | Self::MinimalCheckouts | Self::ChannelOrders)
     }
 }
 
@@ -112,7 +121,7 @@ const SHOPS: &[SystemName] = &[SystemName::Pygmy, SystemName::Postgres];
 const PYGMY: &[SystemName] = &[SystemName::Pygmy];
 
 /// All phases in the order of the table.
-pub const PHASES: [Phase; 16] = [
+pub const PHASES: [Phase; 18] = [
     secured("checkout-64", "random items, 64 clients", Mix::Buy, 64, Work::Checkouts),
     secured(
         "hot-checkout-64",
@@ -120,6 +129,20 @@ pub const PHASES: [Phase; 16] = [
         Mix::Hot,
         64,
         Work::Checkouts,
+    ),
+    secured(
+        "minimal-checkout-64",
+        "random items, with `Prefer: return=minimal`",
+        Mix::Buy,
+        64,
+        Work::MinimalCheckouts,
+    ),
+    secured(
+        "channel-order-64",
+        "random items, by the two calls of a channel",
+        Mix::Buy,
+        64,
+        Work::ChannelOrders,
     ),
     secured("expiry", "holds expire together", Mix::Buy, 256, Work::Expiry),
     secured("drop", "a drop", Mix::Hot, 64, Work::Drop),

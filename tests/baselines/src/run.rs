@@ -37,6 +37,8 @@ const STEAL_NOTED: f64 = 0.05;
 pub struct RunSpec {
     /// The `pygmy` program.
     pub program: PathBuf,
+    /// Its name in the results, such as a commit. By default, its version.
+    pub name: Option<String>,
     /// An earlier build to measure.
     pub before: Option<EarlierBuild>,
     /// Other stores to measure.
@@ -79,7 +81,9 @@ impl RunSpec {
     }
 
     fn version(&self, name: SystemName, system: &System) -> String {
-        self.earlier(name).map_or_else(|| system.version(), |build| build.name.clone())
+        let own = self.name.as_ref().filter(|_| name == SystemName::Pygmy);
+        let named = self.earlier(name).map(|build| &build.name).or(own);
+        named.map_or_else(|| system.version(), String::clone)
     }
 
     fn compares_builds(&self, phase: &Phase) -> bool {

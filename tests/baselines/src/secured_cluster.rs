@@ -8,8 +8,8 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, Result};
-use pygmy_bench::{Items, STOCK, Store, Target};
+use anyhow::{Context, Result, anyhow};
+use pygmy_bench::{Items, STOCK, Store, Target, prepare};
 use pygmy_client::{
     Bearer, Client, OrderFilter, Timeouts, Trust,
     api::{CreateToken, Scope},
@@ -39,7 +39,13 @@ pub(crate) struct SecuredCluster {
     /// For creating the items.
     pub(crate) catalog: Store,
     checkouts: Store,
+    /// Of one request.
+    timeout: Duration,
+    has_channel_items: bool,
 }
+
+/// A cluster that sells carts by other calls than those of its checkouts.
+pub(crate) struct OtherSales<'a>(&'a SecuredCluster, Store);
 
 /// The processes, each with its own directory.
 #[derive(Debug)]
@@ -119,7 +125,32 @@ impl SecuredCluster {
         let shop = client(&url)?.with_token(Bearer::new(&secret));
         let catalog = Store::at_client(&admin, timeout).await?;
         let checkouts = Store::at_client(&shop, timeout).await?.checkouts(items);
-        Ok(Self { machines, items, admin, shop, catalog, checkouts })
+        Ok(Self {
+            machines,
+            items,
+            admin,
+            shop,
+            catalog,
+            checkouts,
+            timeout,
+            has_channel_items: false,
+        })
+    }
+
+    pub(crate) async fn minimal_checkouts(&self) -> Result<OtherSales<'_>> {
+        let store = Store::at_client(&self.shop, self.timeout).await?;
+        Ok(OtherSales(self, store.checkouts(self.items).minimal_replies()))
+    }
+
+    /// The first call creates the items of the channel.
+    pub(crate) async fn channel_orders(&mut self) -> Result<OtherSales<'_>> {
+        if !std::mem::replace(&mut self.has_channel_items, true) {
+            let catalog = Store::at_client(&self.admin, self.timeout).await?.channel_orders();
+            let prepared = prepare(&catalog, self.items, |_| {}).await;
+            prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))?;
+        }
+        let store = Store::at_client(&self.shop, self.timeout).await?;
+        Ok(OtherSales(self, store.checkouts(self.items).channel_orders()))
     }
 
     async fn leader(&self) -> Result<String> {
@@ -167,6 +198,20 @@ async fn has_voters(client: &Client, count: usize) -> Option<()> {
     let members = client.cluster_status().await.ok()?.members;
     let voters = members.iter().filter(|member| member.up && member.kind == "voter");
     (voters.count() == count).then_some(())
+}
+
+impl Shop for OtherSales<'_> {
+    fn target(&self) -> &impl Target {
+        &self.1
+    }
+
+    async fn books(&self) -> Result<Books> {
+        self.0.books().await
+    }
+
+    async fn servers(&self) -> Result<Servers> {
+        self.0.servers().await
+    }
 }
 
 impl Shop for SecuredCluster {

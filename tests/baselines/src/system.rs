@@ -120,6 +120,10 @@ impl System {
             Self::SecuredPygmy(pygmy) => match work {
                 Work::Expiry => expiry::measure(pygmy, plan, holds).await,
                 Work::Drop => drop_sale::measure(pygmy, customers, plan.clients).await,
+                Work::MinimalCheckouts => {
+                    measure_checked(&pygmy.minimal_checkouts().await?, plan).await
+                }
+                Work::ChannelOrders => measure_checked(&pygmy.channel_orders().await?, plan).await,
                 _ => measure_checked(&**pygmy, plan).await,
             },
             Self::Hello(hello) => measure(&hello.target, plan).await,
