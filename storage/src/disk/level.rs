@@ -85,6 +85,8 @@ pub(crate) const RENAMED_SKUS: Level = Level(15);
 pub(crate) const FORMER_SKUS: Level = Level(15);
 /// A sale hashes only the counters of its items.
 pub(crate) const SPLIT_HASHES: Level = Level(15);
+/// A chunk of the change history has each pattern of a row once, and is not compressed.
+pub(crate) const CHANGE_PATTERNS: Level = Level(15);
 
 // The rules of the crates above this one.
 

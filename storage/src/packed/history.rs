@@ -305,8 +305,7 @@ impl History {
     }
 
     pub(crate) fn change_rows(&self, number: u64) -> Result<Option<Chunk<ChangeRow>>> {
-        let key = Key::Changes(number);
-        self.read_retained(key, |engine| Chunk::read(engine, key))
+        self.read_retained(Key::Changes(number), |engine| super::change_chunk::read(engine, number))
     }
 
     /// The number of chunks that were unpacked so far, of the kinds that `apply` reads: orders,

@@ -1,6 +1,7 @@
 //! Layer 3: the history. Numbered rows that leave memory in packed chunks, and the summaries that
 //! find them again. Knows the records, but no state.
 
+pub(crate) mod change_chunk;
 mod chunk_index;
 pub(crate) mod cold_amendments;
 mod history;

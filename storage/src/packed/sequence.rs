@@ -23,6 +23,15 @@ pub struct Chunk<T> {
 }
 
 impl<T> Chunk<T> {
+    /// The chunk, if its rows belong under a key.
+    pub(super) fn checked(self, key: Key) -> Result<Self> {
+        let rows_max = CHUNK_ROWS - self.first % CHUNK_ROWS;
+        match self.first / CHUNK_ROWS == key.number() && self.rows.len() as u64 <= rows_max {
+            true => Ok(self),
+            false => Err(Error::corrupt(format!("{key:?}"), "it has rows of other chunks")),
+        }
+    }
+
     /// The row with this number, which a full chunk must have.
     pub(crate) fn row(&self, number: u64) -> Result<&T> {
         let offset = number.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
@@ -34,13 +43,7 @@ impl<T> Chunk<T> {
 impl<T: DeserializeOwned> Chunk<T> {
     /// Reads a packed chunk.
     pub(crate) fn read(engine: &dyn Engine, key: Key) -> Result<Self> {
-        let name = format!("{key:?}");
-        let chunk: Self = read_record(engine, key)?.unpack(&name)?;
-        let rows_max = CHUNK_ROWS - chunk.first % CHUNK_ROWS;
-        match chunk.first / CHUNK_ROWS == key.number() && chunk.rows.len() as u64 <= rows_max {
-            true => Ok(chunk),
-            false => Err(Error::corrupt(name, "it has rows of other chunks")),
-        }
+        read_record(engine, key)?.unpack::<Self>(&format!("{key:?}"))?.checked(key)
     }
 }
 

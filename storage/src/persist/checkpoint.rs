@@ -21,7 +21,7 @@ use crate::{
     disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
     model::{Amendment, OrderId, Pool},
     packed::{
-        CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence,
+        CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence, change_chunk,
         cold_amendments::{self, PageSummary, cold_page_of},
         unfinished,
     },
@@ -75,13 +75,16 @@ pub fn write(
     let changes_begin = state.changes.first_chunk();
     writer.delete_chunks(0..retained.changes, Key::Changes)?;
     let unpacked = packed.changes.max(changes_begin * CHUNK_ROWS);
-    writer.pack(state.changes.rows(), unpacked, Key::Changes)?;
+    writer.pack_with(state.changes.rows(), unpacked, Key::Changes, |chunk, packer| {
+        change_chunk::encode(chunk, state.level(), packer)
+    })?;
     for (pool, packed) in Pool::ALL.into_iter().zip([packed.keys, packed.generated_keys]) {
         let (recent, kept) = (state.keys.recent(pool), retained.keys[pool as usize]);
         writer.delete_chunks(pool.first() / CHUNK_ROWS..kept, Key::Keys)?;
         writer.pack(recent, packed.max(recent.base()), Key::Keys)?;
         for &number in dirty.keys.range(state.keys.chunks(pool)) {
-            writer.chunk(&state.keys.whole_chunk(number, Some(history))?, Key::Keys(number))?;
+            let record = writer.packer.pack(&state.keys.whole_chunk(number, Some(history))?)?;
+            writer.chunk(Key::Keys(number), &record)?;
         }
     }
     let BatchWriter { mut batch, mut packer, throttle, .. } = writer;
@@ -182,18 +185,28 @@ impl BatchWriter<'_> {
         packed: u64,
         key: impl Fn(u64) -> Key,
     ) -> Result<()> {
+        self.pack_with(sequence, packed, key, |chunk, packer| packer.pack(chunk))
+    }
+
+    fn pack_with<T: Clone>(
+        &mut self,
+        sequence: &Sequence<T>,
+        packed: u64,
+        key: impl Fn(u64) -> Key,
+        encode: impl Fn(&Chunk<&T>, &mut codec::Packer) -> Result<Record>,
+    ) -> Result<()> {
         if packed == sequence.next() {
             return Ok(());
         }
         for number in sequence.chunks_from(packed) {
-            self.chunk(&sequence.borrowed_chunk(number), key(number))?;
+            let record = encode(&sequence.borrowed_chunk(number), &mut self.packer)?;
+            self.chunk(key(number), &record)?;
         }
         Ok(())
     }
 
-    fn chunk<T: Serialize>(&mut self, chunk: &Chunk<T>, key: Key) -> Result<()> {
-        let record = self.packer.pack(chunk)?;
-        blob::put(self.engine, &mut self.batch, key, &record)?;
+    fn chunk(&mut self, key: Key, record: &Record) -> Result<()> {
+        blob::put(self.engine, &mut self.batch, key, record)?;
         (self.throttle)();
         Ok(())
     }

@@ -22,7 +22,7 @@ use crate::{
     Result,
     disk::{Batch, Engine, Key, Level, Record, blob, codec},
     model::{LogTimeMs, OrderId, Pool, Registry, Tokens},
-    packed::{CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, cold_amendments},
+    packed::{CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, change_chunk, cold_amendments},
     query::View,
     state::Meta,
 };
@@ -71,8 +71,7 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     export_summaries(&mut writer, state.orders.sales(), &order_summaries, level)?;
     export_summaries(&mut writer, state.catalog.ledger(), &index.ledger(), level)?;
     export_cancellations(view, &mut writer)?;
-    let first_chunk = state.changes.first_chunk();
-    export_history(view, &mut writer, state.changes.rows(), first_chunk, Key::Changes)?;
+    export_changes(view, &mut writer)?;
     export_keys(view, &mut writer)?;
     writer.end()
 }
@@ -141,6 +140,19 @@ fn export_cancellations(view: &View, writer: &mut FrameWriter<'_>) -> Result<()>
         writer.chunk(Key::Cancellations(number), &*view.cancelled_chunk(number)?)?;
     }
     export_history(view, writer, rows, rewritten, Key::Cancellations)
+}
+
+/// Like [`export_history`], but in the encoding of [`change_chunk`].
+fn export_changes(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
+    let (rows, level) = (view.state.changes.rows(), view.state.level());
+    for number in view.state.changes.first_chunk()..rows.base() / CHUNK_ROWS {
+        copy_chunk(view, writer, Key::Changes(number))?;
+    }
+    for number in rows.chunks_from(rows.base()) {
+        let record = change_chunk::encode(&rows.borrowed_chunk(number), level, &mut writer.packer)?;
+        writer.frame(Key::Changes(number), &record)?;
+    }
+    Ok(())
 }
 
 /// Like [`export_history`], but without pruned records, and with erasures as the view has them.

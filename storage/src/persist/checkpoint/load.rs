@@ -9,7 +9,7 @@ use crate::{
     Error, Result,
     disk::{Engine, Key, blob, texts},
     model::Pool,
-    packed::{CHUNK_ROWS, Chunk, Packed, Sequence, cold_amendments},
+    packed::{CHUNK_ROWS, Chunk, Packed, Sequence, change_chunk, cold_amendments},
     persist::{PAGE_KINDS, load_page},
     state::{
         Effects, Meta, RECENT_CANCELLATIONS, RECENT_KEYS, RECENT_LEDGER, RECENT_ORDERS, State,
@@ -65,7 +65,7 @@ fn read_state(
         throttle();
     }
     for number in meta.changes_first_chunk..meta.changes_next.div_ceil(CHUNK_ROWS) {
-        let chunk = Chunk::read(engine, Key::Changes(number))?;
+        let chunk = change_chunk::read(engine, number)?;
         chunk.rows.into_iter().for_each(|change| state.changes.push(change));
         state.changes.evict_packed(u64::MAX);
         throttle();
