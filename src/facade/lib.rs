@@ -55,7 +55,8 @@ use pygmy_http::{
     app::{Answer, App},
     around,
     echo::{Echo, FACADE_VIA},
-    endpoints::{self, Endpoint, Found, route_of},
+    endpoints::{Found, route_of},
+    head::RequestHead,
     is_write,
     metrics::RequestMetrics,
     outcome::KeyMaker,
@@ -212,15 +213,16 @@ impl Answer for Interface {
         async move {
             let core = &facade.core;
             let keys = (Some(KeyMaker::Facade), core.members.newest_known().unwrap_or(0));
-            let is_write = is_write(request.method(), request.uri().path());
-            let echo = Echo::take(&mut request, || core.members.view().cluster_header.clone());
+            let head = &RequestHead::of(&request);
+            let echo =
+                Echo::take(head, &mut request, || core.members.view().cluster_header.clone());
             let mut response =
-                around(&core.settings.origins, &core.metrics, keys, request, |request| {
-                    answer(core, request, is_write)
+                around(&core.settings.origins, &core.metrics, keys, head, request, |request| {
+                    answer(core, head, request)
                 })
                 .await;
             echo.add_to(&mut response);
-            if is_write { response } else { core.replies.evictable(response) }
+            if head.is_write { response } else { core.replies.evictable(response) }
         }
         .boxed()
     }
@@ -267,29 +269,28 @@ impl Core {
 }
 
 /// Classifies a request by its method and path.
-fn classify(method: &Method, uri: &Uri, found: Found<'_>) -> Route {
+fn classify(method: &Method, uri: &Uri, found: Found) -> Route {
     let mut segments = [""; SEGMENTS_MAX];
     let Some(segments) = route::split(uri.path(), &mut segments) else { return Route::BadPath };
     legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, found, segments))
 }
 
-async fn answer(core: &Arc<Core>, request: Request, is_write: bool) -> Response {
+async fn answer(core: &Arc<Core>, head: &RequestHead, request: Request) -> Response {
     let (mut parts, body) = request.into_parts();
-    let found = endpoints::find(&parts.method, parts.uri.path());
-    let (route, endpoint) = (classify(&parts.method, &parts.uri, found), found.endpoint);
+    let (route, is_write) = (classify(&parts.method, &parts.uri, head.found), head.is_write);
     let counted = core
         .settings
         .rate_limit
         .as_ref()
         .and_then(|limit| limit.count(parts.uri.path(), &parts.headers, &parts.extensions));
     let refusal = match counted.as_ref().and_then(Counted::refusal) {
-        None => admit(core, &endpoint, &parts).await.err(),
+        None => admit(core, head, &parts).await.err(),
         limited => limited,
     };
     let mut response = match refusal {
         Some(error) => refuse(route, &parts.method, &parts.uri, error),
         None => {
-            let response = dispatch(core, route, &endpoint, &mut parts, body).await;
+            let response = dispatch(core, route, head, &mut parts, body).await;
             core.replies.admit(response, is_write, parts.version)
         }
     };
@@ -304,9 +305,9 @@ async fn answer(core: &Arc<Core>, request: Request, is_write: bool) -> Response 
 }
 
 /// Checks the token of a request, and the cluster that it names.
-async fn admit(core: &Core, endpoint: &Endpoint, request: &Parts) -> Result<(), ApiError> {
-    authentication::check(core, endpoint, request).await?;
-    if let Some(named) = request.headers.get(header::CLUSTER_ID) {
+async fn admit(core: &Core, head: &RequestHead, request: &Parts) -> Result<(), ApiError> {
+    authentication::check(core, &head.found.endpoint, request).await?;
+    if let Some(named) = &head.cluster {
         // No request waits here, because it has no permit yet.
         core.check_cluster(Some(named), Instant::now()).await?;
     }
@@ -326,13 +327,13 @@ fn refuse(route: Route, method: &Method, uri: &Uri, error: ApiError) -> Response
 async fn dispatch(
     core: &Arc<Core>,
     route: Route,
-    endpoint: &Endpoint,
+    head: &RequestHead,
     parts: &mut Parts,
     body: Body,
 ) -> Response {
     match route {
-        Route::Read(read) => forward(core, Operation::Read(read), endpoint, parts, body).await,
-        Route::Write(write) => forward(core, Operation::Write(write), endpoint, parts, body).await,
+        Route::Read(read) => forward(core, Operation::Read(read), head, parts, body).await,
+        Route::Write(write) => forward(core, Operation::Write(write), head, parts, body).await,
         Route::Legacy(endpoint) => legacy::answer(core, endpoint, &parts.method, &parts.uri),
         Route::Metrics => Box::pin(metrics::answer(core)).await,
         Route::RequestHistory => core.metrics.history(),

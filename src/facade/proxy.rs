@@ -18,8 +18,7 @@ use http::{
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::{
     chunks::Chunks,
-    endpoints::Endpoint,
-    event_stream,
+    head::RequestHead,
     problem::{ApiError, Code},
     stale_reserve,
 };
@@ -61,7 +60,7 @@ impl Operation {
 pub(super) async fn forward(
     core: &Arc<Core>,
     operation: Operation,
-    endpoint: &Endpoint,
+    head: &RequestHead,
     parts: &mut Parts,
     body: Body,
 ) -> Response {
@@ -70,12 +69,12 @@ pub(super) async fn forward(
     {
         return refusal;
     }
-    if parts.headers.get_all(VIA).iter().any(|hops| contains_hop(hops, &core.via)) {
+    if head.has_via && parts.headers.get_all(VIA).iter().any(|hops| contains_hop(hops, &core.via)) {
         core.loop_detected.store(true, Ordering::Relaxed);
         return operation.refuse(loop_error());
     }
-    let is_feed = matches!(operation, Operation::Read(Read { changes: true, .. }))
-        && event_stream::is_wanted(&parts.headers);
+    let is_feed =
+        matches!(operation, Operation::Read(Read { changes: true, .. })) && head.wants_events;
     let permits =
         if is_feed { Permits::feed(core) } else { Permits::request(core, operation, parts, &body) };
     let Some(permits) = permits else {
@@ -83,9 +82,10 @@ pub(super) async fn forward(
         return operation.refuse(overloaded(&format!("has reached its limit of {limit}")));
     };
     if let Operation::Write(Write { import: true, .. }) = operation {
-        let request = UpstreamRequest::forward(endpoint, parts, Bytes::new(), &core.via);
+        let request = UpstreamRequest::forward(head, parts, Bytes::new(), &core.via);
         return Box::pin(import(core, request, body)).await;
     }
+    let endpoint = &head.found.endpoint;
     let limit = endpoint.body_limit(core.settings.body_limit);
     let Some(_budget) = reserve_body(core, parts, &body, limit) else {
         return operation.refuse(overloaded("has reached its limit of memory for request bodies"));
@@ -101,9 +101,9 @@ pub(super) async fn forward(
         return operation.refuse(error);
     }
     let response = match operation {
-        Operation::Read(read) => read::answer(core, read, endpoint, parts, body, is_feed).await,
+        Operation::Read(read) => read::answer(core, read, head, parts, body, is_feed).await,
         Operation::Write(write) => {
-            let request = UpstreamRequest::forward(endpoint, parts, body, &core.via);
+            let request = UpstreamRequest::forward(head, parts, body, &core.via);
             write::complete(core, write, request).await
         }
     };

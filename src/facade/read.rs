@@ -14,8 +14,9 @@ use http::{
 };
 use pygmy_client::api::header;
 use pygmy_http::{
-    endpoints::Endpoint,
-    gzip, is_tracking,
+    gzip,
+    head::RequestHead,
+    is_tracking,
     problem::{ApiError, Code},
     query_value,
 };
@@ -49,24 +50,24 @@ enum RequestedConsistency {
 pub(super) async fn answer(
     core: &Arc<Core>,
     read: Read,
-    endpoint: &Endpoint,
+    head: &RequestHead,
     parts: &mut Parts,
     body: Bytes,
     is_feed: bool,
 ) -> Response {
     let consistency = requested_consistency(read, &parts.headers, &parts.uri);
     let cacheable = cache_key(core, read, consistency, parts);
-    let accepts_gzip = gzip::accepted(parts.uri.path(), &parts.headers) == Some(true);
+    let accepts_gzip = head.takes_gzip && gzip::is_offered(parts.uri.path());
     if let Some((key, _)) = &cacheable
         && let Some(response) = from_cache(core, consistency, key, accepts_gzip).await
         // The cluster may have been replaced since the request arrived.
-        && core.is_own_cluster(parts.headers.get(header::CLUSTER_ID))
+        && core.is_own_cluster(head.cluster.as_ref())
     {
         return response;
     }
     let cacheable = cacheable.map(|(key, scope)| (key, scope, core.cache.start_read()));
     let timeouts = Timeouts::new(core, read, &parts.uri);
-    let request = UpstreamRequest::forward(endpoint, parts, body, &core.via);
+    let request = UpstreamRequest::forward(head, parts, body, &core.via);
     let mut read = ReplicaRead { read, request, is_feed };
     let result = match consistency {
         RequestedConsistency::LegacyDefault => {

@@ -134,7 +134,7 @@ fn strip_dot(segment: &str) -> Option<&str> {
 }
 
 /// Classifies a request that is not one for [`Route::Legacy`]. `segments` are those of its path.
-pub(super) fn classify(method: &Method, found: Found<'_>, segments: &[&str]) -> Route {
+pub(super) fn classify(method: &Method, found: Found, segments: &[&str]) -> Route {
     match (method, segments) {
         (&Method::GET | &Method::HEAD, ["livez"]) => Route::Livez,
         (&Method::GET | &Method::HEAD, ["readyz"]) => Route::Readyz,
@@ -149,13 +149,12 @@ pub(super) fn classify(method: &Method, found: Found<'_>, segments: &[&str]) -> 
     }
 }
 
-fn forwarded(method: &Method, Found { endpoint, parameter }: Found<'_>) -> Route {
-    let item = || parameter.parse().ok();
+fn forwarded(method: &Method, Found { endpoint, number: item, .. }: Found) -> Route {
     match endpoint.effect {
         Effect::Read { role, cached } => Route::Read(Read {
             role,
             scope: match cached {
-                Items::InPath => item().map(Scope::Item),
+                Items::InPath => item.map(Scope::Item),
                 Items::All => Some(Scope::AllItems),
                 Items::None | Items::Shown | Items::Ordered => None,
             },
@@ -166,7 +165,7 @@ fn forwarded(method: &Method, Found { endpoint, parameter }: Found<'_>) -> Route
         Effect::Write { changes, retry } => Route::Write(Write {
             invalidates: match changes {
                 Items::None => Invalidates::Nothing,
-                Items::InPath => item().map_or(Invalidates::Everything, Invalidates::Item),
+                Items::InPath => item.map_or(Invalidates::Everything, Invalidates::Item),
                 Items::Shown => Invalidates::ShownItem,
                 Items::Ordered => Invalidates::OrderedItems,
                 Items::All => Invalidates::Everything,

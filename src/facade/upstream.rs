@@ -29,8 +29,8 @@ use pygmy_client::{
     attempts::Stated,
 };
 use pygmy_http::{
-    audit, endpoints::Endpoint, event_stream, origin::DECIDED_BY, problem::Code, request_id,
-    serve::TimedBody, tls::Tls,
+    audit, head::RequestHead, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody,
+    tls::Tls,
 };
 
 use crate::{Core, connector::Connector, resolver::NameService};
@@ -118,25 +118,25 @@ impl UpstreamRequest {
     /// The request of a client as it is forwarded to a member. It takes the headers.
     /// `via` names this facade.
     pub(super) fn forward(
-        endpoint: &Endpoint,
+        head: &RequestHead,
         parts: &mut Parts,
         body: Bytes,
         via: &HeaderValue,
     ) -> Self {
-        let client = audit::forwarded_for(endpoint, parts);
+        let client = audit::forwarded_for(&head.found.endpoint, parts);
         let mut headers = forwarded_headers(std::mem::take(&mut parts.headers), via);
         if let Some(client) = client {
             headers.insert(audit::FORWARDED_FOR, client);
         }
         // The facade reads and caches replies, except live feeds, so it compresses them itself.
-        if headers.contains_key(std_header::ACCEPT_ENCODING) && !event_stream::is_wanted(&headers) {
+        if head.has_accept_encoding && !head.wants_events {
             headers.remove(std_header::ACCEPT_ENCODING);
         }
         if let Some(id) = request_id::current() {
             headers.insert(header::REQUEST_ID, id.header_value());
         }
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
-        let cluster = headers.remove(header::CLUSTER_ID);
+        let cluster = head.cluster.as_ref().and_then(|_| headers.remove(header::CLUSTER_ID));
         Self { method: parts.method.clone(), target, headers, body, cluster }
     }
 }

@@ -6,7 +6,7 @@ use axum::{extract::Request, response::Response};
 use http::{HeaderValue, header::VIA};
 use pygmy_client::api::header;
 
-use crate::{endpoints::paths, request_id::RequestId};
+use crate::{endpoints::paths, head::RequestHead, request_id::RequestId};
 
 /// The beginning of a facade's entry in `Via`.
 pub const FACADE_VIA: &str = "1.1 pygmy-facade-";
@@ -19,8 +19,12 @@ pub struct Echo {
 
 impl Echo {
     /// Removes the header from a request, so that no cached reply has it.
-    pub fn take(request: &mut Request, cluster: impl FnOnce() -> Option<HeaderValue>) -> Self {
-        let sent = request.headers_mut().remove(header::ECHO);
+    pub fn take(
+        head: &RequestHead,
+        request: &mut Request,
+        cluster: impl FnOnce() -> Option<HeaderValue>,
+    ) -> Self {
+        let sent = head.has_echo.then(|| request.headers_mut().remove(header::ECHO)).flatten();
         // Facades of earlier versions forward the header, and would cache the echo.
         let is_facade = |via: &HeaderValue| via.as_bytes().starts_with(FACADE_VIA.as_bytes());
         let sent = sent.filter(|_| !request.headers().get_all(VIA).iter().any(is_facade));

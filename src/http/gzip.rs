@@ -25,7 +25,6 @@ use http::{
 
 use crate::{
     endpoints::paths,
-    event_stream::takes_gzip,
     offload,
     problem::{ApiError, Code},
 };
@@ -41,10 +40,9 @@ const INLINE_BYTES_MAX: usize = 32 << 10;
 /// The part of a request body that is unpacked in one step. It can grow a thousandfold.
 const STEP_BYTES: usize = 1 << 10;
 
-/// Whether the client accepts compressed replies. `None` for a path that has none.
-pub fn accepted(path: &str, headers: &HeaderMap) -> Option<bool> {
-    let has_any = path.starts_with("/v1/") || path == paths::OPENAPI;
-    has_any.then(|| takes_gzip(headers))
+/// Whether a path has compressed replies.
+pub fn is_offered(path: &str) -> bool {
+    path.starts_with("/v1/") || path == paths::OPENAPI
 }
 
 /// Whether a reply is compressed for clients that accept it.
@@ -265,7 +263,8 @@ mod tests {
     fn legacy_replies_are_not_compressed() {
         let accepted = |path, encodings| {
             let encodings = HeaderValue::from_static(encodings);
-            accepted(path, &HeaderMap::from_iter([(ACCEPT_ENCODING, encodings)]))
+            let headers = HeaderMap::from_iter([(ACCEPT_ENCODING, encodings)]);
+            is_offered(path).then(|| crate::event_stream::takes_gzip(&headers))
         };
         assert_eq!(accepted("/v1/items", "gzip, deflate"), Some(true));
         assert_eq!(accepted("/openapi.json", "gzip"), Some(true));

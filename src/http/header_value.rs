@@ -1,8 +1,14 @@
-//! Header values with a number, in one allocation. `HeaderValue::from` and `format!` need more.
+//! Makes and checks the header values that each request has.
 
 use bytes::Bytes;
 use http::HeaderValue;
 
+/// Whether all bytes are visible ASCII. Without an early end, many are compared at once.
+pub(crate) fn is_visible(bytes: &[u8]) -> bool {
+    bytes.iter().fold(true, |all, byte| all & byte.is_ascii_graphic())
+}
+
+/// A number, in one allocation. `HeaderValue::from` and `format!` need more.
 pub fn number(number: u64) -> HeaderValue {
     number_between("", number, "")
 }

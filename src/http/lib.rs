@@ -14,6 +14,7 @@ pub mod echo;
 pub mod endpoints;
 pub mod frames;
 pub mod gzip;
+pub mod head;
 pub mod header_value;
 pub mod host;
 pub mod legacy_removed;
@@ -49,9 +50,10 @@ pub use pygmy_client::event_stream;
 
 use self::{
     endpoints::{Effect, Endpoint, Mark, Route},
+    head::RequestHead,
     metrics::RequestMetrics,
     origin::Origins,
-    outcome::{KeyMaker, WriteRequest},
+    outcome::KeyMaker,
     problem::ApiError,
     request_id::RequestScope,
     unread::Unread,
@@ -104,29 +106,30 @@ pub fn is_tracking(name: &str) -> bool {
 
 /// The middleware of nodes and facades: the key and the outcome of a write, the request id, unread
 /// request bodies, the check of the origin, `Prefer`, compression, `Cache-Control`, metrics and
-/// traces. `maker` and `index` are those of `WriteRequest::begin`.
+/// traces. `keys` are the maker and the index of `WriteRequest::begin`.
 pub async fn around<F: Future<Output = Response>>(
     origins: &Origins,
     metrics: &RequestMetrics,
-    (maker, index): (Option<KeyMaker>, u64),
+    keys: (Option<KeyMaker>, u64),
+    head: &RequestHead,
     mut request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
-    let measurement = metrics.begin(&request);
+    let measurement = metrics.begin(request.method(), head.found.route);
     let span = match measurement.route.is_some_and(|route| route.is(Mark::Polled)) {
         true => None,
         false => RequestSpan::begin(measurement.method, measurement.label(), request.headers_mut()),
     };
     let is_versioned = request.uri().path().starts_with("/v1/");
-    let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
-    let write = WriteRequest::begin(&mut request, maker, index);
-    let is_minimal = write.is_some() && prefer::is_minimal(request.headers());
+    let accepts_gzip = gzip::is_offered(request.uri().path()).then_some(head.takes_gzip);
+    let write = head.begin_write(&mut request, keys);
     let unread = Unread::track(&mut request);
     let origin = origins.allowed_origin(request.headers());
-    let scope = RequestScope::of(&request);
+    let scope = RequestScope::of(&request, head.id.clone());
     // One future for all steps: a future for each would copy the request and the inner futures.
     let answered = pin!(async {
-        let mut response = match origins.own_reply(&request, origin.is_some()) {
+        let own = head.may_be_of_page.then(|| origins.own_reply(&request, origin.is_some()));
+        let mut response = match own.flatten() {
             Some(response) => {
                 drop(request);
                 response
@@ -137,7 +140,7 @@ pub async fn around<F: Future<Output = Response>>(
         if let Some(unread) = unread {
             unread.discard(&mut response).await;
         }
-        if is_minimal {
+        if head.prefers_minimal {
             prefer::minimize(&mut response);
         }
         match write {

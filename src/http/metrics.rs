@@ -5,23 +5,24 @@
 mod history;
 mod requests;
 
-use std::{fs, sync::atomic::Ordering, time::Instant};
-
-use axum::{
-    extract::Request,
-    response::{IntoResponse, Response},
+use std::{
+    fs,
+    sync::{OnceLock, atomic::Ordering},
+    time::Instant,
 };
+
+use axum::response::{IntoResponse, Response};
 use http::{Method, header::CONTENT_TYPE};
 use jiff::Timestamp;
 use prometheus::{
-    Counter, GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TEXT_FORMAT,
-    TextEncoder, core::Collector,
+    Counter, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, Opts,
+    Registry, TEXT_FORMAT, TextEncoder, core::Collector,
 };
 use rustix::process::{Resource, getrlimit};
 
 pub use self::{history::History, requests::RequestHistory};
 use crate::{
-    endpoints::{Route, route_of},
+    endpoints::{Route, routes},
     problem::{ApiError, Code},
     tls::{self, Validity},
 };
@@ -41,11 +42,23 @@ pub struct RequestMetrics {
     errors: IntCounterVec,
     durations: HistogramVec,
     history: History<{ requests::COUNTERS }>,
+    /// For each route and then for unknown paths: those of each method, and then of the others.
+    series: Vec<[Series; METHODS.len() + 1]>,
+}
+
+/// The time series of one route and method, from their first use on. Finding one by its labels
+/// costs more than counting.
+#[derive(Default)]
+struct Series {
+    duration: OnceLock<Histogram>,
+    /// For the statuses from 200 on.
+    successes: [OnceLock<IntCounter>; 5],
 }
 
 /// A request that is being measured.
 pub struct Measurement<'a> {
     metrics: &'a RequestMetrics,
+    series: &'a Series,
     pub(super) method: &'static str,
     pub(super) route: Option<&'static Route>,
     began: Instant,
@@ -65,6 +78,7 @@ impl RequestMetrics {
             requests: IntCounterVec::new(requests, &["method", "route", "status"]).expect(VALID),
             errors: IntCounterVec::new(errors, &["code"]).expect(VALID),
             durations,
+            series: (0..=routes().len()).map(|_| Default::default()).collect(),
             history: History::start(move || Some(requests::counts(&sampled))),
         }
     }
@@ -74,11 +88,11 @@ impl RequestMetrics {
         axum::Json(RequestHistory::new(&self.history)).into_response()
     }
 
-    pub fn begin(&self, request: &Request) -> Measurement<'_> {
-        let method = METHODS.iter().find(|known| *known == request.method());
-        let route = route_of(request.uri().path());
-        let method = method.map_or(OTHER, Method::as_str);
-        Measurement { metrics: self, method, route, began: Instant::now() }
+    pub(crate) fn begin(&self, method: &Method, route: Option<&'static Route>) -> Measurement<'_> {
+        let position = METHODS.iter().take_while(|known| *known != method).count();
+        let series = &self.series[route.map_or(routes().len(), |route| route.position)][position];
+        let method = METHODS.get(position).map_or(OTHER, Method::as_str);
+        Measurement { metrics: self, series, method, route, began: Instant::now() }
     }
 
     /// The reply to `GET /metrics`. `collect` adds the metrics of the node or the facade, on a
@@ -115,10 +129,15 @@ impl Measurement<'_> {
     }
 
     pub(crate) fn end(self, response: &Response) {
-        let (route, Self { metrics, method, began, .. }) = (self.label(), self);
-        metrics.requests.with_label_values(&[method, route, response.status().as_str()]).inc();
-        let seconds = began.elapsed().as_secs_f64();
-        metrics.durations.with_label_values(&[method, route]).observe(seconds);
+        let (route, Self { metrics, series, method, began, .. }) = (self.label(), self);
+        let status = response.status();
+        let counter = || metrics.requests.with_label_values(&[method, route, status.as_str()]);
+        match series.successes.get(usize::from(status.as_u16().wrapping_sub(200))) {
+            Some(kept) => kept.get_or_init(counter).inc(),
+            None => counter().inc(),
+        }
+        let duration = || metrics.durations.with_label_values(&[method, route]);
+        series.duration.get_or_init(duration).observe(began.elapsed().as_secs_f64());
         if let Some(code) = response.extensions().get::<Code>() {
             metrics.errors.with_label_values(&[code.as_str()]).inc();
         }

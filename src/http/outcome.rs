@@ -7,7 +7,7 @@
 use axum::{
     body::{Body, Bytes, HttpBody},
     extract::Request,
-    response::{IntoResponse, Response},
+    response::Response,
 };
 use futures_util::FutureExt;
 use http::{
@@ -22,10 +22,7 @@ use pygmy_client::{
 };
 use serde_json::{Value, json};
 
-use crate::{
-    is_write,
-    problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
-};
+use crate::problem::{ApiError, CONTENT_TYPE_PROBLEM, Code};
 
 /// The only write that a key does not make safe to repeat.
 const WITHOUT_KEY: &str = "v1/cluster/members";
@@ -101,30 +98,9 @@ pub struct Date {
 impl Date {
     /// The date that a request names.
     pub fn of(headers: &HeaderMap) -> Result<Option<Self>, ApiError> {
-        // Each write asks four times, and one pass costs less than hashing three names.
-        let (mut first, mut retry, mut key) = (None, None, None);
-        for (name, value) in headers {
-            match name.as_str() {
-                "pygmy-since" => first = first.or(Some(value)),
-                "pygmy-retry-since" => retry = retry.or(Some(value)),
-                "idempotency-key" => key = key.or(Some(value)),
-                _ => {}
-            }
-        }
-        let index = |value: Option<&HeaderValue>, shown: &str| {
-            let Some(value) = value else { return Ok(None) };
-            value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
-                let detail = "is not a log index";
-                ApiError::new(Code::Malformed, format!("{shown} {detail}.")).error(shown, detail)
-            })
-        };
-        let first = index(first, "Pygmy-Since")?;
-        // A client has a generated key only from a reply with the outcome `unknown`.
-        let of_key = key.and_then(|key| index_in(str::from_utf8(key.as_bytes()).ok()?));
-        let of_key = of_key.filter(|_| !headers.contains_key(header::KEY_MADE));
-        // The header may be about later attempts only.
-        let retry = index(retry, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();
-        Ok(retry.or(first).map(|since| Self { since, is_retry: retry.is_some() }))
+        let mut found = KeyHeaders::default();
+        headers.iter().for_each(|(name, value)| found.note(name.as_str(), value));
+        found.date()
     }
 
     /// What the request says about its attempts so far.
@@ -133,6 +109,56 @@ impl Date {
             true => WriteAttempts::retry(self.since),
             false => WriteAttempts::first(self.since),
         }
+    }
+}
+
+/// The headers with the key and the date of a write.
+#[derive(Default)]
+pub(crate) struct KeyHeaders<'a> {
+    key: Option<&'a HeaderValue>,
+    is_made: bool,
+    since: Option<&'a HeaderValue>,
+    retry_since: Option<&'a HeaderValue>,
+}
+
+impl<'a> KeyHeaders<'a> {
+    /// Takes a header, if it is one of these, and the first of its name.
+    #[inline]
+    pub(crate) fn note(&mut self, name: &str, value: &'a HeaderValue) {
+        match name {
+            "idempotency-key" => self.key = self.key.or(Some(value)),
+            "pygmy-key-made" => self.is_made = true,
+            "pygmy-since" => self.since = self.since.or(Some(value)),
+            "pygmy-retry-since" => self.retry_since = self.retry_since.or(Some(value)),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn key(&self) -> Option<&'a HeaderValue> {
+        self.key
+    }
+
+    /// The date, where an invalid one is no error. A retry then counts from the start of the log.
+    pub(crate) fn assumed_date(&self) -> Option<Date> {
+        let of_retry = || self.retry_since.map(|_| Date { since: 0, is_retry: true });
+        self.date().ok().flatten().or_else(of_retry)
+    }
+
+    fn date(&self) -> Result<Option<Date>, ApiError> {
+        let index = |value: Option<&HeaderValue>, shown: &str| {
+            let Some(value) = value else { return Ok(None) };
+            value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
+                let detail = "is not a log index";
+                ApiError::new(Code::Malformed, format!("{shown} {detail}.")).error(shown, detail)
+            })
+        };
+        let first = index(self.since, "Pygmy-Since")?;
+        // A client has a generated key only from a reply with the outcome `unknown`.
+        let of_key = self.key.filter(|_| !self.is_made);
+        let of_key = of_key.and_then(|key| index_in(str::from_utf8(key.as_bytes()).ok()?));
+        // The header may be about later attempts only.
+        let retry = index(self.retry_since, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();
+        Ok(retry.or(first).map(|since| Date { since, is_retry: retry.is_some() }))
     }
 }
 
@@ -145,25 +171,17 @@ pub(crate) struct WriteRequest {
 }
 
 impl WriteRequest {
-    /// With a `maker`, adds a key to a write that has none. `index` is a log index that the store
-    /// has reached. `None` for a read.
+    /// Begins a write that names this key and this date. With a `maker`, adds a key to one that has
+    /// none. `index` is a log index that the store has reached.
     pub(crate) fn begin<B>(
         request: &mut Request<B>,
-        maker: Option<KeyMaker>,
-        index: u64,
-    ) -> Option<Self> {
-        let path = request.uri().path();
-        if !is_write(request.method(), path) {
-            return None;
-        }
-        let takes_key = path.trim_matches('/') != WITHOUT_KEY;
+        (key, date): (Option<&HeaderValue>, Option<Date>),
+        (maker, index): (Option<KeyMaker>, u64),
+    ) -> Self {
+        let takes_key = request.uri().path().trim_matches('/') != WITHOUT_KEY;
         let headers = request.headers_mut();
-        // The handler refuses an invalid date.
-        let date = Date::of(headers).ok().flatten().unwrap_or_else(|| {
-            let is_retry = headers.contains_key(header::RETRY_SINCE);
-            Date { since: if is_retry { 0 } else { index }, is_retry }
-        });
-        let mut key = headers.get(header::IDEMPOTENCY_KEY).filter(|_| takes_key).cloned();
+        let date = date.unwrap_or(Date { since: index, is_retry: false });
+        let mut key = key.filter(|_| takes_key).cloned();
         // With a new key, a retry would be another write.
         if let Some(maker) = maker.filter(|_| takes_key && key.is_none() && !date.is_retry) {
             let random = rand::random::<u128>();
@@ -173,16 +191,7 @@ impl WriteRequest {
             // A batch may have keys in its body. This header gives them precedence.
             headers.insert(header::KEY_MADE, HeaderValue::from_static(maker.mark()));
         }
-        Some(Self { takes_key, key, date })
-    }
-
-    /// The reply to a request that a listener refuses.
-    pub(super) fn refuse<B>(request: &mut Request<B>, error: ApiError) -> Response {
-        let response = error.into_response();
-        match Self::begin(request, None, 0) {
-            Some(write) => write.finish(response),
-            None => response,
-        }
+        Self { takes_key, key, date }
     }
 
     /// The reply with the outcome of the whole write.

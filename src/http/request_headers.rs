@@ -5,7 +5,10 @@ use std::time::Duration;
 use http::HeaderMap;
 use pygmy_client::api::{IDEMPOTENCY_KEY_BYTES_MAX, header};
 
-use crate::problem::{ApiError, Code};
+use crate::{
+    header_value::is_visible,
+    problem::{ApiError, Code},
+};
 
 /// The idempotency key of a request.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, ApiError> {
@@ -39,8 +42,7 @@ pub fn write_key(headers: &HeaderMap) -> Result<Option<&str>, ApiError> {
 
 /// Whether a string is valid as an idempotency key.
 pub fn is_idempotency_key(text: &str) -> bool {
-    (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len())
-        && text.bytes().all(|byte| byte.is_ascii_graphic())
+    (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len()) && is_visible(text.as_bytes())
 }
 
 /// The timeout of a write: what the request asks for, and at most `max`.

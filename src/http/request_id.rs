@@ -10,6 +10,8 @@ use http::HeaderValue;
 use pygmy_client::api::header;
 use tracing::{Instrument, Span};
 
+use crate::header_value::is_visible;
+
 /// The longest id that is accepted from a client, in bytes.
 const BYTES_MAX: usize = 128;
 
@@ -37,7 +39,7 @@ impl RequestId {
     pub fn from_client(value: &HeaderValue) -> Option<Self> {
         let bytes = value.as_bytes();
         let fits = (1..=BYTES_MAX).contains(&bytes.len());
-        (fits && bytes.iter().all(u8::is_ascii_graphic)).then(|| Self(value.clone()))
+        (fits && is_visible(bytes)).then(|| Self(value.clone()))
     }
 
     /// The id as a string.
@@ -75,7 +77,8 @@ pub async fn around<F: Future<Output = Response>>(
     request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
-    RequestScope::of(&request).run(pin!(async { answer(request).await })).await
+    let id = request.headers().get(header::REQUEST_ID).and_then(RequestId::from_client);
+    RequestScope::of(&request, id).run(pin!(async { answer(request).await })).await
 }
 
 /// The id and the span of a request.
@@ -85,9 +88,9 @@ pub(crate) struct RequestScope {
 }
 
 impl RequestScope {
-    pub(crate) fn of(request: &Request) -> Self {
-        let id = request.headers().get(header::REQUEST_ID);
-        let id = id.and_then(RequestId::from_client).unwrap_or_else(RequestId::random);
+    /// `id` is that of the client.
+    pub(crate) fn of(request: &Request, id: Option<RequestId>) -> Self {
+        let id = id.unwrap_or_else(RequestId::random);
         // Not at the default log level: a span costs as much as a read from memory.
         let span = tracing::debug_span!(
             "request",

@@ -8,16 +8,14 @@
 
 use std::time::Instant;
 
-use axum::{
-    extract::Request,
-    response::{IntoResponse, Response},
-};
+use axum::response::{IntoResponse, Response};
 use http::{
     HeaderMap, HeaderValue, StatusCode,
     header::{ETAG, IF_MATCH, IF_NONE_MATCH},
 };
 use pygmy_http::{
-    endpoints::{self, Mark},
+    endpoints::Mark,
+    head::RequestHead,
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
@@ -100,9 +98,9 @@ impl Api {
 
 /// The error for a write that names versions in `If-Match`, but has no object with a version. The
 /// client relies on a condition that cannot hold.
-pub(super) fn unversioned(request: &Request) -> Option<ApiError> {
-    request.headers().get(IF_MATCH).filter(|tags| *tags != "*")?;
-    let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
+pub(super) fn unversioned(head: &RequestHead, headers: &HeaderMap) -> Option<ApiError> {
+    head.has_if_match.then(|| &headers[IF_MATCH]).filter(|tags| *tags != "*")?;
+    let endpoint = head.found.endpoint;
     let is_refused =
         endpoint.writes() && !endpoint.is(Mark::Versioned) && !endpoint.is(Mark::Legacy);
     let detail = "This request changes no object with a version. Send it without If-Match.";

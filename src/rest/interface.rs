@@ -9,8 +9,8 @@ use pygmy_client::api::header;
 use pygmy_http::{
     app::{Answer, App},
     echo::Echo,
-    endpoints::{self, HEALTH, Mark, route_of},
-    event_stream, is_write,
+    endpoints::Mark,
+    head::RequestHead,
     metrics::RequestMetrics,
     outcome::KeyMaker,
     problem::{self, AddedCode, ApiError, Code},
@@ -52,35 +52,34 @@ impl Answer for Interface {
 
 /// Answers a request: [`pygmy_http::around`], [`admit`], and the node's name in the reply.
 async fn around(api: Api, router: Router, mut request: Request) -> Response {
-    let api = &api;
-    let echo = Echo::take(&mut request, || api.cluster_header());
-    let answer = |request| admit(api, &router, request);
+    let (api, head) = (&api, &RequestHead::of(&request));
+    let echo = Echo::take(head, &mut request, || api.cluster_header());
+    let answer = |request| admit(api, &router, head, request);
     // Below this level, generated keys displace those of clients. An import always needs one.
-    let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(&request, Mark::Upload);
+    let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(head, Mark::Upload);
     let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
     let mut response =
-        pygmy_http::around(&api.settings.origins, &api.metrics, keys, request, answer).await;
+        pygmy_http::around(&api.settings.origins, &api.metrics, keys, head, request, answer).await;
     response.headers_mut().insert(header::NODE, api.name.clone());
     echo.add_to(&mut response);
     response
 }
 
 /// Passes a request to its handler, unless the rate limit, [`refusal`] or [`permit`] refuses it.
-async fn admit(api: &Api, router: &Router, mut request: Request) -> Response {
+async fn admit(api: &Api, router: &Router, head: &RequestHead, mut request: Request) -> Response {
     let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
         limit.count(request.uri().path(), request.headers(), request.extensions())
     });
     let limited = counted.as_ref().and_then(Counted::refusal).map(|error| refuse(error, &request));
-    let mut response = if let Some(refused) = limited.or_else(|| refusal(api, &request)) {
+    let mut response = if let Some(refused) = limited.or_else(|| refusal(api, head, &request)) {
         refused
-    } else if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
+    } else if is_marked(head, Mark::Health) || is_feed(head) {
         // Health checks must succeed on a fully loaded node, and feeds have their own limit.
-        authorize(api, router, request).await
+        authorize(api, router, head, request).await
     } else if let Some(_permit) = permit(api, &request) {
         let _share = body::BodyShare::attach(&mut request);
-        let is_write = is_write(request.method(), request.uri().path());
         let version = request.version();
-        api.replies.admit(authorize(api, router, request).await, is_write, version)
+        api.replies.admit(authorize(api, router, head, request).await, head.is_write, version)
     } else {
         let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
                       request to another node.";
@@ -93,19 +92,19 @@ async fn admit(api: &Api, router: &Router, mut request: Request) -> Response {
 }
 
 /// The reply to a request that accepts no JSON, is for another cluster, or has a vain condition.
-fn refusal(api: &Api, request: &Request) -> Option<Response> {
-    if let Some(refused) = not_acceptable(request) {
+fn refusal(api: &Api, head: &RequestHead, request: &Request) -> Option<Response> {
+    if let Some(refused) = not_acceptable(head, request) {
         return Some(refused);
     }
-    if let Some(error) = other_cluster(api, request) {
+    if let Some(error) = other_cluster(api, head) {
         return Some(refuse(error, request));
     }
-    if let Some(error) = dated_elsewhere(api, request) {
+    if let Some(error) = dated_elsewhere(api, head) {
         let mut response = refuse(error, request);
         response.headers_mut().extend(api.cluster_header().map(|id| (header::CLUSTER_ID, id)));
         return Some(response);
     }
-    conditions::unversioned(request).map(|error| refuse(error, request))
+    conditions::unversioned(head, request.headers()).map(|error| refuse(error, request))
 }
 
 /// One of the `max_in_flight` permits.
@@ -117,8 +116,13 @@ fn permit<'a>(api: &'a Api, request: &Request) -> Option<SemaphorePermit<'a>> {
 }
 
 /// Routes a request, after the check of its token if it needs one or is audited.
-fn authorize(api: &Api, router: &Router, request: Request) -> impl Future<Output = Response> {
-    let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
+fn authorize(
+    api: &Api,
+    router: &Router,
+    head: &RequestHead,
+    request: Request,
+) -> impl Future<Output = Response> {
+    let endpoint = head.found.endpoint;
     let route = |request| route(api, router, request);
     match authentication::is_guarded(api, &endpoint, request.headers()) {
         true => authentication::guard(api, endpoint, request, route).left_future(),
@@ -156,17 +160,17 @@ fn route(api: &Api, router: &Router, request: Request) -> BoxFuture<'static, Res
 }
 
 /// Whether the request is for a live feed.
-fn is_feed(request: &Request) -> bool {
-    event_stream::is_wanted(request.headers()) && is_marked(request, Mark::Feed)
+fn is_feed(head: &RequestHead) -> bool {
+    head.wants_events && is_marked(head, Mark::Feed)
 }
 
-fn is_marked(request: &Request, mark: Mark) -> bool {
-    route_of(request.uri().path()).is_some_and(|route| route.is(mark))
+fn is_marked(head: &RequestHead, mark: Mark) -> bool {
+    head.found.route.is_some_and(|route| route.is(mark))
 }
 
 /// The reply for a client that does not accept JSON. The legacy API, exports, backups and live
 /// feeds are exempt.
-fn not_acceptable(request: &Request) -> Option<Response> {
+fn not_acceptable(head: &RequestHead, request: &Request) -> Option<Response> {
     let accepts_json = |value: &HeaderValue| {
         value.to_str().is_ok_and(|text| {
             text.split(',').any(|range| {
@@ -178,12 +182,11 @@ fn not_acceptable(request: &Request) -> Option<Response> {
             })
         })
     };
-    let mut ranges = request.headers().get_all(ACCEPT).iter().peekable();
-    ranges.peek()?;
-    if !request.uri().path().starts_with("/v1/")
-        || ranges.any(accepts_json)
-        || is_marked(request, Mark::Download)
-        || is_feed(request)
+    if !head.has_accept
+        || !request.uri().path().starts_with("/v1/")
+        || request.headers().get_all(ACCEPT).iter().any(accepts_json)
+        || is_marked(head, Mark::Download)
+        || is_feed(head)
     {
         return None;
     }
@@ -194,8 +197,8 @@ fn not_acceptable(request: &Request) -> Option<Response> {
 /// The error for a request that names another cluster than this node's. It prevents a facade whose
 /// seeds belong to two clusters from selling from both. The code is that of a missing leader,
 /// because another node may be able to answer.
-fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
-    let requested = request.headers().get(header::CLUSTER_ID)?;
+fn other_cluster(api: &Api, head: &RequestHead) -> Option<ApiError> {
+    let requested = head.cluster.as_ref()?;
     if is_own_cluster(api, requested) {
         return None;
     }
@@ -212,11 +215,8 @@ fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
 
 /// The error for a write that was begun in another cluster. After a restore, its numbers and even
 /// its key may belong to another customer.
-fn dated_elsewhere(api: &Api, request: &Request) -> Option<ApiError> {
-    let named = request.headers().get(header::SINCE_CLUSTER)?;
-    if !is_write(request.method(), request.uri().path()) {
-        return None;
-    }
+fn dated_elsewhere(api: &Api, head: &RequestHead) -> Option<ApiError> {
+    let named = head.since_cluster.as_ref().filter(|_| head.is_write)?;
     let Some(own) = api.node.cluster() else {
         let detail = "This node belongs to no cluster yet. Try again shortly.";
         return Some(ApiError::new(Code::NoLeader, detail));

@@ -15,6 +15,8 @@ pub struct Route {
     pub path: &'static str,
     /// One for each method.
     pub endpoints: Vec<&'static Endpoint>,
+    /// Its place in [`routes`].
+    pub(crate) position: usize,
 }
 
 impl Route {
@@ -39,7 +41,8 @@ static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     for endpoint in ENDPOINTS {
         endpoint.paths().for_each(|path| routes.entry(path).or_default().push(endpoint));
     }
-    routes.into_iter().map(|(path, endpoints)| Route { path, endpoints }).collect()
+    let route = |(position, (path, endpoints))| Route { path, endpoints, position };
+    routes.into_iter().enumerate().map(route).collect()
 });
 
 static ROUTER: LazyLock<matchit::Router<&'static Route>> = LazyLock::new(|| {
@@ -75,26 +78,34 @@ pub fn operations() -> impl Iterator<Item = (Method, String)> {
 
 /// How a request is treated.
 #[derive(Debug, Clone, Copy)]
-pub struct Found<'a> {
+pub struct Found {
     /// Its row, or a substitute.
     pub endpoint: Endpoint,
-    /// The parameter in its path, not decoded; empty if it has none.
-    pub parameter: &'a str,
+    /// The parameter in its path, if that is a number.
+    pub number: Option<u64>,
+    /// The result of [`route_of`].
+    pub route: Option<&'static Route>,
 }
 
 /// The treatment of any request. Surplus slashes at both ends of the path are ignored, and an
 /// unsupported method is treated like a supported one of its kind, read or write.
-pub fn find<'a>(method: &Method, path: &'a str) -> Found<'a> {
+pub fn find(method: &Method, path: &str) -> Found {
     let writes = is_write(method, path);
     let surplus = (path.len() - path.trim_start_matches('/').len()).saturating_sub(1);
     let bare = Some(path[surplus..].trim_end_matches('/')).filter(|bare| !bare.is_empty());
-    let found = ROUTER.at(bare.unwrap_or("/")).ok().and_then(|route| {
-        let of_kind = route.value.endpoints.iter().filter(|row| row.writes() == writes);
+    let bare = bare.unwrap_or("/");
+    let matched = ROUTER.at(bare).ok();
+    let route = match bare.len() == path.len() {
+        true => matched.as_ref().map(|matched| *matched.value),
+        false => route_of(path),
+    };
+    let found = matched.and_then(|matched| {
+        let of_kind = matched.value.endpoints.iter().filter(|row| row.writes() == writes);
         let endpoint = **of_kind.min_by_key(|row| row.method != method.as_str())?;
-        let parameter = route.params.iter().next().map_or("", |(_, value)| value);
-        Some(Found { endpoint, parameter })
+        let number = matched.params.iter().next().and_then(|(_, value)| value.parse().ok());
+        Some(Found { endpoint, number, route })
     });
-    found.unwrap_or_else(|| Found { endpoint: substitute(writes, path), parameter: "" })
+    found.unwrap_or_else(|| Found { endpoint: substitute(writes, path), number: None, route })
 }
 
 /// The row for an unknown path, which a node of a newer version may serve. It has the scope and the

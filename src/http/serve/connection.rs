@@ -4,7 +4,11 @@ use std::{
     convert::Infallible, io::Write, mem::take, net::SocketAddr, pin::pin, sync::Arc, time::Duration,
 };
 
-use axum::{body::Body, extract::ConnectInfo, response::Response};
+use axum::{
+    body::Body,
+    extract::ConnectInfo,
+    response::{IntoResponse, Response},
+};
 use futures_util::{FutureExt, StreamExt, stream::FuturesUnordered};
 use http::{Method, Request, Version, header::CONTENT_LENGTH};
 use hyper::{
@@ -16,7 +20,7 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto::Builder,
 };
-use pygmy_client::api::{WriteOutcome, header};
+use pygmy_client::api::WriteOutcome;
 use tokio::{
     net::TcpStream,
     sync::{OwnedSemaphorePermit, watch},
@@ -34,8 +38,8 @@ use super::{
 use crate::{
     app::App,
     endpoints::HEALTH,
+    head::RequestHead,
     host, is_write,
-    outcome::WriteRequest,
     problem::{ApiError, Code},
     request_id::RequestId,
     tls::Tls,
@@ -353,9 +357,12 @@ impl Events {
 
 /// The reply to a request that the app does not get.
 fn refuse(mut request: Request<Incoming>, error: ApiError) -> Response<Body> {
-    let id = request.headers().get(header::REQUEST_ID);
-    let id = id.and_then(RequestId::from_client).unwrap_or_else(RequestId::random);
-    id.answers(|| WriteRequest::refuse(&mut request, error))
+    let head = RequestHead::of(&request);
+    let write = head.begin_write(&mut request, (None, 0));
+    head.id.unwrap_or_else(RequestId::random).answers(|| match write {
+        Some(write) => write.finish(error.into_response()),
+        None => error.into_response(),
+    })
 }
 
 fn too_many() -> ApiError {
