@@ -21,7 +21,7 @@ async fn minimal_checkout_needs_only_headers() {
         (request("POST", "/v1/reservations/1/confirm"), 201, "/v1/orders/1"),
         (request("POST", "/v1/orders/1/ship"), 204, "/v1/orders/1"),
         (
-            post("/v1/items/1/stock", &json!({ "delta": 1, "reason": "delivery" })),
+            post("/v1/items/1/stock", &json!({ "delta": 1, "reason": "received" })),
             204,
             "/v1/items/1",
         ),
