@@ -38,7 +38,11 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
-    let note = more(page.next_cursor.as_deref());
+    let note = more(page.next_cursor.as_deref()).or_else(|| {
+        let advice = "This list has only items with a reorder point. To set one, import a column \
+                      `Reorder at`, or run: pygmy patch-item ITEM --reorder-point UNITS";
+        (args.reorder && page.items.is_empty()).then(|| advice.to_owned())
+    });
     if let Some(name) = &filter.location {
         for item in &mut page.items {
             item.locations.retain(|at| at.location.eq_ignore_ascii_case(name));

@@ -68,7 +68,10 @@ pub(super) const NAMES: [Names; 8] = [
         doubtful: "lager menge anzahl quantite cantidad aantal",
         hints: "stock qty quantit bestand lager menge voorraad cantidad inventor",
     },
-    certain(Field::ReorderPoint, "reorderat reorderlevel lowstock"),
+    certain(
+        Field::ReorderPoint,
+        "reorderat reorderlevel lowstock minstock minimumstock mindestbestand meldebestand",
+    ),
 ];
 
 /// Usual names that yield to the other usual ones.

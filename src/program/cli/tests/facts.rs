@@ -129,3 +129,14 @@ async fn sales_show_totals_and_stock() {
         assert!(ran.out.contains(text), "{text}: {}", ran.out);
     }
 }
+
+#[tokio::test]
+async fn empty_reorder_list_explains_reorder_points() {
+    let store = Mock::start(|seen| match seen.line.as_str() {
+        GET_MONEY => MockReply::json(200, json!({"currency": "EUR", "decimals": 2})),
+        _ => MockReply::json(200, json!({"items": [], "next_cursor": null})),
+    })
+    .await;
+    assert!(pygmy(&store.url, &["items", "--reorder"]).await.error.contains("--reorder-point"));
+    assert_eq!(pygmy(&store.url, &["items"]).await.error, "");
+}
