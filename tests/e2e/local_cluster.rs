@@ -106,8 +106,14 @@ async fn up_starts_restored_store() {
     local.fails(&["up", "--restore", &backup], "it has a store");
 
     local.ok(&["down", "--delete"], "deleted");
-    local.ok(&["up", "--restore", &backup], "1 orders, 7 items");
+    // An address in use refuses the restore itself, so that the command can be repeated.
+    let taken = TcpListener::bind(&local.0.member("node3").peer).unwrap();
+    local.fails(&["up", "--restore", &backup], "another program uses");
+    drop(taken);
+    local.ok(&["up", "--restore", &backup, "--skip-orders", "100"], "1 orders, 7 items");
     pygmy_ok(&["order", "1", "--url", &url]).await;
+    pygmy_ok(&["buy", "5", "--url", &url]).await;
+    pygmy_ok(&["order", "102", "--url", &url]).await;
 
     // This command has another working directory than the nodes.
     local.ok(&["down", "--delete"], "stopping node3");

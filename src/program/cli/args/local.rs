@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::operate::Restore;
+
 /// The directories below `config/` that describe a cluster.
 pub(in crate::cli) const PROFILES: [&str; 2] = ["cluster", "seed"];
 
@@ -29,6 +31,11 @@ pub(in crate::cli) struct Up {
     /// Start with the data of this backup or archive; the cluster must have no data
     #[arg(long, value_name = "FILE", conflicts_with_all = ["example", "catalog"])]
     pub(in crate::cli) restore: Option<PathBuf>,
+    /// With --restore, skip this many further numbers of orders and of reservations, which lost
+    /// ones may have had
+    #[arg(long, value_name = "N", requires = "restore")]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]
+    pub(in crate::cli) skip_orders: Option<u64>,
     /// Three nodes, or with "seed" the five of the legacy system
     #[arg(long, default_value = PROFILES[0], value_parser = PROFILES)]
     pub(in crate::cli) profile: String,

@@ -311,7 +311,7 @@ pub(in crate::cli) struct Restore {
     pub(in crate::cli) timeout: u64,
     /// Skip this many further numbers of orders and of reservations, which lost ones may have had
     #[arg(long, value_name = "N", default_value_t = 0)]
-    #[arg(value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]
     pub(in crate::cli) skip_orders: u64,
     /// Do all of the work in a temporary folder, and leave the data directory as it is
     #[arg(long)]
@@ -331,6 +331,7 @@ pub(in crate::cli) struct Restore {
 
 impl Restore {
     pub(in crate::cli) const TIMEOUT_S: u64 = 300;
+    pub(super) const SKIPPED_MAX: u64 = 1_000_000_000;
 }
 
 #[derive(Debug, Args)]

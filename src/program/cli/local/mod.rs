@@ -93,9 +93,12 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let processes = directory.processes(profile)?;
     let mut restored = CommandOutput::ok("");
     if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
-        let backup = Restore { file, timeout: Restore::TIMEOUT_S, ..Restore::default() };
+        // After the restore, the same command could not be repeated.
+        check_startable(local, &processes)?;
+        let (timeout, skip_orders) = (Restore::TIMEOUT_S, args.skip_orders.unwrap_or(0));
+        let backup = Restore { file, timeout, skip_orders, ..Restore::default() };
         restored = restore::restore_node(local, first, backup).await?;
-        say(restored.text.replace("--skip-orders", "`pygmy restore --skip-orders`"));
+        say(&restored.text);
         restored.note.iter().for_each(|note| print_error(note));
     }
     let url = start_and_wait(local, &processes, false).await?;
@@ -132,6 +135,19 @@ pub(super) async fn start(args: LocalProcess) -> Result<CommandOutput, CommandEr
     Ok(CommandOutput::ok(""))
 }
 
+/// Refuses processes whose addresses are in use.
+fn check_startable(local: &Local, processes: &[Process]) -> Result<(), CommandError> {
+    let is_other = |running: &Process| processes.iter().any(|p| p.profile != running.profile);
+    if let Some(other) = local.directory().running()?.filter(is_other) {
+        return Err(no(format!(
+            "the profile {:?} is running, and both use the facade's address. Stop it first: {}",
+            other.profile,
+            local.command("down", "")
+        )));
+    }
+    processes.iter().filter(|p| !p.is_running()).try_for_each(Process::check_addresses)
+}
+
 /// Starts the processes that are not running. Waits until the last one answers, or with `ready`
 /// until it is ready, and returns its URL.
 async fn start_and_wait(
@@ -141,13 +157,7 @@ async fn start_and_wait(
 ) -> Result<String, CommandError> {
     let last = processes.last().ok_or_else(|| no("the profile has no processes".into()))?;
     let down = local.command("down", "");
-    if let Some(other) = local.directory().running()?.filter(|p| p.profile != last.profile) {
-        return Err(no(format!(
-            "the profile {:?} is running, and both use the facade's address. Stop it first: {down}",
-            other.profile
-        )));
-    }
-    processes.iter().filter(|p| !p.is_running()).try_for_each(Process::check_addresses)?;
+    check_startable(local, processes)?;
     let has_data =
         processes.iter().any(|p| p.data_dir().is_some_and(|path| p.root.join(path).exists()));
     let mut started = Vec::new();
