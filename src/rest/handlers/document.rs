@@ -30,7 +30,9 @@ use super::Operations;
         description = "A replicated store for a product catalog and its orders. The facade and \
             every node serve the same interface. Money is in cents; times are RFC 3339 in UTC; \
             every error is an RFC 9457 problem document with a stable `code`. Numbers can have 63 \
-            bits; JavaScript holds those up to 2^53 exactly.",
+            bits; JavaScript holds those up to 2^53 exactly. With `Prefer: return=minimal`, a \
+            write whose reply has an `ETag` gets no body, and 204 in place of 200. The operations \
+            leave that out, because generated clients expect the body.",
     ),
     servers((url = "/")),
     tags(
