@@ -9,7 +9,8 @@ use crate::{
     packed::{CHUNK_ROWS, History, Sequence, SharedChunk, Summaries, Summary},
 };
 
-/// The first row, and the test for the packed chunks that are read.
+/// The first row, and the test for the summaries of the chunks that are visited. It also skips
+/// chunks in memory, because each call of a sales channel searches for its reference.
 pub(crate) type Walk<'a> = (u64, &'a dyn Fn(&Summary) -> bool);
 
 impl State {
@@ -42,15 +43,51 @@ fn walk<T>(
     (first, may_match): Walk<'_>,
     visit: &mut dyn FnMut(&Arc<T>) -> Result<()>,
 ) -> Result<()> {
-    for number in first / CHUNK_ROWS..rows.base() / CHUNK_ROWS {
+    for number in rows.chunks_from(first) {
         let summary = summaries.as_ref().and_then(|all| all.get(usize::try_from(number).ok()?));
-        if summary.is_none_or(|summary| may_match(summary)) {
+        if summary.is_some_and(|summary| !may_match(summary)) {
+            continue;
+        }
+        if number < rows.base() / CHUNK_ROWS {
             let chunk = read(number)?;
             (chunk.first..)
                 .zip(&chunk.rows)
                 .filter(|(at, _)| *at >= first)
                 .try_for_each(|(_, row)| visit(row))?;
+        } else {
+            let numbers = first.max(number * CHUNK_ROWS)..(number + 1) * CHUNK_ROWS;
+            numbers.clone().zip(rows.from(numbers.start)).try_for_each(|(_, row)| visit(row))?;
         }
     }
-    rows.from(first).try_for_each(visit)
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::packed::Chunk;
+
+    /// Chunk 0 has left memory, chunks 0 to 2 have summaries, and the last two have none.
+    #[test]
+    fn summaries_skip_chunks_also_in_memory() {
+        const END: u64 = 4 * CHUNK_ROWS + 7;
+        let rows = Sequence::with_rows(CHUNK_ROWS, (CHUNK_ROWS..END).map(Arc::new));
+        let summary = |number| {
+            Summary::of(&Chunk::<Arc<Order>> { first: number * CHUNK_ROWS, rows: Vec::new() })
+        };
+        let summaries: Summaries = (0..3).map(summary).map(Arc::new).collect();
+        let read =
+            |_| Ok(Arc::new(Chunk { first: 0, rows: (0..CHUNK_ROWS).map(Arc::new).collect() }));
+        for first in [0, 5, CHUNK_ROWS + 5, 2 * CHUNK_ROWS + 5, END - 1, END] {
+            let mut visited = Vec::new();
+            let may_match = |summary: &Summary| summary.first != CHUNK_ROWS;
+            walk(&rows, (Some(summaries.clone()), read), (first, &may_match), &mut |row| {
+                visited.push(**row);
+                Ok(())
+            })
+            .unwrap();
+            let expected = (first..END).filter(|number| number / CHUNK_ROWS != 1);
+            assert!(visited.into_iter().eq(expected), "from {first}");
+        }
+    }
 }
