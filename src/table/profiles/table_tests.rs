@@ -112,7 +112,7 @@ fn only_clear_column_has_reorder_point() {
     for (file, expected) in [
         ("SKU,Reorder at\nA,0", Some(0)),
         ("SKU,Low stock\nA,3", Some(3)),
-        ("SKU,In stock,Min. stock\nA,9,3", Some(3)),
+        ("SKU,Stock,Min. stock\nA,9,3", Some(3)),
         ("SKU,Bestand,Mindestbestand\nA,9,3", Some(3)),
         ("SKU,Stock,Low stock\nA,3,yes", None),
         (&format!("{till}\ntea,1,Tea,Drinks,N,2.50,2"), Some(2)),
