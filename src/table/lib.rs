@@ -166,6 +166,8 @@ pub struct HeaderReport {
     pub fields_without_column: Vec<String>,
     /// Whether its quantities may be delivered ones.
     pub may_be_delivery: bool,
+    /// Sentences that offer unused columns as the stock, each after a space.
+    pub stock_offer: String,
 }
 
 /// The beginning of a name, for a message.

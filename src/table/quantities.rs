@@ -25,8 +25,8 @@ const COUNTED: &str = "counted count recount finalcount stockcount countedstock 
 const DELIVERED: &str = "delivered received shipped ship supplied accepted delivery geliefert \
                          gelieferte liefer erhalten livree recue recibido recibida entregada \
                          geleverd ontvangen";
-const ON_HAND: &str = "stock onhand instock stockonhand inventory bestand lagerbestand \
-                       inventario voorraad";
+const ON_HAND: &str = "stock onhand instock stockonhand stocklevel currentstock inventory bestand \
+                       lagerbestand auflager enstock inventario voorraad opvoorraad";
 /// Parts of other names of units.
 const OTHER: &str = "stock onhand available expected ordered bestellt bestand soll case carton \
                      karton pack boxes damaged rejected";

@@ -377,6 +377,7 @@ impl Reader {
             source: columns.map_or(&profiles::PYGMY, |columns| columns.profile).name,
             columns: columns.map(Columns::reported).unwrap_or_default(),
             may_be_delivery: columns.is_some_and(Columns::may_be_delivery),
+            stock_offer: columns.map(Columns::stock_offer).unwrap_or_default(),
             fields_without_column: columns.map(Columns::fields_without_column).unwrap_or_default(),
         }
     }

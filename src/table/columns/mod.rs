@@ -13,7 +13,7 @@ mod values;
 use pygmy_client::api::ImportColumn;
 
 pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
-pub(crate) use self::values::FirstRows;
+pub(crate) use self::{names::OTHER_SKUS, values::FirstRows};
 use self::{
     names::{CATALOG_TITLES, LAST_NAMES, NAMES, Names},
     values::Values,
@@ -87,6 +87,8 @@ pub(super) struct TableColumn {
     shown: String,
     /// Whether its first values are like `2025-01-31`.
     has_dates: bool,
+    /// Whether one of them is a whole number above 1.
+    has_counts: bool,
 }
 
 impl TableColumn {
@@ -109,7 +111,16 @@ impl TableColumn {
         let (name, is_mapped) = (name.to_owned(), mapped.is_some());
         let has_dates =
             rows.examples.of(at).iter().any(|it| it.matches(['-', '/', '.']).count() > 1);
-        Self { name, bare, field, role, derived, is_mapped, values, shown, has_dates }
+        let has_counts = rows.examples.of(at).iter().any(|it| it.parse().is_ok_and(|n: u64| n > 1));
+        Self { name, bare, field, role, derived, is_mapped, values, shown, has_dates, has_counts }
+    }
+
+    /// Whether name and values are those of the present stock. `In stock` can also be a switch of 0
+    /// and 1, and `Stock 2025` is history.
+    fn shows_stock(&self) -> bool {
+        self.has_counts
+            && Units::of(&self.name) == Some(Units::OnHand)
+            && !self.name.contains(char::is_numeric)
     }
 
     /// The field that it feeds in any way.
@@ -247,8 +258,9 @@ impl Columns {
             }
         }
         questions.extend(self.ask_about_delivery());
+        let has_other_sku = !unknown.contains(&Field::Sku) && self.assign_other_sku();
         if !self.has("/title") {
-            self.assign_catalog_title();
+            self.assign_catalog_title(has_other_sku);
         }
         if !self.has("/title") {
             // Without another title, an option that the client maps to it is the title itself.
@@ -262,10 +274,25 @@ impl Columns {
         questions
     }
 
-    fn assign_catalog_title(&mut self) {
+    /// Gives a table without a key the only column that may have one. Returns whether it has.
+    fn assign_other_sku(&mut self) -> bool {
+        let is_needed = !self.has_key() && self.profile.origin != Origin::Shop;
+        let mut named = (self.all.iter_mut())
+            .filter(|it| it.is_open() && it.values.fit(Field::Sku) && is_in(OTHER_SKUS, &it.bare));
+        let (Some(only), None, true) = (named.next(), named.next(), is_needed) else {
+            return false;
+        };
+        only.field = Some(Field::Sku);
+        self.assumed.push((only.name.clone(), Field::Sku));
+        true
+    }
+
+    /// With a usual key and neither topics nor stock, programs rely on a table creating no items.
+    fn assign_catalog_title(&mut self, has_other_sku: bool) {
         let has_stock = self.stock_units() == Some(Units::OnHand);
-        let is_catalog =
-            self.has_key() && self.has("/price_cents") && (self.has("/topic") || has_stock);
+        let is_catalog = self.has_key()
+            && self.has("/price_cents")
+            && (self.has("/topic") || has_stock || has_other_sku);
         let mut named =
             self.all.iter_mut().filter(|it| it.is_open() && is_in(CATALOG_TITLES, &it.bare));
         if let (Some(only), None, true) = (named.next(), named.next(), is_catalog) {
@@ -323,8 +350,9 @@ impl Columns {
             let may_be = |name: &str| is_doubtful(name) || hints.iter().any(|it| name.contains(it));
             candidates =
                 open().filter(|(_, it)| may_be(&it.bare)).map(|(at, _)| (at, field)).collect();
+            let is_likely = |it: &TableColumn| is_doubtful(&it.bare) || it.shows_stock();
             // A list of a supplier has costs, too, but is no catalog.
-            is_clear = candidates.iter().all(|(at, _)| is_doubtful(&self.all[*at].bare))
+            is_clear = candidates.iter().all(|(at, _)| is_likely(&self.all[*at]))
                 && (field != Field::Price || self.is_catalog());
         }
         if field == Field::Stock {

@@ -59,7 +59,20 @@ fn offer(candidates: &[(&TableColumn, Field)], field: Field, without: Option<&st
 }
 
 pub(super) fn mapped_twice(first: &str, other: &str, field: Field) -> Question {
-    Question::twice(first, other, meaning(field))
+    if field != Field::Stock || first == other {
+        return Question::twice(first, other, meaning(field));
+    }
+    let (one, two) = (short(first), short(other));
+    let text = format!("{one:?} and {two:?} are both the stock. {}", count_of_location(other));
+    Question::new(text).guess(other, "")
+}
+
+fn count_of_location(column: &str) -> String {
+    format!(
+        "If each location has a column, import that of main, and then book each other one like \
+         this: pygmy count FILE --location NAME --map {}.",
+        quoted(&format!("{column}=quantity"))
+    )
 }
 
 /// The note about a doubtful name that was taken for a field.
@@ -84,6 +97,15 @@ impl Columns {
         let mut fed = self.all.iter().filter_map(TableColumn::feeds);
         let has_more = fed.any(|field| !matches!(field, Field::Id | Field::Sku));
         offer(candidates, field, (has_more && !is_needed).then_some(""))
+    }
+
+    /// Offers the unknown columns with whole numbers to a table without a stock.
+    pub(crate) fn stock_offer(&self) -> String {
+        let counts: Vec<_> = self.unknown().filter(|it| it.has_counts).take(CHOICES_MAX).collect();
+        let offers = counts.iter().map(|TableColumn { name, shown, .. }| {
+            format!(" If the stock is {shown}, add map={}.", quoted(&format!("{name}=stock")))
+        });
+        offers.chain(counts.get(1).map(|it| format!(" {}", count_of_location(&it.name)))).collect()
     }
 
     /// The unknown columns whose values can be those of a field.

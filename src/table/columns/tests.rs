@@ -106,6 +106,51 @@ fn selling_price_and_stock_win_over_doubtful_names() {
 }
 
 #[test]
+fn article_number_is_sku_without_other_key() {
+    use Field::{Id, Price, Sku, Title};
+    assert_eq!(fields("Article no;Product;Price", ""), [Sku, Title, Price].map(Some));
+    assert_eq!(fields("Code;ID;Price", ""), [None, Some(Id), Some(Price)]);
+    assert_eq!(fields("Code;Name;Price", "Code="), [None, Some(Title), Some(Price)]);
+    assert!(read("Code;Part no;Name;Price", "").unwrap_err().contains("\"sku\" is missing"));
+}
+
+#[test]
+fn columns_of_locations_are_offered_with_count() {
+    let count = "pygmy count FILE --location NAME --map 'Town=quantity'";
+    let error = read("SKU;Depot;Town", "Depot=stock,Town=stock").unwrap_err();
+    assert!(error.contains(count), "{error}");
+
+    let mut rows = FirstRows::new(true);
+    rows.note(&["A", "2.50", "30", "12", "Acme"].map(Cell::text));
+    let header = ["SKU", "Price", "Depot", "Town", "Maker"].map(Cell::text);
+    let offer = Columns::read(&header, &rows, &ColumnMap::default()).unwrap().stock_offer();
+    assert!(offer.contains("\"Depot\" (30), add map='Depot=stock'"), "{offer}");
+    assert!(offer.contains(count) && !offer.contains("Maker"), "{offer}");
+}
+
+#[test]
+fn values_tell_stock_from_switch() {
+    let last_field = |rest: &str, values: [&str; 3]| {
+        let mut rows = FirstRows::new(true);
+        for value in values {
+            rows.note(&["A", "Tea", "Drinks", "2.50", value, value].map(Cell::text));
+        }
+        let names = ["SKU", "Name", "Category", "Price"].into_iter().chain(rest.split(';'));
+        let cells: Vec<_> = names.map(Cell::text).collect();
+        let columns = Columns::read(&cells, &rows, &ColumnMap::default()).ok();
+        columns.map(|columns| columns.all.last().unwrap().field)
+    };
+    for name in ["In stock", "Qty in stock", "Stock level", "Auf Lager", "Min stock;In stock"] {
+        assert_eq!(last_field(name, ["1", "0", "12"]), Some(Some(Field::Stock)), "{name}");
+        assert_eq!(last_field(name, ["yes", "no", "yes"]), Some(None), "{name}");
+        assert_eq!(last_field(name, ["1", "0", "1"]), None, "{name} needs a question");
+    }
+    for name in ["Stock 2025", "Stock value", "In stock;Stock level"] {
+        assert_eq!(last_field(name, ["1", "0", "12"]), None, "{name} needs a question");
+    }
+}
+
+#[test]
 fn whole_header_shows_source() {
     for (header, source) in [
         ("id;title;topic;price_cents", "pygmy"),

@@ -9,6 +9,7 @@ use super::{
 use crate::{
     Refusal,
     advice::{likeliest, quoted},
+    columns::OTHER_SKUS,
     examples::Examples,
     folded,
     map::{Map, Target},
@@ -21,11 +22,13 @@ use crate::{
 const CHOICES_MAX: usize = 6;
 /// The names of the SKU. An earlier list wins. A supplier's `SKU` is not the shop's if the file has
 /// `Your SKU`, too, so these are equal.
-const SKU_NAMES: [&str; 3] = [
+const SKU_NAMES: [&str; 4] = [
     "sku variantsku productsku itemsku skucode skuid yoursku oursku customersku sellersku \
      customlabel customlabelsku artikelnummer artikelnr artnr ihreartikelnummer ihreartnr ugs",
-    "productcode itemcode stockcode articlenumber internalreference",
+    "productcode itemcode stockcode articlenumber internalreference yourref yourreference \
+     yourcode yourarticleno yourpartno",
     "barcode ean gtin upc isbn",
+    OTHER_SKUS,
 ];
 /// Parts of names that may mean the SKU.
 const SKU_PARTS: &str = "sku code item product arti part ref";

@@ -29,6 +29,9 @@ fn fact_wins_over_expectation() {
         (Delivery, "SKU,Quantity,Qty received"),
         (Delivery, "Art.-Nr.,Bestellmenge,Liefermenge"),
         (Delivery, "SKU,Barcode,Qty"),
+        (Delivery, "Your ref,Our ref,Qty"),
+        (Delivery, "Your code,Article no,Qty"),
+        (Count, "Article no,Price,Counted"),
     ] {
         assert_eq!(rows(format!("{header}\nA,15,11\nA,15,0"), purpose, ""), "2:A=11 3:A=0");
     }

@@ -115,8 +115,8 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
         && report.notes.iter().any(|note| note == STOCK_COMMANDS)
     {
         notes.push(format!(
-            "{} existing items were changed, and now sell at the prices of this file. If these \
-             are a supplier's, pygmy restore-prices --at TIME brings yours back.",
+            "{} existing items were changed. If that has replaced your prices with a supplier's, \
+             pygmy restore-prices --at TIME brings yours back.",
             report.replaced
         ));
     }

@@ -258,10 +258,12 @@ async fn run(
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
     report.notes.extend(progress.existing.note());
-    let HeaderReport { source, columns, fields_without_column, .. } = file.header;
+    let HeaderReport { source, columns, fields_without_column, stock_offer, .. } = file.header;
     report.notes.extend(needs_warning.then(|| DELIVERY_WARNING.to_owned()));
     if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {
-        report.notes.push(WITHOUT_STOCK.to_owned());
+        // Once the items exist, a repeated import would leave their stock alone.
+        let offer = if options.dry_run { &stock_offer } else { "" };
+        report.notes.push(format!("{WITHOUT_STOCK}{offer}"));
     }
     let may_be_delivery =
         needs_warning || report.stock_kept > 0 && ["table", "pygmy"].contains(&source);
