@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from connection import store
-from pygmy_client import PygmyError, ReferenceTaken, Refused
+from pygmy_client import NotFound, PygmyError, ReferenceTaken, Refused
 from pygmy_client.types import Order
 
 OF_LINE = ("quantity", "unit_price_cents", "discount_cents", "tax_cents")
@@ -19,6 +19,14 @@ OF_ORDER = ("customer", "discount_cents", "shipping_cents", "tax_cents", "tax_in
 
 def fields(record: Mapping[str, object], *names: str) -> Any:
     return {name: record[name] for name in names if name in record}
+
+
+def is_restored(order: Order) -> bool:
+    """Returns whether the store has the order. Its number alone may belong to a new one."""
+    try:
+        return store.get_order(order["id"])["placed_at"] == order["placed_at"]
+    except NotFound:
+        return False
 
 
 def release_hold(lost: Order) -> None:
@@ -78,6 +86,9 @@ except (OSError, ValueError) as error:
 left = []
 for order in orders:
     try:
+        if is_restored(order):
+            print(f"order {order['id']} was not lost", flush=True)
+            continue
         release_hold(order)
         if order.get("stock_only"):
             left.append(f"order {order['id']}: a channel order; its system must report it again")
