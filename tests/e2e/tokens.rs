@@ -8,6 +8,7 @@ use pygmy_harness::{
     cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
     http::Http,
     process::{pygmy, pygmy_ok},
+    single::Single,
     until,
 };
 use reqwest::Method;
@@ -446,4 +447,21 @@ async fn cluster_setting_closes_members_and_facade() {
     while let Ok(Some(events)) = feed.chunk().await {
         assert!(!String::from_utf8_lossy(&events).contains("item"), "{events:?}");
     }
+}
+
+#[tokio::test]
+async fn channel_token_among_branches_is_advised_location() {
+    let node = Single::prepare();
+    let _process = node.start().await;
+    let is_advised = async |line: &str| {
+        let words: Vec<_> = line.split(' ').chain(["--url", &node.url]).collect();
+        let output = pygmy(&words).await;
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8_lossy(&output.stderr).contains("create it again with --location")
+    };
+    assert!(!is_advised("token create a --scope channel --channel town").await);
+    is_advised("policy set commit_until_shipped=true").await;
+    is_advised("location set town").await;
+    assert!(is_advised("token create b --scope channel --channel town").await);
+    assert!(!is_advised("token create c --scope channel --channel town --location town").await);
 }

@@ -224,7 +224,7 @@ pub(in crate::cli) struct Stock {
     /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
-    /// Reason of the change; with --set the default is count
+    /// Reason of the change; with --set the default is count. A note goes into --reference
     #[arg(long, default_value = "received", value_parser = REASONS)]
     #[arg(default_value_if("set", clap::builder::ArgPredicate::IsPresent, "count"))]
     pub(in crate::cli) reason: String,

@@ -11,7 +11,7 @@ use crate::{
         args::{Admin, TokenCommand},
         text::show,
     },
-    client::{Bearer, Client},
+    client::{Bearer, Client, request::ListLocations},
     config::NodeConfig,
 };
 
@@ -20,12 +20,16 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
         TokenCommand::Create { name, scope, channel, location, expires_in, mut admin } => {
             let mut new = CreateToken::new(name, scope);
             (new.ttl_seconds, new.channel, new.location) = (expires_in, channel, location);
-            let created = client(&mut admin)?.create_token(&new).await;
-            let created = created.map_err(admin_error)?;
+            let client = client(&mut admin)?;
+            let created = client.create_token(&new).await.map_err(admin_error)?;
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
             }
-            let note = format!("Created {}. Its secret cannot be shown again.", created.name);
+            let mut note = format!("Created {}. Its secret cannot be shown again.", created.name);
+            if new.channel.is_some() && new.location.is_none() && has_branches(&client).await {
+                note += "\nIt has no location, so its sales leave main first. For the till of a \
+                         branch, revoke it, and create it again with --location.";
+            }
             Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
         }
         TokenCommand::List(mut admin) => {
@@ -58,6 +62,11 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             })
         }
     }
+}
+
+/// An error must not keep the new secret from being printed.
+async fn has_branches(client: &Client) -> bool {
+    client.execute(ListLocations::new()).await.is_ok_and(|all| all.locations.len() > 1)
 }
 
 fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError> {
