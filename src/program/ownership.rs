@@ -2,6 +2,7 @@
 //! not open them otherwise.
 
 use std::{
+    collections::BTreeSet,
     fs::{self, Metadata},
     io,
     os::unix::fs::{MetadataExt, lchown},
@@ -38,28 +39,34 @@ impl Handover {
         Self { top: top.unwrap_or(directory).to_owned(), owner }
     }
 
-    /// For a directory that is [foreign](Owner::foreign), and in which root has no files so far.
+    /// For a directory that is [foreign](Owner::foreign), unless all of its files are root's, as
+    /// after a server of root. A mix is what an interrupted command leaves, so a retry repairs it.
     pub(crate) fn if_foreign(directory: &Path) -> Option<Self> {
         let directory = std::path::absolute(directory).ok()?;
-        let owner = Owner::foreign(&directory).filter(|_| !has_files_of_root(&directory))?;
-        Some(Self::new(&directory, owner))
+        let owner = Owner::foreign(&directory)?;
+        (file_owners(&directory) != [0].into()).then(|| Self::new(&directory, owner))
     }
 
     /// Changes the owner of all that belongs to root.
     pub(crate) fn complete(&self) -> io::Result<()> {
         let Owner { user, group } = self.owner;
-        let all = entries_of_root(&self.top)?;
-        all.iter().try_for_each(|(path, _)| lchown(path, Some(user), Some(group)))
+        let mut of_root = entries(&self.top)?.into_iter().filter(|(_, found)| found.uid() == 0);
+        of_root.try_for_each(|(path, _)| lchown(path, Some(user), Some(group)))
     }
 }
 
 /// Whether root has files in a directory, as it has if a server runs there as root.
 pub(crate) fn has_files_of_root(directory: &Path) -> bool {
-    entries_of_root(directory).is_ok_and(|all| all.iter().any(|(_, found)| found.is_file()))
+    file_owners(directory).contains(&0)
+}
+
+fn file_owners(directory: &Path) -> BTreeSet<u32> {
+    let all = entries(directory).unwrap_or_default();
+    all.iter().filter(|(_, found)| found.is_file()).map(|(_, found)| found.uid()).collect()
 }
 
 /// `top` itself may be a symbolic link. No link below it is followed.
-fn entries_of_root(top: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
+fn entries(top: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
     let (mut pending, mut entries) = (vec![top.canonicalize()?], Vec::new());
     while let Some(path) = pending.pop() {
         let found = path.symlink_metadata()?;
@@ -71,9 +78,7 @@ fn entries_of_root(top: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
                 }
             }
         }
-        if found.uid() == 0 {
-            entries.push((path, found));
-        }
+        entries.push((path, found));
     }
     Ok(entries)
 }

@@ -9,6 +9,7 @@ use std::{
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::{Process, pygmy_ok, successful},
+    single::Single,
     until,
 };
 
@@ -120,6 +121,21 @@ async fn up_starts_restored_store() {
     pygmy_ok(&["restore", "--config", &path("config/cluster/node2.toml"), &backup]).await;
     local.ok(&["up"], "The store is at");
     pygmy_ok(&["order", "1", "--url", &url]).await;
+}
+
+#[tokio::test]
+async fn failed_start_after_restore_advises_plain_up() {
+    let (local, source) = (Local::new(), Single::prepare());
+    let backup = local.0.directory().join("store.backup").display().to_string();
+    let _source = source.start().await;
+    pygmy_ok(&["backup", &backup, "--url", &source.url]).await;
+    let file = local.0.directory().join("config/cluster/facade.toml");
+    let valid = fs::read_to_string(&file).unwrap();
+    fs::write(&file, format!("{valid}\nmistyped = 1\n")).unwrap();
+    local.fails(&["up", "--restore", &backup], "The data is restored, so leave out --restore");
+    fs::write(&file, valid).unwrap();
+    local.fails(&["up", "--example", "--skip-orders", "5"], "cannot be used with");
+    local.ok(&["up"], "The store is at");
 }
 
 #[tokio::test]

@@ -26,6 +26,8 @@ const START: &str = "systemctl enable --now pygmy-node";
 const AS_SERVICE: [&str; 4] = ["setpriv", "--reuid=64999", "--regid=64999", "--clear-groups"];
 const ENTER: &str = "for each in usr/share var/lib run etc; do mount --bind \"$0/$each\" /$each || \
                      exit; done; PATH=$0/bin:$PATH exec \"$@\"";
+/// A verb fails if `/run` has a file of its name.
+const SYSTEMCTL: &str = "#!/bin/sh\necho systemctl \"$@\" >>/run/calls\n[ ! -e \"/run/$1\" ]\n";
 
 struct Machine(TempDir);
 
@@ -38,7 +40,7 @@ impl Machine {
         create_private(&machine.path("var/lib/pygmy"), SERVICE_USER);
         fs::write(machine.path("usr/share/pygmy/node.toml"), "").unwrap();
         let systemctl = machine.path("bin/systemctl");
-        fs::write(&systemctl, "#!/bin/sh\necho systemctl \"$@\" >>/run/calls\n").unwrap();
+        fs::write(&systemctl, SYSTEMCTL).unwrap();
         fs::set_permissions(systemctl, fs::Permissions::from_mode(0o755)).unwrap();
         Some(machine)
     }
@@ -140,6 +142,13 @@ async fn join_with_secret_starts_service() {
     assert!(machine.run(&join, 1).await.contains(START));
 
     fs::remove_file(machine.path("etc/pygmy/node.toml")).unwrap();
+    fs::write(machine.path("run/enable"), "").unwrap();
+    assert!(machine.run(&join, 1).await.contains("run this command again"));
+    assert!(output(&machine.path("run/calls")).contains("disable --now pygmy-node"));
+    for file in ["run/enable", "run/calls"] {
+        fs::remove_file(machine.path(file)).unwrap();
+    }
+
     let service = async {
         await_log(&machine.path("run/calls"), START).await;
         spawn(machine.command(&AS_SERVICE, &["serve", CONFIG]), &machine.path("log"))

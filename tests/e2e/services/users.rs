@@ -30,6 +30,12 @@ async fn backup_by_root_leaves_directory_to_owner() {
     finish(chown, 0).await;
     pygmy_ok(&["backup", "--data", node.data.to_str().unwrap(), file.to_str().unwrap()]).await;
     assert!(foreign_files(&node.data).is_empty(), "{:?}", foreign_files(&node.data));
+
+    // As after an interrupted backup.
+    fs::write(node.data.join("files/left"), "").unwrap();
+    fs::remove_file(&file).unwrap();
+    pygmy_ok(&["backup", "--data", node.data.to_str().unwrap(), file.to_str().unwrap()]).await;
+    assert!(foreign_files(&node.data).is_empty(), "{:?}", foreign_files(&node.data));
 }
 
 #[tokio::test]

@@ -34,6 +34,7 @@ pub(in crate::cli) struct Up {
     /// With --restore, skip this many further numbers of orders and of reservations, which lost
     /// ones may have had
     #[arg(long, value_name = "N", requires = "restore")]
+    #[arg(conflicts_with_all = ["example", "catalog"])]
     #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]
     pub(in crate::cli) skip_orders: Option<u64>,
     /// Three nodes, or with "seed" the five of the legacy system

@@ -1,6 +1,6 @@
 //! `pygmy cluster`: shows and changes the members.
 
-use super::machines;
+use super::{machines, service};
 use crate::{
     api::{ClusterStatus, Member, MemberAction, MemberChange},
     cli::{
@@ -71,6 +71,7 @@ pub(in crate::cli) fn report(cluster: &ClusterStatus) -> CommandOutput {
             "Maintenance is on: the cluster refuses writes until `pygmy maintenance off`.".into(),
         );
     }
+    notes.extend(cluster.warnings.iter().find_map(|text| service::join_advice(text, "its file")));
     let note = (!notes.is_empty()).then(|| notes.join("\n"));
     CommandOutput { text: members(cluster), note, exit }
 }

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use pygmy_storage::disk::DirVolume;
 use tokio::process::Command;
 
 use crate::{
@@ -58,15 +59,21 @@ pub(super) fn check_user(file: Option<&Path>, data: &Path) -> Result<(), Command
     Ok(())
 }
 
+/// What a service needs instead, if a message advises the flag `--join`.
+pub(super) fn join_advice(message: &str, file: &str) -> Option<String> {
+    message.contains("`--join`").then(|| {
+        format!(
+            "A service needs `join = true` in [cluster] of {file} in place of the flag, unless the \
+             cluster is from `pygmy cluster init`."
+        )
+    })
+}
+
 /// Adds to the error of a node what the operator of its service must do differently.
 pub(super) fn advise(file: Option<&Path>, data: &Path, mut error: CommandError) -> CommandError {
     let Some(file) = file.filter(|file| Service::of_node(file).is_some()) else { return error };
-    if error.message.contains("`--join`") {
-        error.message += &format!(
-            ". The service needs `join = true` in [cluster] of {} in place of the flag, unless the \
-             cluster is from `pygmy cluster init`",
-            file.display()
-        );
+    if let Some(advice) = join_advice(&error.message, &file.to_string_lossy()) {
+        error.message += &format!(". {advice}");
     } else if error.message.contains("Permission denied") && has_files_of_root(data) {
         error.message += &format!(
             ". Root has files there; run `chown -R pygmy: {}`, and the same for the archive",
@@ -104,6 +111,14 @@ pub(super) async fn start_until<T>(
         error = stopped => Err(error),
         result = ready => result,
     }
+}
+
+/// Disables a service that has stored nothing, and removes its file, which would only refuse the
+/// corrected command. Returns whether it has.
+pub(super) async fn withdraw(service: Service, file: &Path, data: &Path) -> bool {
+    !DirVolume::has_data(data)
+        && systemctl(&["disable", "--now", service.unit]).await.is_ok()
+        && std::fs::remove_file(file).is_ok()
 }
 
 async fn systemctl(arguments: &[&str]) -> Result<(), String> {

@@ -101,7 +101,13 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         say(&restored.text);
         restored.note.iter().for_each(|note| print_error(note));
     }
-    let url = start_and_wait(local, &processes, false).await?;
+    let url = start_and_wait(local, &processes, false).await.map_err(|mut error| {
+        if args.restore.is_some() {
+            error.message +=
+                "\nThe data is restored, so leave out --restore and --skip-orders now.";
+        }
+        error
+    })?;
     let (store, program) =
         (Client::new(&url)?.with_token(processes.first().and_then(access::token)), program());
     match catalog {

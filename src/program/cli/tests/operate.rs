@@ -58,6 +58,20 @@ async fn status_shows_down_members_and_maintenance() {
 }
 
 #[tokio::test]
+async fn status_tells_services_how_to_join() {
+    for (warning, is_advised) in [("start node2 with `--join`", true), ("a disk is full", false)] {
+        let mock = Mock::start(move |_| {
+            let mut cluster = members(true, Some("node1"), &["h:1", "h:2"]);
+            cluster["warnings"] = json!([warning]);
+            MockReply::json(200, cluster)
+        })
+        .await;
+        let ran = pygmy(&mock.url, &["cluster", "status"]).await;
+        assert_eq!(ran.error.contains("`join = true`"), is_advised, "{}", ran.error);
+    }
+}
+
+#[tokio::test]
 async fn raise_level_finishes_upgrade() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
         "GET /v1/cluster" => {

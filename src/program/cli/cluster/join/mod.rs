@@ -150,7 +150,16 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
             progress::show(inquiry, own.name, id, learner).await;
             Ok(CommandOutput::ok(format!("{name} has joined, as the service {}.", service.unit)))
         };
-        return service::start_until(service, joined).await;
+        let result = service::start_until(service, joined).await;
+        if result.is_err() && service::withdraw(service, &file, &data).await {
+            return Err(no(format!(
+                "cannot join: the service has failed, and `journalctl -u {}` shows why. It runs as \
+                 the user pygmy, and cannot read certificates below /root or /home. Nothing was \
+                 kept, so correct the cause, and run this command again",
+                service.unit
+            )));
+        }
+        return result;
     }
     serve::log_to(&config.log)?;
     tracing::info!("{} again", written(&file));
