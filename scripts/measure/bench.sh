@@ -63,6 +63,9 @@ if commit=$(git describe --always --dirty --exclude '*' 2>/dev/null); then
 fi
 
 target="${CARGO_TARGET_DIR:-target}/release"
-cargo build --release --package pygmy --package pygmy-baselines --bins \
+# The clients of other stores add features to shared libraries, which the measured program must not
+# get. The second command names its package only so that the other libraries are not built again.
+cargo build --release --bin pygmy
+cargo build --release --package pygmy --package pygmy-baselines --bin pygmy-baselines \
     ${features[@]+"${features[@]}"}
 exec "$target/pygmy-baselines" --bin "$target/pygmy" "$@"
