@@ -18,6 +18,8 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from stored_facts import Facts
+
 API, PEER = "127.0.0.1:27101", "127.0.0.1:27111"
 CONFIG = f"""
 [node]
@@ -38,7 +40,7 @@ peer = "{PEER}"
 roles = ["catalog", "order"]
 [storage]
 checkpoint_interval_ms = 200
-snapshot_entries = 100
+snapshot_entries = 300
 keep_log_entries = 10
 """
 # The files of `expected/`. Those with a field are lists, whose pages are joined.
@@ -122,7 +124,7 @@ def share_stock() -> None:
     call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
 
 
-def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
+def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[str, object]:
     """Writes the records. Returns some orders with their idempotency keys."""
     call("PUT", "/v1/policy/currency", {"currency": "EUR"})
     for item in [*range(1, 41), 800]:
@@ -152,6 +154,9 @@ def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
         call("POST", "/v1/orders/5/return", {"refund_cents": 10})
     if imports:
         call("POST", "/v1/orders/import", {"orders": imports[0]})
+    if facts:
+        facts.book("early", 10)
+        facts.close_locations("early")
     # So many that the first orders, their amendments and their keys leave memory.
     for first in range(100, 5600, 500):
         orders = [{**order(n), "idempotency_key": f"key-{n}"} for n in range(first, first + 500)]
@@ -194,8 +199,10 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
     """Fills the running node, and writes `expected/`. Returns its level."""
     level = await_level()
     years = [2018, 2019] if level >= 9 else []
+    facts = Facts(program, directory, f"http://{API}") if level >= 15 else None
+    imports = [past_orders(year, level > 9 or not is_draft) for year in years]
     expected: dict[str, object] = {
-        "keys": fill(level, [past_orders(year, level > 9 or not is_draft) for year in years]),
+        "keys": fill(level, imports, facts),
         "imports": [past_orders(year, True) for year in years],
     }
     token = ["token", "create", "web", "--scope", "order", "--config", "node1.toml"]
@@ -203,6 +210,10 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
     if level >= 10 and not is_draft:
         call("PATCH", "/v1/cluster/settings", {"keep_days": 7})
         expected["settings"] = call("GET", "/v1/cluster/settings")
+    while not list(directory.glob("node1/data/files/snapshot-*[0-9]")):
+        call("POST", "/v1/items/40/stock", {"delta": 1, "reason": "received"})
+    if facts:
+        expected |= facts.finish()
     lists = {**LISTS, **({"journal": ("/v1/journal", "rows")} if level >= 8 else {})}
     documents: dict[str, object] = {
         **expected,
@@ -212,8 +223,6 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
     (directory / "expected").mkdir()
     for name, document in documents.items():
         (directory / "expected" / f"{name}.json").write_text(json.dumps(document))
-    while not list(directory.glob("node1/data/files/snapshot-*[0-9]")):
-        time.sleep(0.1)
     backup = ["backup", "store.backup", "--url", f"http://{API}"]
     subprocess.run([program, *backup], cwd=directory, check=True)
     # The node is killed, so its last entries may be in the log only.

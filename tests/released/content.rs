@@ -34,6 +34,12 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         let found = read(cluster, "/v1/cluster/settings").await;
         expect_contains(&found, &settings, &format!("{}: /v1/cluster/settings", release.name));
     }
+    if let Some(Value::Object(reads)) = release.expected_if_any("reads") {
+        for (path, expected) in reads {
+            let found = read(cluster, &path).await;
+            expect_contains(&found, &expected, &format!("{}: {path}", release.name));
+        }
+    }
     if let Some(tokens) = release.expected_if_any("tokens") {
         // The secret in a node's configuration has the scope `admin`.
         let (config, url) = (cluster.config("node1"), cluster.facade(""));
@@ -60,6 +66,23 @@ pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
             &as_placed(&orders[order - 1]),
             &format!("{}: {key}", release.name),
         );
+    }
+}
+
+/// Repeats the other writes with a key. A key is recognized by the hash of the encoded command, and
+/// answered from the stored outcome, so this holds the formats of both.
+pub(crate) async fn expect_writes_replay(cluster: &Cluster, release: &Release) {
+    let Some(Value::Object(writes)) = release.expected_if_any("writes") else { return };
+    for (key, write) in writes {
+        let (method, path) = write["request"].as_str().unwrap().split_once(' ').unwrap();
+        let (url, body) = (cluster.facade(path), Some(&write["body"]).filter(|it| !it.is_null()));
+        let reply = cluster.http.send(method.parse().unwrap(), &url, body, Some(&key)).await;
+        let (reply, place) = (reply.unwrap(), format!("{}: {method} {path}", release.name));
+        assert_eq!(write["status"], reply.status, "{place}: {reply:?}");
+        assert_eq!(reply.header("idempotent-replayed"), "true", "{place}: {reply:?}");
+        if !write["reply"].is_null() {
+            expect_contains(&reply.json(), &write["reply"], &place);
+        }
     }
 }
 

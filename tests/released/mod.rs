@@ -20,7 +20,7 @@ mod release;
 
 use std::fs;
 
-use content::{expect_content, expect_keys_replay};
+use content::{expect_content, expect_keys_replay, expect_writes_replay};
 use futures_util::{StreamExt, stream};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
@@ -42,6 +42,7 @@ fn chosen(archives: &[Archive]) -> impl Iterator<Item = &Archive> {
 async fn expect_release(cluster: &Cluster, release: &Release) {
     expect_content(cluster, release).await;
     expect_keys_replay(cluster, release).await;
+    expect_writes_replay(cluster, release).await;
     cluster.verify().await;
     expect_new_writes(cluster, release).await;
     cluster.verify().await;
