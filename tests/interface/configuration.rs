@@ -151,3 +151,23 @@ fn released_secret_file_is_read() {
     let config = NodeConfig::load(&sources).unwrap();
     assert_eq!(config.cluster.secret.expose(), "a secret of the operator");
 }
+
+#[tokio::test]
+async fn released_relay_keys_pass_the_check() {
+    let directory = tempfile::tempdir().unwrap();
+    let (secret, path) = (directory.path().join("secret"), directory.path().join("relay.toml"));
+    fs::write(&secret, format!("whsec_{}", "abcd".repeat(8))).unwrap();
+    let mut refused = Vec::new();
+    for (commit, text) in released("relay.toml") {
+        let text = text.replace("/etc/pygmy/shop.secret", secret.to_str().unwrap());
+        let all: Vec<_> = text.lines().map(|line| without_comment(line).unwrap_or(line)).collect();
+        for text in [all.join("\n"), text.replace("# mode = \"changes\"", "mode = \"stock\"")] {
+            fs::write(&path, text).unwrap();
+            let output = pygmy(&["relay", "--check", "--config", path.to_str().unwrap()]).await;
+            if !output.status.success() {
+                refused.push(format!("{commit}: {}", String::from_utf8_lossy(&output.stderr)));
+            }
+        }
+    }
+    expect_no_breaks("The configuration of the relay", &refused);
+}
