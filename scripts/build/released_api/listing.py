@@ -84,7 +84,7 @@ class Listing:
 
     def add_type(self, syntax: Syntax, export: Export) -> None:
         kind, content = variant(export.item["inner"])
-        impls = [syntax.crate.item(number)["inner"]["impl"] for number in content["impls"]]
+        impls = [item["inner"]["impl"] for item in syntax.crate.visible(content["impls"])]
         impls = [impl for impl in impls if not impl["blanket_impl"] and not impl["is_negative"]]
         for impl in impls:
             if impl["is_synthetic"]:
@@ -109,7 +109,7 @@ class Listing:
 
     def add_enum(self, syntax: Syntax, name: str, enum: Json, is_open: bool, grows: bool) -> None:
         variants = []
-        for item in map(syntax.crate.item, enum["variants"]):
+        for item in syntax.crate.visible(enum["variants"]):
             shape = item["inner"]["variant"]["kind"]
             listed, is_complete = fields(syntax, shape)
             grows |= not is_complete or "non_exhaustive" in item["attrs"]
@@ -122,7 +122,7 @@ class Listing:
                 written.append(f"{variant_name}({', '.join(listed.values())})")
             else:
                 written.append(f"{variant_name} {{{named(listed)}}}")
-        is_open |= enum["has_stripped_variants"]
+        is_open |= enum["has_stripped_variants"] or len(variants) < len(enum["variants"])
         mode = "growing" if grows else "open" if is_open else "closed"
         self.entries["enums"].append(f"{mode} {name} {{{', '.join(written)}}}")
 
@@ -188,13 +188,13 @@ def fields(syntax: Syntax, shape: Json) -> tuple[dict[str, str], bool]:
         content and content["has_stripped_fields"]
     )
     listed = {}
-    for item in (syntax.crate.item(number) for number in numbers if number is not None):
+    for item in syntax.crate.visible([number for number in numbers if number is not None]):
         try:
             listed[item["name"]] = syntax.type(item["inner"]["struct_field"])
         except Unnameable as error:
             print(f"only by name: the field {item['name']}: {error}")
             listed[item["name"]] = "_"
-    return listed, is_complete
+    return listed, is_complete and len(listed) == len(numbers)
 
 
 def named(listed: dict[str, str]) -> str:
