@@ -140,6 +140,11 @@ impl TableColumn {
         let has_role = self.role.is_some_and(|role| role != Role::Number);
         !self.name.is_empty() && !self.is_mapped && self.field.is_none() && !has_role
     }
+
+    /// Whether it is open, and has values that a person would miss.
+    fn is_unknown(&self) -> bool {
+        self.is_open() && self.values.fit(Field::Title)
+    }
 }
 
 /// The columns of a table.
@@ -277,8 +282,8 @@ impl Columns {
     /// Gives a table without a key the only column that may have one. Returns whether it has.
     fn assign_other_sku(&mut self) -> bool {
         let is_needed = !self.has_key() && self.profile.origin != Origin::Shop;
-        let mut named = (self.all.iter_mut())
-            .filter(|it| it.is_open() && it.values.fit(Field::Sku) && is_in(OTHER_SKUS, &it.bare));
+        let mut named =
+            self.all.iter_mut().filter(|it| it.is_unknown() && is_in(OTHER_SKUS, &it.bare));
         let (Some(only), None, true) = (named.next(), named.next(), is_needed) else {
             return false;
         };
@@ -348,8 +353,8 @@ impl Columns {
             let hints = usual.iter().flat_map(|names| names.hints.split_whitespace());
             let hints: Vec<&str> = hints.collect();
             let may_be = |name: &str| is_doubtful(name) || hints.iter().any(|it| name.contains(it));
-            candidates =
-                open().filter(|(_, it)| may_be(&it.bare)).map(|(at, _)| (at, field)).collect();
+            let likely = open().filter(|(_, it)| may_be(&it.bare) && !is_in(OTHER_SKUS, &it.bare));
+            candidates = likely.map(|(at, _)| (at, field)).collect();
             let is_likely = |it: &TableColumn| is_doubtful(&it.bare) || it.shows_stock();
             // A list of a supplier has costs, too, but is no catalog.
             is_clear = candidates.iter().all(|(at, _)| is_likely(&self.all[*at]))

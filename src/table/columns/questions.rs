@@ -101,7 +101,9 @@ impl Columns {
 
     /// Offers the unknown columns with whole numbers to a table without a stock.
     pub(crate) fn stock_offer(&self) -> String {
-        let counts: Vec<_> = self.unknown().filter(|it| it.has_counts).take(CHOICES_MAX).collect();
+        // `Branch` can have the units of a branch in place of its name.
+        let unused = self.all.iter().filter(|it| it.is_open() || it.role == Some(Role::Location));
+        let counts: Vec<_> = unused.filter(|it| it.has_counts).take(CHOICES_MAX).collect();
         let offers = counts.iter().map(|TableColumn { name, shown, .. }| {
             format!(" If the stock is {shown}, add map={}.", quoted(&format!("{name}=stock")))
         });
@@ -148,7 +150,7 @@ impl Columns {
 
     /// The columns that have values and no meaning.
     fn unknown(&self) -> impl Iterator<Item = &TableColumn> {
-        self.all.iter().filter(|column| column.is_open() && column.values.fit(Field::Title))
+        self.all.iter().filter(|column| column.is_unknown())
     }
 
     /// The unknown column that is the likeliest to have a field, if its name or its values say so.

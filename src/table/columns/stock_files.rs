@@ -20,14 +20,20 @@ pub const DELIVERY_WARNING: &str = "This file may be a supplier's delivery. An i
                                     let it set the stock.";
 
 impl Columns {
-    /// Whether the table has quantities, and no name says that they are the stock.
+    /// Whether the table has quantities that no name calls the stock, or names that suppliers use.
     pub(crate) fn may_be_delivery(&self) -> bool {
         let is_quantity = |it: &TableColumn| {
             !it.has_dates && matches!(Units::of(&it.name), Some(Units::Plain | Units::Delivered))
         };
-        self.profile.is_generic()
-            && self.stock_units() != Some(Units::OnHand)
-            && self.all.iter().any(is_quantity)
+        let has_doubtful_units = match self.stock_units() {
+            Some(Units::OnHand) => self.is_assumed(Field::Stock),
+            _ => self.all.iter().any(is_quantity),
+        };
+        self.profile.is_generic() && (has_doubtful_units || self.is_assumed(Field::Sku))
+    }
+
+    fn is_assumed(&self, field: Field) -> bool {
+        self.assumed.iter().any(|(_, assumed)| *assumed == field)
     }
 
     /// What the name of the stock's column says.
@@ -79,8 +85,10 @@ impl Columns {
 
     /// Stops a delivery note, whose names and prices are those of the supplier.
     pub(super) fn ask_about_delivery(&self) -> Option<Question> {
-        let is_stock_list =
-            self.stock_units() == Some(Units::OnHand) || self.has("/stock") && self.has("/topic");
+        let is_stock_list = match self.stock_units() {
+            Some(Units::OnHand) => !self.is_assumed(Field::Stock),
+            _ => self.has("/stock") && self.has("/topic"),
+        };
         let (_, column) = self.with_units(Units::Delivered).next().filter(|_| !is_stock_list)?;
         let mut text = format!("{} has delivered units, which an import cannot add.", column.shown);
         if !["/title", "/price_cents", "/stock"].iter().any(|field| self.has(field)) {

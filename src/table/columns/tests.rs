@@ -109,21 +109,42 @@ fn selling_price_and_stock_win_over_doubtful_names() {
 fn article_number_is_sku_without_other_key() {
     use Field::{Id, Price, Sku, Title};
     assert_eq!(fields("Article no;Product;Price", ""), [Sku, Title, Price].map(Some));
-    assert_eq!(fields("Code;ID;Price", ""), [None, Some(Id), Some(Price)]);
-    assert_eq!(fields("Code;Name;Price", "Code="), [None, Some(Title), Some(Price)]);
-    assert!(read("Code;Part no;Name;Price", "").unwrap_err().contains("\"sku\" is missing"));
+    assert_eq!(fields("Part no;ID;Price", ""), [None, Some(Id), Some(Price)]);
+    assert_eq!(fields("Part no;Name;Price", "Part no="), [None, Some(Title), Some(Price)]);
+    assert!(read("Art no;Part no;Name;Price", "").unwrap_err().contains("\"sku\" is missing"));
+    assert_eq!(fields("Stock no;Name;Price", ""), [Sku, Title, Price].map(Some));
+    let uuid = "3f2b8c1e-7a4d-4e6f-9b0a-1c2d3e4f5a6b";
+    assert!(!with_row("Name;Price;Part no", &format!("Tea;2.50;{uuid}")).unwrap().has_key());
+}
+
+fn with_row(header: &str, row: &str) -> Result<Columns, String> {
+    let [header, row] = [header, row].map(|it| it.split(';').map(Cell::text).collect::<Vec<_>>());
+    let mut rows = FirstRows::new(true);
+    rows.note(&row);
+    Columns::read(&header, &rows, &ColumnMap::default()).map_err(|refusal| refusal.detail)
+}
+
+#[test]
+fn assumed_names_may_be_those_of_supplier() {
+    for (header, is_doubtful) in [
+        ("SKU;Product;Price;In stock", true),
+        ("Article no;Product;Price;RRP", true),
+        ("SKU;Product;Price;Stock", false),
+    ] {
+        assert_eq!(with_row(header, "A;Tea;2.50;8").unwrap().may_be_delivery(), is_doubtful);
+    }
+    let error = with_row("SKU;Name;Price;Delivered;In stock", "A;Tea;2.50;8;90").unwrap_err();
+    assert!(error.contains("has delivered units"), "{error}");
 }
 
 #[test]
 fn columns_of_locations_are_offered_with_count() {
-    let count = "pygmy count FILE --location NAME --map 'Town=quantity'";
-    let error = read("SKU;Depot;Town", "Depot=stock,Town=stock").unwrap_err();
+    let count = "pygmy count FILE --location NAME --map 'Branch=quantity'";
+    let error = read("SKU;Depot;Branch", "Depot=stock,Branch=stock").unwrap_err();
     assert!(error.contains(count), "{error}");
 
-    let mut rows = FirstRows::new(true);
-    rows.note(&["A", "2.50", "30", "12", "Acme"].map(Cell::text));
-    let header = ["SKU", "Price", "Depot", "Town", "Maker"].map(Cell::text);
-    let offer = Columns::read(&header, &rows, &ColumnMap::default()).unwrap().stock_offer();
+    let offer =
+        with_row("SKU;Price;Depot;Branch;Maker", "A;2.50;30;12;Acme").unwrap().stock_offer();
     assert!(offer.contains("\"Depot\" (30), add map='Depot=stock'"), "{offer}");
     assert!(offer.contains(count) && !offer.contains("Maker"), "{offer}");
 }

@@ -22,13 +22,15 @@ use crate::{
 const CHOICES_MAX: usize = 6;
 /// The names of the SKU. An earlier list wins. A supplier's `SKU` is not the shop's if the file has
 /// `Your SKU`, too, so these are equal.
-const SKU_NAMES: [&str; 4] = [
+const SKU_NAMES: [&str; 5] = [
     "sku variantsku productsku itemsku skucode skuid yoursku oursku customersku sellersku \
      customlabel customlabelsku artikelnummer artikelnr artnr ihreartikelnummer ihreartnr ugs",
-    "productcode itemcode stockcode articlenumber internalreference yourref yourreference \
-     yourcode yourarticleno yourpartno",
+    "productcode itemcode stockcode articlenumber internalreference yourcode yourarticleno \
+     yourpartno",
     "barcode ean gtin upc isbn",
     OTHER_SKUS,
+    // Often the number of the purchase order.
+    "yourref yourreference",
 ];
 /// Parts of names that may mean the SKU.
 const SKU_PARTS: &str = "sku code item product arti part ref";

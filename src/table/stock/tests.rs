@@ -30,6 +30,7 @@ fn fact_wins_over_expectation() {
         (Delivery, "Art.-Nr.,Bestellmenge,Liefermenge"),
         (Delivery, "SKU,Barcode,Qty"),
         (Delivery, "Your ref,Our ref,Qty"),
+        (Delivery, "Article no,Your ref,Qty"),
         (Delivery, "Your code,Article no,Qty"),
         (Count, "Article no,Price,Counted"),
     ] {

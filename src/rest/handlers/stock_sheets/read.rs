@@ -303,7 +303,8 @@ fn not_in_catalog(lines: &[(usize, &StockSheetLine)]) -> ApiError {
     );
     let detail = format!(
         "The catalog does not have {}. Nothing was changed. Correct the SKU, remove its row, or \
-         create the item without stock.",
+         create the item without stock. If another column has your SKUs, choose it, as with \
+         --map COLUMN=sku.",
         names.join(", ")
     );
     let errors = lines.iter().take(IMPORT_PROBLEMS_MAX).map(|(at, line)| FieldError {
