@@ -168,6 +168,8 @@ pub struct HeaderReport {
     pub may_be_delivery: bool,
     /// Sentences that offer unused columns as the stock, each after a space.
     pub stock_offer: String,
+    /// The note for a table whose unknown items lack only a title.
+    pub title_offer: Option<String>,
 }
 
 /// The beginning of a name, for a message.

@@ -378,6 +378,7 @@ impl Reader {
             columns: columns.map(Columns::reported).unwrap_or_default(),
             may_be_delivery: columns.is_some_and(Columns::may_be_delivery),
             stock_offer: columns.map(Columns::stock_offer).unwrap_or_default(),
+            title_offer: columns.and_then(Columns::title_offer),
             fields_without_column: columns.map(Columns::fields_without_column).unwrap_or_default(),
         }
     }

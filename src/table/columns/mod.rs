@@ -141,6 +141,12 @@ impl TableColumn {
         !self.name.is_empty() && !self.is_mapped && self.field.is_none() && !has_role
     }
 
+    /// Whether it may have units that feed nothing. `Branch` can have those of a branch in place of
+    /// its name.
+    fn has_unused_counts(&self) -> bool {
+        self.has_counts && (self.is_open() || self.role == Some(Role::Location))
+    }
+
     /// Whether it is open, and has values that a person would miss.
     fn is_unknown(&self) -> bool {
         self.is_open() && self.values.fit(Field::Title)
@@ -298,8 +304,10 @@ impl Columns {
         let is_catalog = self.has_key()
             && self.has("/price_cents")
             && (self.has("/topic") || has_stock || has_other_sku);
-        let mut named =
-            self.all.iter_mut().filter(|it| it.is_open() && is_in(CATALOG_TITLES, &it.bare));
+        let has_name = self.all.iter().any(|it| is_in(CATALOG_TITLES, &it.bare));
+        let is_described = has_other_sku && !has_name && !self.has("/topic");
+        let names = if is_described { "description" } else { CATALOG_TITLES };
+        let mut named = self.all.iter_mut().filter(|it| it.is_open() && is_in(names, &it.bare));
         if let (Some(only), None, true) = (named.next(), named.next(), is_catalog) {
             only.field = Some(Field::Title);
             self.keeps_titles = !self.has("/topic");
@@ -439,7 +447,8 @@ impl Columns {
     /// The names of the columns that are left out.
     pub(super) fn left_out(&self) -> Vec<&str> {
         let is_unused = |column: &&TableColumn| {
-            column.feeds().is_none() && !column.role.is_some_and(Role::groups_rows)
+            let groups_rows = column.role.is_some_and(Role::groups_rows);
+            column.feeds().is_none() && (!groups_rows || column.has_unused_counts())
         };
         let names = self.all.iter().filter(is_unused).map(|column| column.name.as_str());
         names.filter(|name| !name.is_empty()).collect()

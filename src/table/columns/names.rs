@@ -82,7 +82,8 @@ pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname i
 
 /// They mean the SKU in a table that has no other key.
 pub(crate) const OTHER_SKUS: &str = "articleno artno articlecode productno productnumber partno \
-                                     partnumber stockno stockcode skucode productsku itemsku";
+                                     partnumber stockno stockcode skucode productsku itemsku \
+                                     itemno";
 
 /// The field with this folded name in the interface. The switches are missing: other programs use
 /// their names with other meanings.

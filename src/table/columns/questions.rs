@@ -99,11 +99,19 @@ impl Columns {
         offer(candidates, field, (has_more && !is_needed).then_some(""))
     }
 
+    /// Offers the likeliest column to a table that has prices, and no titles for new items.
+    pub(crate) fn title_offer(&self) -> Option<String> {
+        let is_lacking = !self.has("/title") && self.has("/price_cents");
+        let column = self.guess(Field::Title).filter(|_| is_lacking)?;
+        let topic = if self.has("/topic") { String::new() } else { format!(",{NO_COLUMN}=topic") };
+        let map = quoted(&format!("{column}=title{topic}"));
+        Some(format!("No column has the title, so no item is created. For that, add map={map}."))
+    }
+
     /// Offers the unknown columns with whole numbers to a table without a stock.
     pub(crate) fn stock_offer(&self) -> String {
-        // `Branch` can have the units of a branch in place of its name.
-        let unused = self.all.iter().filter(|it| it.is_open() || it.role == Some(Role::Location));
-        let counts: Vec<_> = unused.filter(|it| it.has_counts).take(CHOICES_MAX).collect();
+        let unused = self.all.iter().filter(|it| it.has_unused_counts());
+        let counts: Vec<_> = unused.take(CHOICES_MAX).collect();
         let offers = counts.iter().map(|TableColumn { name, shown, .. }| {
             format!(" If the stock is {shown}, add map={}.", quoted(&format!("{name}=stock")))
         });

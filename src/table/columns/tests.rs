@@ -125,6 +125,15 @@ fn with_row(header: &str, row: &str) -> Result<Columns, String> {
 }
 
 #[test]
+fn description_is_title_or_is_offered() {
+    let own = with_row("Item no;Description;Price;Branch", "A;Tea;2.50;12").unwrap();
+    assert!(own.is_catalog() && own.keeps_titles && own.title_offer().is_none());
+    assert_eq!(own.left_out(), ["Branch"]);
+    let offer = read("SKU;Description;Price", "").unwrap().title_offer().unwrap();
+    assert!(read("SKU;Description;Price", offer.split('\'').nth(1).unwrap()).unwrap().is_catalog());
+}
+
+#[test]
 fn assumed_names_may_be_those_of_supplier() {
     for (header, is_doubtful) in [
         ("SKU;Product;Price;In stock", true),

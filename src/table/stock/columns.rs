@@ -27,8 +27,8 @@ const SKU_NAMES: [&str; 5] = [
      customlabel customlabelsku artikelnummer artikelnr artnr ihreartikelnummer ihreartnr ugs",
     "productcode itemcode stockcode articlenumber internalreference yourcode yourarticleno \
      yourpartno",
-    "barcode ean gtin upc isbn",
     OTHER_SKUS,
+    "barcode ean gtin upc isbn",
     // Often the number of the purchase order.
     "yourref yourreference",
 ];
@@ -153,20 +153,28 @@ impl Header<'_> {
         let is_mapped = |at: &usize| self.map.get(&self.names[*at]) == Some(Some(field));
         let mapped = only((0..self.names.len()).filter(is_mapped).collect());
         mapped.unwrap_or_else(|| match field {
-            Field::Sku => self.choose_sku(),
+            Field::Sku => self.choose_sku(examples),
             Field::Quantity => self.choose_quantity(examples),
             Field::Location => only(self.open(|_, name| is_in(LOCATION_NAMES, &folded(name))))
                 .unwrap_or(Err(Vec::new())),
         })
     }
 
-    fn choose_sku(&self) -> Choice {
+    fn choose_sku(&self, examples: &Examples) -> Choice {
+        // `Item no` may number the lines of a note.
+        let has_positions = |at: usize| {
+            let is_small = |value: &String| value.parse::<u8>().is_ok();
+            is_in(OTHER_SKUS, &folded(&self.names[at])) && examples.of(at).iter().any(is_small)
+        };
         let ranked = |rank| only(self.open(|_, name| sku_rank(name) == Some(rank)));
-        (0..SKU_NAMES.len()).find_map(ranked).unwrap_or_else(|| {
-            let mut places = self.open(|_, name| Units::of(name).is_none());
-            places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
-            Err(places)
-        })
+        let named = (0..SKU_NAMES.len()).find_map(ranked);
+        named.filter(|choice| !choice.as_ref().is_ok_and(|at| has_positions(*at))).unwrap_or_else(
+            || {
+                let mut places = self.open(|_, name| Units::of(name).is_none());
+                places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
+                Err(places)
+            },
+        )
     }
 
     fn choose_quantity(&self, examples: &Examples) -> Choice {

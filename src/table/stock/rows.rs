@@ -128,7 +128,8 @@ impl<'a> Table<'a> {
                 self.first_line_without_sku.get_or_insert(line);
                 return Ok(());
             }
-            let why = "it has a quantity and no SKU; enter the SKU, or remove the row";
+            let why = "it has a quantity and no SKU; enter the SKU, or remove the row. If another \
+                       column has the SKUs, map that one to sku";
             return if text.is_empty() { Ok(()) } else { Err(bad(line, why)) };
         };
         if self.rows.len() == self.options.rows_max {

@@ -31,6 +31,7 @@ fn fact_wins_over_expectation() {
         (Delivery, "SKU,Barcode,Qty"),
         (Delivery, "Your ref,Our ref,Qty"),
         (Delivery, "Article no,Your ref,Qty"),
+        (Delivery, "Item no,Barcode,Qty"),
         (Delivery, "Your code,Article no,Qty"),
         (Count, "Article no,Price,Counted"),
     ] {
@@ -49,6 +50,7 @@ fn doubtful_column_shows_values_and_working_maps() {
         (Delivery, "SKU,Price,Stock", &["2:A=11"]),
         (Delivery, "SKU,Qty,Pack size", &["2:A=15", "2:A=11"]),
         (Delivery, "SKU,Shipped,Received", &["2:A=15", "2:A=11"]),
+        (Delivery, "Ware,Qty,Item no", &["2:11=15", "2:A=15"]),
         (Delivery, "SKU,Qty,Your SKU", &["2:A=15", "2:11=15"]),
     ] {
         let file = format!("{header}\nA,15,11\n");

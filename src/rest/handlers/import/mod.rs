@@ -258,7 +258,9 @@ async fn run(
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
     report.notes.extend(progress.existing.note());
-    let HeaderReport { source, columns, fields_without_column, stock_offer, .. } = file.header;
+    let HeaderReport { source, columns, fields_without_column, stock_offer, title_offer, .. } =
+        file.header;
+    report.notes.extend(title_offer.filter(|_| refused > 0 && refused == file.rows));
     report.notes.extend(needs_warning.then(|| DELIVERY_WARNING.to_owned()));
     if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {
         // Once the items exist, a repeated import would leave their stock alone.
