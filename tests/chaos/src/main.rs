@@ -96,7 +96,7 @@ impl ClusterArgs {
 struct ChaosArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// Duration of the load
+    /// Duration of the load. A run with too little traffic repeats its faults, and takes longer
     #[arg(long, default_value_t = 60)]
     seconds: u64,
     /// Repeat the plan of the run with this seed; by default the seed is random. An odd seed

@@ -31,8 +31,11 @@ use crate::{
     protocol::Kind,
 };
 
-/// The least rate of confirmed writes per second before faults. A run below it proves nothing.
+/// The rate of confirmed writes per second before faults at which one round of the plan is enough.
+/// Half of it needs two rounds, so that the faults meet as many writes on a slow machine.
 pub const RATE_MIN: f64 = 500.0;
+/// The most rounds of the plan. A run that then lacks traffic, faults or outcomes proves nothing.
+const ROUNDS_MAX: u32 = 4;
 /// The time from the start of the load to the measurement of its rate.
 const RAMP: Duration = Duration::from_secs(1);
 /// The time at the end in which no fault starts.
@@ -59,7 +62,7 @@ pub struct RunSpec {
     pub items: u32,
     /// Units of each item at the start.
     pub stock: u64,
-    /// The duration of the load, including the time before the faults.
+    /// The duration of the load, including the time before the faults, if one round is enough.
     pub length: Duration,
     /// The seed of the plan and of the load's random choices.
     pub seed: u64,
@@ -80,10 +83,14 @@ impl RunSpec {
         (self.length / 6).clamp(Duration::from_secs(2), Duration::from_secs(5))
     }
 
-    /// The faults of this run.
+    /// The duration of one round of the plan.
+    fn round(&self) -> Duration {
+        self.length.saturating_sub(RAMP + self.warm_up())
+    }
+
+    /// The faults of one round.
     pub fn plan(&self) -> Result<Vec<PlannedFault>> {
-        let rest = self.length.saturating_sub(RAMP + self.warm_up() + TAIL);
-        plan(self.seed, self.cluster.nodes, rest, &self.faults)
+        plan(self.seed, self.cluster.nodes, self.round().saturating_sub(TAIL), &self.faults)
     }
 }
 
@@ -182,20 +189,16 @@ async fn run_on(
     if spec.has_journal {
         load.add_scenes(cluster.apis(), spec.commits(), spec.seed);
     }
-    let mut injecting = tokio::task::spawn_local(Rc::clone(&injector).run(faults));
-    let end = began + spec.length;
-    while Instant::now() < end && !load.exhausted() {
-        sleep_until(end.min(Instant::now() + CHECK_INTERVAL)).await;
-    }
-    let mut problems = Vec::new();
-    match timeout(LAST_FAULTS_TIMEOUT, &mut injecting).await {
-        Ok(ended) => ended??,
-        Err(_) => {
-            problems.push("the last faults did not end in time".to_owned());
-            // No fault may continue while the cluster heals.
-            injecting.abort();
-            let _ = injecting.await;
+    let (mut rounds, mut problems) = (0, Vec::new());
+    loop {
+        problems.extend(play_round(spec, &injector, &faults, &load).await?);
+        rounds += 1;
+        let counts = &load.shared.inspector.borrow().counts;
+        let lacks = lacks(spec, rate_before, rounds, &injector.events(), counts);
+        if lacks.is_empty() || rounds == ROUNDS_MAX || load.exhausted() || !problems.is_empty() {
+            break;
         }
+        println!("the faults are repeated: {}", lacks.join("; "));
     }
     let seconds = began.elapsed().as_secs_f64();
     let load_end = clock.now();
@@ -236,13 +239,17 @@ async fn run_on(
     checks.push(from_list("after the faults every node serves and catches up", problems));
     checks.push(from_list("no node ends by itself", monitor.exits.take()));
     checks.push(from_list("nodes react to each fault as they must", injector.problems()));
+    let mut voids = lacks(spec, rate_before, rounds, &faults, &inspector.counts);
+    if exhausted {
+        voids.push("the limit on operations ended the load early: raise --ops-max".into());
+    }
     Ok(Outcome {
         seed: spec.seed,
         rate_before,
         writes_confirmed: shared.writes_confirmed.get(),
         reads_confirmed: shared.reads_confirmed.get(),
         seconds,
-        voids: voids(spec, rate_before, &faults, exhausted, &inspector.counts),
+        voids,
         counts: inspector.counts,
         gaps_ms: gaps_ms(&history, &faults, load_end),
         faults,
@@ -250,6 +257,28 @@ async fn run_on(
         checks,
         kept: None,
     })
+}
+
+/// Injects the planned faults once. Returns a problem if they do not end.
+async fn play_round(
+    spec: &RunSpec,
+    injector: &Rc<Injector>,
+    faults: &[PlannedFault],
+    load: &Load,
+) -> Result<Option<String>> {
+    let mut injecting = tokio::task::spawn_local(Rc::clone(injector).run(faults.to_vec()));
+    let end = Instant::now() + spec.round();
+    while Instant::now() < end && !load.exhausted() {
+        sleep_until(end.min(Instant::now() + CHECK_INTERVAL)).await;
+    }
+    if let Ok(ended) = timeout(LAST_FAULTS_TIMEOUT, &mut injecting).await {
+        ended??;
+        return Ok(None);
+    }
+    // No fault may continue while the cluster heals.
+    injecting.abort();
+    let _ = injecting.await;
+    Ok(Some("the last faults did not end in time".to_owned()))
 }
 
 /// Ends all faults, resolves unknown outcomes, and reads the data of all replicas. Returns the
@@ -289,18 +318,20 @@ pub(crate) fn from_list(name: &'static str, problems: Vec<String>) -> Check {
     check
 }
 
-fn voids(
+/// What a run lacks after these rounds to prove something.
+fn lacks(
     spec: &RunSpec,
     rate_before: f64,
+    rounds: u32,
     faults: &[FaultEvent],
-    exhausted: bool,
     counts: &BTreeMap<(Kind, &'static str), u64>,
 ) -> Vec<String> {
     let mut voids = Vec::new();
-    if rate_before < RATE_MIN {
+    let needed = RATE_MIN / f64::from(rounds);
+    if rate_before < needed {
         voids.push(format!(
             "too little traffic: {rate_before:.0} confirmed writes per second before faults, at \
-             least {RATE_MIN:.0} are needed",
+             least {needed:.0} are needed",
         ));
     }
     for kind in &spec.faults {
@@ -313,9 +344,6 @@ fn voids(
         if is_sent && !counts.contains_key(&(kind, "done")) {
             voids.push(format!("no {} was done", kind.as_str()));
         }
-    }
-    if exhausted {
-        voids.push("the limit on operations ended the load early: raise --ops-max".into());
     }
     voids
 }

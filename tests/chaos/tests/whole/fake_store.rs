@@ -45,7 +45,7 @@ pub(crate) enum Bug {
     KeepsReservedUnits,
     /// Every 100th purchase fails with an error without an outcome.
     ErrorsWithoutOutcome,
-    /// Every write takes 100 ms.
+    /// Every write takes 400 ms.
     SlowWrites,
 }
 
@@ -99,7 +99,7 @@ fn router(node: Node) -> Router {
 
 async fn delay_writes(State(node): State<Node>, request: Request, next: Next) -> Response {
     if node.bug == Bug::SlowWrites && !request.method().is_safe() {
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(Duration::from_millis(400)).await;
     }
     next.run(request).await
 }

@@ -69,6 +69,23 @@ async fn expect_found(bug: Bug, check: &str) {
 
 #[tokio::test]
 async fn correct_store_passes_with_all_faults() {
+    let bought = ["sold", "refused", "no reply", "not sent", "sold (replayed)"];
+    let mut unseen = bought.map(|result| (Kind::Buy, result)).to_vec();
+    for kind in [Kind::Cancel, Kind::Confirm, Kind::Release] {
+        unseen.extend(["done", "done (replayed)", "refused"].map(|result| (kind, result)));
+    }
+    // Only about one write in a thousand is a refused release, so a run may have none.
+    for _ in 0..3 {
+        let outcome = expect_pass_with_all_faults().await;
+        unseen.retain(|result| !outcome.counts.contains_key(result));
+        if unseen.is_empty() {
+            return;
+        }
+    }
+    panic!("no run had {unseen:?}");
+}
+
+async fn expect_pass_with_all_faults() -> Outcome {
     let store = FakeStore::start(Bug::None).await;
     let mut kinds = FaultKind::DEFAULT.to_vec();
     // The fake store has no membership, and no facade.
@@ -81,14 +98,6 @@ async fn correct_store_passes_with_all_faults() {
     for kind in kinds {
         assert!(outcome.faults.iter().any(|fault| fault.kind == kind), "{kind}: {report}");
     }
-    for result in ["sold", "refused", "no reply", "not sent", "sold (replayed)"] {
-        assert!(outcome.counts.contains_key(&(Kind::Buy, result)), "{result}: {report}");
-    }
-    for kind in [Kind::Cancel, Kind::Confirm, Kind::Release] {
-        for result in ["done", "done (replayed)", "refused"] {
-            assert!(outcome.counts.contains_key(&(kind, result)), "{result}: {report}");
-        }
-    }
     // On a slow machine, the run may have too little traffic. No other reason is allowed.
     let is_slow = outcome.voids.iter().all(|void| void.starts_with("too little traffic"));
     assert!(is_slow, "{:?}", outcome.voids);
@@ -96,6 +105,7 @@ async fn correct_store_passes_with_all_faults() {
     if let Some(kept) = &outcome.kept {
         std::fs::remove_dir_all(kept).unwrap();
     }
+    outcome
 }
 
 #[tokio::test]
@@ -142,10 +152,11 @@ async fn errors_without_outcome_are_found() {
 }
 
 #[tokio::test]
-async fn run_without_traffic_is_void() {
+async fn run_without_traffic_is_void_after_four_rounds() {
     let store = FakeStore::start(Bug::SlowWrites).await;
     let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    assert!(outcome.voids.iter().any(|void| void.contains("too little traffic")), "{outcome:?}");
+    assert!(outcome.voids.iter().any(|void| void.ends_with("125 are needed")), "{outcome:?}");
+    assert!(outcome.faults.len() >= 4, "{outcome:?}");
     std::fs::remove_dir_all(outcome.kept.unwrap()).unwrap();
 }
 
