@@ -38,6 +38,7 @@ mod reader;
 mod records;
 mod rows;
 mod sample;
+mod skus;
 mod source;
 pub mod stock;
 mod survey;

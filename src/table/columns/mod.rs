@@ -13,7 +13,7 @@ mod values;
 use pygmy_client::api::ImportColumn;
 
 pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
-pub(crate) use self::{names::OTHER_SKUS, values::FirstRows};
+pub(crate) use self::values::FirstRows;
 use self::{
     names::{CATALOG_TITLES, LAST_NAMES, NAMES, Names},
     values::Values,
@@ -27,6 +27,7 @@ use crate::{
     map::{Map, Target},
     profiles::{Origin, Profile, Role, is_in},
     quantities::Units,
+    skus::{self, OTHER_SKUS},
 };
 
 /// The most characters of a name in a report.
@@ -220,7 +221,7 @@ impl Columns {
         };
         let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
         let mut questions: Vec<_> = missing.map(Question::not_in_file).collect();
-        questions.extend(columns.assign(unknown));
+        questions.extend(columns.assign(unknown, rows));
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.misspellings(unknown));
@@ -246,7 +247,7 @@ impl Columns {
     }
 
     /// Finds the column of each field, and returns the questions about the unclear ones.
-    fn assign(&mut self, unknown: &[Field]) -> Vec<Question> {
+    fn assign(&mut self, unknown: &[Field], rows: &FirstRows) -> Vec<Question> {
         let mut questions = Vec::new();
         // The stock is that of all locations, unless the client names its columns.
         if self.is_mapped("/stock") {
@@ -269,7 +270,7 @@ impl Columns {
             }
         }
         questions.extend(self.ask_about_delivery());
-        let has_other_sku = !unknown.contains(&Field::Sku) && self.assign_other_sku();
+        let has_other_sku = !unknown.contains(&Field::Sku) && self.assign_other_sku(rows);
         if !self.has("/title") {
             self.assign_catalog_title(has_other_sku);
         }
@@ -285,14 +286,21 @@ impl Columns {
         questions
     }
 
-    /// Gives a table without a key the only column that may have one. Returns whether it has.
-    fn assign_other_sku(&mut self) -> bool {
-        let is_needed = !self.has_key() && self.profile.origin != Origin::Shop;
-        let mut named =
-            self.all.iter_mut().filter(|it| it.is_unknown() && is_in(OTHER_SKUS, &it.bare));
-        let (Some(only), None, true) = (named.next(), named.next(), is_needed) else {
+    /// Gives a table without a key the column that a count would take, if it has one of the other
+    /// names of the SKU. Returns whether it has.
+    fn assign_other_sku(&mut self, rows: &FirstRows) -> bool {
+        let unknown = (0..self.all.len()).filter(|at| self.all[*at].is_unknown()).collect();
+        let [at] = skus::best_named(unknown, |at| &self.all[at].name)[..] else {
             return false;
         };
+        let is_needed = !self.has_key() && self.profile.origin != Origin::Shop;
+        let only = &mut self.all[at];
+        if !is_needed
+            || !is_in(OTHER_SKUS, &only.bare)
+            || skus::numbers_lines(&only.name, rows.examples.of(at))
+        {
+            return false;
+        }
         only.field = Some(Field::Sku);
         self.assumed.push((only.name.clone(), Field::Sku));
         true

@@ -80,11 +80,6 @@ pub(super) const LAST_NAMES: &str = "customlabelsku stockonhand";
 /// They mean the title in a catalog. A price list or a delivery note has them only for its reader.
 pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname itemtitle";
 
-/// They mean the SKU in a table that has no other key.
-pub(crate) const OTHER_SKUS: &str = "articleno artno articlecode productno productnumber partno \
-                                     partnumber stockno stockcode skucode productsku itemsku \
-                                     itemno";
-
 /// The field with this folded name in the interface. The switches are missing: other programs use
 /// their names with other meanings.
 pub(super) fn own_field(name: &str) -> Option<Field> {

@@ -19,8 +19,8 @@ const CHOICES_MAX: usize = 5;
 /// Parts of the names of columns that may have a missing field, the likeliest first.
 const TITLE_PARTS: &str = "itemname producttitle itemtitle title titel name bezeichnung";
 const TOPIC_PARTS: &str = "categor kategor collection department rubrik gruppe group section genre";
-const SKU_PARTS: &str = "sku artikelnr productid itemid productnumber partnumber itemno reference \
-                         barcode gtin isbn upc";
+const SKU_PARTS: &str = "sku yourcode yourarticle yourpart artikelnr productid itemid \
+                         productnumber partnumber itemno reference barcode gtin isbn upc";
 /// Whole names, because longer ones have other meanings.
 const SKU_NAMES: [&str; 7] = ["nr", "no", "number", "nummer", "code", "ref", "ean"];
 const TITLE_NAMES: [&str; 3] = ["product", "produkt", "description"];

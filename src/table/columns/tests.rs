@@ -117,6 +117,21 @@ fn article_number_is_sku_without_other_key() {
     assert!(!with_row("Name;Price;Part no", &format!("Tea;2.50;{uuid}")).unwrap().has_key());
 }
 
+#[test]
+fn numbers_of_supplier_are_no_skus() {
+    for (header, row, advice) in [
+        ("Item no;Description;Qty;Price", "1;Tea;5;2.50", "\"sku\" is missing"),
+        ("Article no;Your SKU;Name;Price", "X77;A2;Pot;9.00", "Your SKU=sku"),
+        ("Article no;Your code;Price", "A1;A2;9.00", "Your code=sku"),
+    ] {
+        let error = with_row(header, row).unwrap_err();
+        assert!(error.contains(advice), "{error}");
+    }
+    assert!(
+        with_row("Item no;Barcode;Name;Price", "101;4006381333931;Tea;2.50").unwrap().has_key()
+    );
+}
+
 fn with_row(header: &str, row: &str) -> Result<Columns, String> {
     let [header, row] = [header, row].map(|it| it.split(';').map(Cell::text).collect::<Vec<_>>());
     let mut rows = FirstRows::new(true);

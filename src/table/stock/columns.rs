@@ -9,29 +9,16 @@ use super::{
 use crate::{
     Refusal,
     advice::{likeliest, quoted},
-    columns::OTHER_SKUS,
     examples::Examples,
     folded,
     map::{Map, Target},
     profiles::is_in,
     quantities::Units,
-    short,
+    short, skus,
 };
 
 /// The most columns that one question offers.
 const CHOICES_MAX: usize = 6;
-/// The names of the SKU. An earlier list wins. A supplier's `SKU` is not the shop's if the file has
-/// `Your SKU`, too, so these are equal.
-const SKU_NAMES: [&str; 5] = [
-    "sku variantsku productsku itemsku skucode skuid yoursku oursku customersku sellersku \
-     customlabel customlabelsku artikelnummer artikelnr artnr ihreartikelnummer ihreartnr ugs",
-    "productcode itemcode stockcode articlenumber internalreference yourcode yourarticleno \
-     yourpartno",
-    OTHER_SKUS,
-    "barcode ean gtin upc isbn",
-    // Often the number of the purchase order.
-    "yourref yourreference",
-];
 /// Parts of names that may mean the SKU.
 const SKU_PARTS: &str = "sku code item product arti part ref";
 /// Parts of the names of numbers that are no units on a shelf.
@@ -74,15 +61,11 @@ impl Target for Field {
 pub(super) fn is_known(name: &str, map: &Map<Field>) -> bool {
     let name = short(name);
     map.get(&name).is_some()
-        || sku_rank(&name).is_some()
+        || skus::is_sku(&name)
         || is_in("item product productid itemid itemno code name description", &folded(&name))
         || Units::of(&name).is_some_and(|units| units != Units::Other)
         || is_in("available expected ordered cases", &folded(&name))
         || is_in(SAFETY_NAMES, &folded(&name))
-}
-
-fn sku_rank(name: &str) -> Option<usize> {
-    SKU_NAMES.iter().position(|names| is_in(names, &folded(name)))
 }
 
 /// The names of the columns, and what decides on them.
@@ -161,20 +144,13 @@ impl Header<'_> {
     }
 
     fn choose_sku(&self, examples: &Examples) -> Choice {
-        // `Item no` may number the lines of a note.
-        let has_positions = |at: usize| {
-            let is_small = |value: &String| value.parse::<u8>().is_ok();
-            is_in(OTHER_SKUS, &folded(&self.names[at])) && examples.of(at).iter().any(is_small)
-        };
-        let ranked = |rank| only(self.open(|_, name| sku_rank(name) == Some(rank)));
-        let named = (0..SKU_NAMES.len()).find_map(ranked);
-        named.filter(|choice| !choice.as_ref().is_ok_and(|at| has_positions(*at))).unwrap_or_else(
-            || {
-                let mut places = self.open(|_, name| Units::of(name).is_none());
-                places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
-                Err(places)
-            },
-        )
+        let named = only(skus::best_named(self.open(|_, _| true), |at| &self.names[at]));
+        let numbers_lines = |at: &usize| skus::numbers_lines(&self.names[*at], examples.of(*at));
+        named.filter(|choice| !choice.as_ref().is_ok_and(numbers_lines)).unwrap_or_else(|| {
+            let mut places = self.open(|_, name| Units::of(name).is_none());
+            places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
+            Err(places)
+        })
     }
 
     fn choose_quantity(&self, examples: &Examples) -> Choice {
@@ -194,7 +170,7 @@ impl Header<'_> {
         let is_own_export = self.is_own_export();
         let is_other = |name: &str| {
             let is_pack = likeliest(&[name], "packsize casesize").is_some();
-            sku_rank(name).is_some()
+            skus::is_sku(name)
                 || is_own_export && is_in(EXPORTED, &folded(name))
                 || self.reads_locations && is_in(LOCATION_NAMES, &folded(name))
                 || is_in("id no nr pos line row", &folded(name))

@@ -17,6 +17,14 @@ fn rows(file: impl AsRef<[u8]>, purpose: Purpose, map: &str) -> String {
 }
 
 #[test]
+fn small_numbers_can_be_skus() {
+    for name in ["Stock code", "Stock no", "Product SKU", "Article no"] {
+        assert_eq!(rows(format!("{name},Counted\n7,3"), Count, ""), "2:7=3", "{name}");
+    }
+    assert_eq!(rows("Item no,Counted\n101,3", Count, ""), "2:101=3");
+}
+
+#[test]
 fn fact_wins_over_expectation() {
     for (purpose, header) in [
         (Count, "SKU,On hand,Counted"),
