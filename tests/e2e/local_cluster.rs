@@ -35,9 +35,10 @@ impl Local {
         command.env_clear().args(args).arg("--dir").arg(self.0.directory()).output().unwrap()
     }
 
-    fn ok(&self, args: &[&str], expected: &str) {
+    fn ok(&self, args: &[&str], expected: &str) -> String {
         let output = successful(args, self.run(args));
         assert!(output.contains(expected), "{output}");
+        output
     }
 
     fn fails(&self, args: &[&str], expected: &str) {
@@ -111,7 +112,9 @@ async fn up_starts_restored_store() {
     let taken = TcpListener::bind(&local.0.member("node3").peer).unwrap();
     local.fails(&["up", "--restore", &backup], "another program uses");
     drop(taken);
-    local.ok(&["up", "--restore", &backup, "--skip-orders", "100"], "1 orders, 7 items");
+    let output =
+        local.ok(&["up", "--restore", &backup, "--skip-orders", "100"], "1 orders, 7 items");
+    assert!(!output.contains("pygmy buy "), "{output}");
     pygmy_ok(&["order", "1", "--url", &url]).await;
     pygmy_ok(&["buy", "5", "--url", &url]).await;
     pygmy_ok(&["order", "102", "--url", &url]).await;

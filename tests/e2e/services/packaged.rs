@@ -26,8 +26,8 @@ const START: &str = "systemctl enable --now pygmy-node";
 const AS_SERVICE: [&str; 4] = ["setpriv", "--reuid=64999", "--regid=64999", "--clear-groups"];
 const ENTER: &str = "for each in usr/share var/lib run etc; do mount --bind \"$0/$each\" /$each || \
                      exit; done; PATH=$0/bin:$PATH exec \"$@\"";
-/// A verb fails if `/run` has a file of its name.
-const SYSTEMCTL: &str = "#!/bin/sh\necho systemctl \"$@\" >>/run/calls\n[ ! -e \"/run/$1\" ]\n";
+/// A verb fails if `/run` has a file of its name, and prints that file.
+const SYSTEMCTL: &str = "#!/bin/sh\necho systemctl \"$@\" >>/run/calls\n! cat \"/run/$1\" >&2\n";
 
 struct Machine(TempDir);
 
@@ -142,8 +142,10 @@ async fn join_with_secret_starts_service() {
     assert!(machine.run(&join, 1).await.contains(START));
 
     fs::remove_file(machine.path("etc/pygmy/node.toml")).unwrap();
-    fs::write(machine.path("run/enable"), "").unwrap();
-    assert!(machine.run(&join, 1).await.contains("run this command again"));
+    fs::write(machine.path("run/enable"), "Created symlink.\nJob failed.").unwrap();
+    let error = machine.run(&join, 1).await;
+    assert!(error.contains("Job failed.") && error.contains("run this command again"), "{error}");
+    assert!(!error.contains("The files are written"), "{error}");
     assert!(output(&machine.path("run/calls")).contains("disable --now pygmy-node"));
     for file in ["run/enable", "run/calls"] {
         fs::remove_file(machine.path(file)).unwrap();

@@ -83,12 +83,14 @@ pub(super) fn advise(file: Option<&Path>, data: &Path, mut error: CommandError) 
     error
 }
 
+/// Separates the cause of a failed start from the advice.
+pub(super) const FILES_WRITTEN: &str = "\nThe files are written.";
+
 /// Enables a service, and waits for its start.
 pub(super) async fn start(Service { unit, .. }: Service) -> Result<(), CommandError> {
     systemctl(&["enable", "--now", unit]).await.map_err(|error| {
         no(format!(
-            "{error}\nThe files are written. Read `journalctl -u {unit}`, and start the service \
-             yourself"
+            "{error}{FILES_WRITTEN} Read `journalctl -u {unit}`, and start the service yourself"
         ))
     })
 }

@@ -123,6 +123,8 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     // Of the sample items, this finds the one that the tutorial buys.
     let first = store.items(&ItemQuery { limit: Some(5), ..ItemQuery::default() }).await;
     let item = first.ok().and_then(|page| Some(page.items.last()?.id));
+    // In a restored store, it would sell real goods.
+    let item = item.filter(|_| args.restore.is_none());
     let buy = item.map(|id| format!("{program} buy {id}; ")).unwrap_or_default();
     output.text += &format!(
         "\nTry:\n  {url}/ui/ in a browser\n  curl {url}/v1/items\n  {program} shop\n  {}; \
@@ -218,8 +220,8 @@ async fn start_and_wait(
     tokio::select! {
         url = answers => url,
         ended = first_ended => Err(no(format!(
-            "{} ended during its start. The end of {}:\n\n{}\nFix the problem and run the same \
-             command again. Other processes keep running; {down} stops them.",
+            "{} ended during its start. The end of {}:\n\n{}\nFix the problem and try again. \
+             Other processes keep running; {down} stops them.",
             ended.name,
             ended.log().display(),
             ended.end_of_log()

@@ -151,9 +151,12 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
             Ok(CommandOutput::ok(format!("{name} has joined, as the service {}.", service.unit)))
         };
         let result = service::start_until(service, joined).await;
-        if result.is_err() && service::withdraw(service, &file, &data).await {
+        if let Err(error) = &result
+            && service::withdraw(service, &file, &data).await
+        {
+            let cause = error.message.split(service::FILES_WRITTEN).next().unwrap_or_default();
             return Err(no(format!(
-                "cannot join: the service has failed, and `journalctl -u {}` shows why. It runs as \
+                "cannot join: {cause}\n`journalctl -u {}` has the log of the service. It runs as \
                  the user pygmy, and cannot read certificates below /root or /home. Nothing was \
                  kept, so correct the cause, and run this command again",
                 service.unit
