@@ -21,12 +21,19 @@ def fields(record: Mapping[str, object], *names: str) -> Any:
     return {name: record[name] for name in names if name in record}
 
 
-def is_restored(order: Order) -> bool:
-    """Returns whether the store has the order. Its number alone may belong to a new one."""
+def restored(order: Order) -> Order | None:
+    """Returns the order as the store has it. Its number alone may belong to a new one."""
     try:
-        return store.get_order(order["id"])["placed_at"] == order["placed_at"]
+        found = store.get_order(order["id"])
     except NotFound:
-        return False
+        return None
+    return found if found["placed_at"] == order["placed_at"] else None
+
+
+def progress(order: Order) -> tuple[str, dict[str, int]]:
+    """Returns what changes of goods and money leave, without their times."""
+    changes = fields(order, "additions", "returns", "shipments")
+    return order["status"], {name: len(entries) for name, entries in changes.items()}
 
 
 def release_hold(lost: Order) -> None:
@@ -86,8 +93,11 @@ except (OSError, ValueError) as error:
 left = []
 for order in orders:
     try:
-        if is_restored(order):
-            print(f"order {order['id']} was not lost", flush=True)
+        if kept := restored(order):
+            if progress(kept) != progress(order):
+                left.append(f"order {order['id']}: it exists, so repeat only its later changes")
+            else:
+                print(f"order {order['id']} was not lost", flush=True)
             continue
         release_hold(order)
         if order.get("stock_only"):
