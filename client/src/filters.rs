@@ -33,6 +33,8 @@ pub struct ItemFilter {
     pub reorder: Option<bool>,
     /// Only items with units or a safety stock at this location.
     pub location: Option<String>,
+    /// Only items with a shelf below zero or with withheld units, or only the others.
+    pub below_zero: Option<bool>,
 }
 
 impl ItemFilter {

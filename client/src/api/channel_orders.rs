@@ -25,6 +25,10 @@ pub struct ChannelHold {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub customer: Option<String>,
+    /// When its own system first used the reference, RFC 3339 with an offset. If the stored order
+    /// has another time, the call is refused with `reference_reused`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_at: Option<String>,
 }
 
 impl ChannelHold {
@@ -96,6 +100,10 @@ pub struct ChannelReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// When its own system first used the reference, RFC 3339 with an offset. If the stored order
+    /// has another time, the call is refused with `reference_reused`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_at: Option<String>,
 }
 
 impl ChannelReport {
@@ -132,6 +140,9 @@ pub struct ChannelReportLine {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// When all shipped and restocked units of this line have moved, RFC 3339 with an offset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
 }
 
 impl ChannelReportLine {
@@ -156,6 +167,9 @@ pub struct ChannelOrder {
     pub lines: Vec<ChannelOrderLine>,
     /// The reported SKUs that no item has. Nothing is booked for them.
     pub unknown_skus: Vec<String>,
+    /// The reported `created_at`, RFC 3339 UTC. Missing if no report has had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_at: Option<String>,
 }
 
 /// The booked units of an item.

@@ -67,6 +67,10 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing)]
     backordered: Computed,
     #[serde(default, skip_serializing)]
+    unbooked: Computed,
+    #[serde(default, skip_serializing)]
+    withheld: Computed,
+    #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
@@ -117,6 +121,8 @@ impl PutItemBody {
             reserved: Computed,
             available: Computed,
             backordered: Computed,
+            unbooked: Computed,
+            withheld: Computed,
             created_at: Computed,
             updated_at: Computed,
             active: None,
@@ -368,6 +374,10 @@ pub struct PatchItemBody {
     available: Computed,
     #[serde(default, skip_serializing)]
     backordered: Computed,
+    #[serde(default, skip_serializing)]
+    unbooked: Computed,
+    #[serde(default, skip_serializing)]
+    withheld: Computed,
     #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]

@@ -68,6 +68,14 @@ pub struct ItemDetails {
     /// Its units by location. Missing if all are at `main`, without a safety stock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<ItemLocation>,
+    /// The units by which its shelves are below zero. They lower `available`. Missing if there are
+    /// none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unbooked: u64,
+    /// Units that a shelf lacked before its count, and that may be missing on another shelf. They
+    /// lower `available`. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub withheld: u64,
 }
 
 /// `GET /v1/topics`.

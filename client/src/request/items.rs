@@ -26,6 +26,7 @@ requests! {
             .query("available_below", filter.available_below)
             .query("active", filter.active)
             .query("reorder", filter.reorder)
+            .query("below_zero", filter.below_zero)
             .query("location", filter.location.as_ref())
     }
 
