@@ -195,7 +195,15 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::WrongState(WrongState::OrderReturned { .. }) => {
             " If it was a mistake, book a sale of its units for the refunded amount."
         }
-        Rejection::RevisionConflict { .. } => " Nothing was changed. Use a higher revision.",
+        Rejection::RevisionConflict { .. } => {
+            " Nothing was changed. If this is another order, give it a reference of its own, \
+             because a higher revision would undo the first order. Only a change of the same order \
+             takes the next revision."
+        }
+        Rejection::ReferenceReused(()) => {
+            " This request was not booked. Send it with a reference of its own, such as one that \
+             begins with the name of its till or shop."
+        }
         Rejection::OtherChannel(()) => " Begin each reference with the name of its shop.",
         Rejection::WrongState(WrongState::StockOnly(())) => {
             " Change the order there, or report it to /v1/channel-orders/{reference}."
@@ -342,6 +350,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::Time(why) => {
             ApiError::new(Code::Invalid, detail).error("/happened_at", why.to_string())
         }
+        Rejection::ReferenceReused(()) => problem::added(AddedCode::REFERENCE_REUSED, detail),
         Rejection::RevisionConflict { .. } => problem::added(AddedCode::REVISION_CONFLICT, detail),
         Rejection::ReferenceTaken { .. }
         | Rejection::AlreadyBooked(())

@@ -30,6 +30,7 @@ export type RefusalCode =
   | "not_found"
   | "out_of_stock"
   | "price_changed"
+  | "reference_reused"
   | "reference_taken"
   | "refund_required"
   | "revision_conflict"

@@ -258,13 +258,18 @@ impl AddedCode {
     pub const REVISION_CONFLICT: Self =
         Self { name: "revision_conflict", title: "Revision conflict", like: Code::WrongState };
 
-    pub const ALL: [Self; 6] = [
+    /// A reference that was to be unique belongs to another fact, so this one is not booked.
+    pub const REFERENCE_REUSED: Self =
+        Self { name: "reference_reused", title: "Reference reused", like: Code::WrongState };
+
+    pub const ALL: [Self; 7] = [
         Self::KEY_FORGOTTEN,
         Self::NOT_FOR_SALE,
         Self::CUSTOMER_LIMIT_EXCEEDED,
         Self::REFERENCE_TAKEN,
         Self::REFUND_REQUIRED,
         Self::REVISION_CONFLICT,
+        Self::REFERENCE_REUSED,
     ];
 }
 

@@ -94,17 +94,18 @@ macro_rules! further_conflicts {
 
 further_conflicts! {
     /// Facts about orders.
-    FactConflictErrors: WrongStateErrors, REFERENCE_TAKEN;
+    FactConflictErrors: WrongStateErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
     /// Changes of stock.
-    StockConflictErrors: ConflictErrors, REFERENCE_TAKEN;
+    StockConflictErrors: ConflictErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
     /// Writes that can give an order its customer.
     CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
     /// The confirmation of a reservation.
-    ConfirmConflictErrors: CustomerConflictErrors, REFERENCE_TAKEN, REFUND_REQUIRED;
+    ConfirmConflictErrors: CustomerConflictErrors,
+        REFERENCE_TAKEN, REFERENCE_REUSED, REFUND_REQUIRED;
     /// The report of a channel order.
     ReportConflictErrors: FactConflictErrors, REVISION_CONFLICT;
     /// A new order.
-    SaleConflictErrors: OrderConflictErrors, REFERENCE_TAKEN;
+    SaleConflictErrors: OrderConflictErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
 }
 
 /// The errors of the legacy endpoint `GET /buy/{n}/`: those of a write, but with status 503 the

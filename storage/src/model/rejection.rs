@@ -437,6 +437,10 @@ pub enum Rejection {
         #[serde(with = "Added::<15>")]
         LocationRefusal,
     ),
+    /// A reference that was to be unique belongs to another fact.
+    #[doc(hidden)]
+    #[error("this reference was used before, for other units or at another time")]
+    ReferenceReused(#[serde(with = "Added::<16>")] ()),
 }
 
 impl Rejection {

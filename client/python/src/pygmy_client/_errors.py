@@ -121,6 +121,10 @@ class ReferenceTaken(Refused):
     """This unique reference is booked already. For a sale, the problem has its `order`."""
 
 
+class ReferenceReused(Refused):
+    """Another fact or order has this unique reference, so this one is not booked."""
+
+
 class VersionMismatch(Refused):
     """The object has another version than `if_version`."""
 
@@ -156,6 +160,7 @@ _REFUSALS: dict[str, type[Refused]] = {
     "not_found": NotFound,
     "out_of_stock": OutOfStock,
     "price_changed": PriceChanged,
+    "reference_reused": ReferenceReused,
     "reference_taken": ReferenceTaken,
     "refund_required": RefundRequired,
     "revision_conflict": RevisionConflict,
