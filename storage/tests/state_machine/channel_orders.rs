@@ -15,7 +15,7 @@ const ITEMS: u64 = 3;
 /// Quantity, shipped and restocked units of some items.
 type Lines = BTreeMap<u64, [u64; 3]>;
 
-fn call(reference: u64, call: ChannelCall) -> Command {
+pub(super) fn call(reference: u64, call: ChannelCall) -> Command {
     Command::ChannelOrder(ChannelOrder::new(format!("shop:{reference}"), call))
 }
 

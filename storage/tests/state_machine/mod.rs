@@ -17,6 +17,7 @@ mod erasure;
 mod expiry;
 mod idempotency;
 mod items;
+mod judge;
 mod locations;
 mod maintenance;
 mod old_keys;

@@ -1,0 +1,200 @@
+//! The store as the world sees it: turns questions and reports into commands.
+
+use std::collections::BTreeMap;
+
+use pygmy_storage::{
+    disk::Level,
+    model::{
+        Booking, ChangeOrder, ChannelCall, Command, EditOrder, Item, LineName, OrderChange,
+        Outcome, PlaceOrder, RecordedSale, RefundAmounts, Rejection, StockChange, StockFact,
+    },
+};
+
+use crate::state_machine::{
+    Machine, at, channel_orders, locations, plain_order, reserve, stock_policy,
+};
+
+pub(in super::super) const PLACES: [&str; 4] = ["main", "town", "port", "van"];
+/// The only place whose goods are not for the web.
+pub(super) const VAN: usize = 3;
+const ITEM: u64 = 1;
+const SKU: &str = "SKU 1";
+const EVENT_MS: u64 = 1000;
+/// Longer than any story.
+const HOLD_MS: u64 = 100 * EVENT_MS;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Parcel {
+    pub(super) at: usize,
+    pub(super) time: u64,
+    pub(super) shipped: u64,
+    pub(super) returned: u64,
+}
+
+/// `id` is the world's number of an order.
+#[derive(Debug, Clone)]
+pub(super) enum Fact {
+    Delivery { at: usize, units: u64 },
+    Transfer { from: usize, to: usize, units: u64 },
+    Count { at: usize, units: u64 },
+    Receipt { id: usize, at: usize, units: u64 },
+    Parcel { id: usize, parcel: Parcel },
+    ChannelOrder { id: usize, open: u64, parcels: Vec<Parcel> },
+}
+
+pub(super) struct Books {
+    m: Machine,
+    /// The number of the present event.
+    pub(super) now: u64,
+    /// The store's number of each order, or of its reservation.
+    numbers: BTreeMap<usize, u64>,
+}
+
+impl Books {
+    pub(super) fn new(level: Level, places: usize, units: u64) -> Self {
+        let mut m = Machine::memory();
+        m.run(Command::RaiseLevel(level));
+        m.run(stock_policy(true));
+        (1..places).for_each(|at| drop(m.run(locations::set(PLACES[at], at != VAN))));
+        m.run(channel_orders::put_with_sku(ITEM, units));
+        Self { m, now: 1, numbers: BTreeMap::new() }
+    }
+
+    fn item(&self) -> &Item {
+        self.m.state().item(ITEM).unwrap()
+    }
+
+    pub(super) fn shelf(&self, at: usize) -> i128 {
+        self.item().units_at(PLACES[at])
+    }
+
+    pub(super) fn on_offer(&self) -> u64 {
+        self.item().available()
+    }
+
+    pub(super) fn committed(&self) -> u64 {
+        self.item().committed()
+    }
+
+    /// Lets the remaining holds expire.
+    pub(super) fn close(&mut self) {
+        self.now += HOLD_MS;
+        self.run(Command::Tick).unwrap();
+        self.m.assert_consistent();
+    }
+
+    fn run(&mut self, mut command: Command) -> Result<Outcome, Rejection> {
+        self.m.view().search_reference(&mut command).unwrap();
+        match self.m.apply(&at(self.now * EVENT_MS, command)).outcome {
+            Outcome::Rejected(reason) => Err(reason),
+            outcome => Ok(outcome),
+        }
+    }
+
+    fn run_for(&mut self, id: usize, command: Command) -> Result<Outcome, Rejection> {
+        self.run(command).inspect(|outcome| match outcome {
+            Outcome::Reservation(hold) => self.numbers.extend([(id, hold.id)]),
+            Outcome::Ordered(order) => self.numbers.extend([(id, *order)]),
+            _ => {}
+        })
+    }
+
+    /// Asks whether an order may have these units in all.
+    pub(super) fn hold(&mut self, id: usize, is_channel: bool, units: u64) -> bool {
+        let call = ChannelCall::Hold { lines: vec![(SKU.to_owned(), units)], ttl_ms: HOLD_MS };
+        let command = match is_channel {
+            true => channel_orders::call(id as u64, call),
+            false => reserve(&[(ITEM, units)], HOLD_MS),
+        };
+        self.run_for(id, command).is_ok()
+    }
+
+    pub(super) fn confirm(&mut self, id: usize) {
+        self.run_for(id, Command::ConfirmReservation { id: self.numbers[&id] }).unwrap();
+    }
+
+    fn change(&self, id: usize, change: OrderChange) -> ChangeOrder {
+        ChangeOrder::new(self.numbers.get(&id).copied().unwrap_or(0), None, change)
+    }
+
+    pub(super) fn add(&mut self, id: usize, units: u64) -> bool {
+        let mut edit = Box::<EditOrder>::default();
+        edit.add = plain_order(&[(ITEM, units)]).lines;
+        self.run(Command::ChangeOrder(self.change(id, OrderChange::Edit(edit)))).is_ok()
+    }
+
+    pub(super) fn cancel(&mut self, id: usize, units: Option<u64>) -> bool {
+        let (refund, reason) = (RefundAmounts::default(), None);
+        let change = match units.map(|units| vec![(LineName::Item(ITEM), units)]) {
+            Some(lines) => OrderChange::CancelUnits { lines, refund, reason },
+            None => OrderChange::Cancel { refund, reason },
+        };
+        self.run(Command::ChangeOrder(self.change(id, change))).is_ok()
+    }
+
+    /// Reports what has happened at a time.
+    pub(super) fn enter(&mut self, fact: &Fact, time: u64) -> Result<(), String> {
+        let (reference, happened_ms) = (Some(format!("event {time}")), Some(time * EVENT_MS));
+        let sheet = |at: usize, change, booking| {
+            let mut sheet = locations::sheet(ITEM, PLACES[at], change, booking);
+            (sheet.reference, sheet.fact) = (reference.clone(), StockFact::new(happened_ms, true));
+            Command::BookStock(sheet)
+        };
+        let result = match *fact {
+            Fact::Delivery { at, units } => {
+                self.run(sheet(at, StockChange::Delta(units.cast_signed()), Booking::Units))
+            }
+            Fact::Transfer { from, to, units } => {
+                let booking = Booking::Transfer { to: PLACES[to].to_owned(), has_moved: true };
+                self.run(sheet(from, StockChange::Delta(-units.cast_signed()), booking))
+            }
+            Fact::Count { at, units } => {
+                self.run(sheet(at, StockChange::Set(units), Booking::Units))
+            }
+            Fact::Receipt { id, at, units } => {
+                let sale = PlaceOrder {
+                    recorded: Some(RecordedSale::HandedOver),
+                    unique: Some(Default::default()),
+                    location: Some(PLACES[at].to_owned()),
+                    reference,
+                    happened_ms,
+                    ..plain_order(&[(ITEM, units)])
+                };
+                self.run_for(id, Command::PlaceOrder(sale))
+            }
+            Fact::Parcel { id, parcel: Parcel { at, shipped, returned, .. } } => {
+                let lines = vec![(LineName::Item(ITEM), shipped + returned)];
+                let (refund, reason) = (RefundAmounts::default(), None);
+                let change = match returned {
+                    0 => OrderChange::RecordShipment { lines, reference: reference.clone() },
+                    _ => OrderChange::Return { lines, restock: true, refund, reason },
+                };
+                let mut request = self.change(id, change);
+                (request.reference, request.is_unique) = (reference, true);
+                (request.happened_ms, request.location) = (happened_ms, Some(PLACES[at].into()));
+                self.run(Command::ChangeOrder(request))
+            }
+            Fact::ChannelOrder { id, open, ref parcels } => {
+                self.run(self.report(id, time, open, parcels))
+            }
+        };
+        match result {
+            Ok(_) | Err(Rejection::AlreadyBooked(()) | Rejection::ReferenceTaken { .. }) => Ok(()),
+            Err(reason) => Err(format!("{fact:?}: {reason}")),
+        }
+    }
+
+    fn report(&self, id: usize, time: u64, open: u64, parcels: &[Parcel]) -> Command {
+        let shipped = parcels.iter().map(|one| one.shipped).sum();
+        let sums = [open + shipped, shipped, parcels.iter().map(|one| one.returned).sum()];
+        let mut command = channel_orders::report(id as u64, time, &[(ITEM, sums)].into(), false);
+        let Command::ChannelOrder(request) = &mut command else { unreachable!() };
+        request.happened_ms = Some(time * EVENT_MS);
+        for one in parcels {
+            let [out, back] = [one.shipped, one.returned].map(|it| i32::try_from(it).unwrap());
+            let gone = request.gone.entry(SKU.to_owned()).or_default();
+            *gone.entry(PLACES[one.at].into()).or_default() += out - back;
+        }
+        command
+    }
+}

@@ -1,0 +1,266 @@
+//! The physical world: the units of one item, its customers, and the reports that are in the mail.
+
+use pygmy_storage::disk::Level;
+
+pub(super) use super::books::PLACES;
+use super::books::{Books, Fact, Parcel, VAN};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Act {
+    Deliver,
+    Transfer { to: usize },
+    Steal,
+    Count,
+    SellAtTill { is_channel: bool },
+    Hold { is_channel: bool },
+    Pay,
+    AddUnits,
+    RemoveUnits,
+    Cancel,
+    Ship,
+    Return,
+}
+
+/// An act happens as far as it can: an empty shelf gives no units.
+#[derive(Debug, Clone)]
+pub(super) struct Event {
+    pub(super) act: Act,
+    pub(super) at: usize,
+    pub(super) units: u64,
+    /// Chooses among the orders to which the act can happen.
+    pub(super) order: usize,
+    /// The number of later events that overtake each copy of its report. Without any, the report
+    /// arrives after the story, and only if it is still the last one of its channel order.
+    pub(super) delays: Vec<u64>,
+}
+
+/// The reports that can be late.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Late {
+    All,
+    /// Also, each sale asks first.
+    Transfers,
+}
+
+#[derive(Default)]
+struct Order {
+    is_channel: bool,
+    held: u64,
+    /// Paid units that have not left.
+    open: u64,
+    /// Whether it is a paid web order that is not cancelled.
+    can_change: bool,
+    parcels: Vec<Parcel>,
+}
+
+impl Order {
+    fn with_customer(&self) -> u64 {
+        self.parcels.iter().fold(0, |sum, one| sum + one.shipped - one.returned)
+    }
+}
+
+struct Letter {
+    due: u64,
+    written: u64,
+    fact: Fact,
+}
+
+pub(super) struct World {
+    books: Books,
+    late: Late,
+    shelves: Vec<u64>,
+    /// Since the last count of each shelf.
+    stolen: Vec<u64>,
+    /// Whether units were stolen, or a count has found units whose arrival was not reported.
+    has_surprise: bool,
+    orders: Vec<Order>,
+    mail: Vec<Letter>,
+}
+
+impl World {
+    pub(super) fn new(level: Level, late: Late, places: usize, units: u64) -> Self {
+        let (books, stolen) = (Books::new(level, places, units), vec![0; places]);
+        let shelves = [&[units], &stolen[1..]].concat();
+        Self { books, late, shelves, stolen, has_surprise: false, orders: vec![], mail: vec![] }
+    }
+
+    /// Errors: the verdict on a wrong story.
+    pub(super) fn play<'a>(mut self, all: impl Iterator<Item = &'a Event>) -> Result<(), String> {
+        for event in all {
+            self.books.now += 1;
+            if let Some(fact) = self.happen(event) {
+                self.post(&fact, &event.delays);
+            }
+            self.deliver_mail(self.books.now);
+            self.judge_promises()?;
+        }
+        // A return waits for its parcel, so it may need a second attempt.
+        self.deliver_mail(u64::MAX);
+        match self.deliver_mail(u64::MAX) {
+            Some(refusal) => Err(format!("a true report is refused: {refusal}")),
+            None => self.judge_books(),
+        }
+    }
+
+    fn judge_promises(&self) -> Result<(), String> {
+        let promised = self.orders.iter().map(|order| order.held + order.open).sum::<u64>();
+        let (claimed, real) = (promised + self.books.on_offer(), self.shelves.iter().sum::<u64>());
+        match claimed <= real || self.has_surprise || self.late == Late::All {
+            true => Ok(()),
+            false => Err(format!("{claimed} units are promised or on offer, and {real} exist")),
+        }
+    }
+
+    fn judge_books(&mut self) -> Result<(), String> {
+        let real = Vec::from_iter(self.shelves.iter().zip(&self.stolen).map(|(a, b)| a + b));
+        let booked = Vec::from_iter((0..real.len()).map(|at| self.books.shelf(at)));
+        if !real.iter().map(|units| i128::from(*units)).eq(booked.iter().copied()) {
+            return Err(format!("the shelves have {real:?}, and the books {booked:?}"));
+        }
+        self.books.close();
+        let sold = self.orders.iter().map(|order| order.open).sum();
+        let unsold = real.iter().take(VAN).sum::<u64>().saturating_sub(sold);
+        match (self.books.committed(), self.books.on_offer()) {
+            shown if shown == (sold, unsold) => Ok(()),
+            shown => Err(format!("{sold} are to ship and {unsold} for sale, not {shown:?}")),
+        }
+    }
+
+    /// Returns what there is to report.
+    fn happen(&mut self, event: &Event) -> Option<Fact> {
+        let (at, units) = (event.at % self.shelves.len(), event.units);
+        let present = Some(units.min(self.shelves[at])).filter(|units| *units > 0);
+        let choose = |fits: fn(&Order) -> bool| {
+            let fitting = (0..self.orders.len()).rev().filter(|id| fits(&self.orders[*id]));
+            fitting.cycle().nth(event.order)
+        };
+        match event.act {
+            Act::Deliver => {
+                self.shelves[at] += units;
+                Some(Fact::Delivery { at, units })
+            }
+            Act::Transfer { to } => {
+                let (to, units) = (to % self.shelves.len(), present?);
+                self.shelves[at] -= units;
+                self.shelves[to] += units;
+                (to != at).then_some(Fact::Transfer { from: at, to, units })
+            }
+            Act::Steal => {
+                self.shelves[at] -= present?;
+                self.stolen[at] += present?;
+                self.has_surprise = true;
+                None
+            }
+            Act::Count => {
+                let arrives =
+                    |one: &Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
+                self.has_surprise |= self.shelves[at] > 0 && self.mail.iter().any(arrives);
+                self.stolen[at] = 0;
+                Some(Fact::Count { at, units: self.shelves[at] })
+            }
+            Act::SellAtTill { is_channel } if self.late == Late::Transfers => {
+                let id = self.hold(is_channel, present?)?;
+                self.pay(id);
+                self.carry(id, at, (present?, 0))
+            }
+            Act::SellAtTill { is_channel } => {
+                let (id, units) = (self.orders.len(), present?);
+                self.orders.push(Order { is_channel, open: units, ..Order::default() });
+                let report = self.carry(id, at, (units, 0));
+                if is_channel { report } else { Some(Fact::Receipt { id, at, units }) }
+            }
+            Act::Hold { is_channel } => self.hold(is_channel, units).and(None),
+            Act::Pay => self.pay(choose(|order| order.held > 0)?),
+            Act::Ship => {
+                let id = choose(|order| order.open > 0)?;
+                self.carry(id, at, (present?.min(self.orders[id].open), 0))
+            }
+            Act::Return => {
+                let id = choose(|order| order.with_customer() > 0)?;
+                self.carry(id, at, (0, units.min(self.orders[id].with_customer())))
+            }
+            Act::AddUnits | Act::RemoveUnits | Act::Cancel => {
+                self.edit(choose(|order| order.can_change)?, event)
+            }
+        }
+    }
+
+    fn hold(&mut self, is_channel: bool, held: u64) -> Option<usize> {
+        let id = self.orders.len();
+        self.books.hold(id, is_channel, held).then(|| {
+            self.orders.push(Order { is_channel, held, ..Order::default() });
+            id
+        })
+    }
+
+    fn pay(&mut self, id: usize) -> Option<Fact> {
+        let order = &mut self.orders[id];
+        (order.open, order.held, order.can_change) = (order.held, 0, true);
+        if !order.is_channel {
+            self.books.confirm(id);
+        }
+        self.report(id)
+    }
+
+    /// The office does not know the parcels whose reports are in the mail, so it may cancel them.
+    fn edit(&mut self, id: usize, &Event { act, units, .. }: &Event) -> Option<Fact> {
+        let (order, books) = (&mut self.orders[id], &mut self.books);
+        let sold = order.open + order.parcels.iter().map(|one| one.shipped).sum::<u64>();
+        match act {
+            Act::AddUnits if order.is_channel => {
+                order.open += books.hold(id, true, sold + units).then_some(units)?;
+            }
+            Act::AddUnits => order.open += books.add(id, units).then_some(units)?,
+            Act::RemoveUnits if order.is_channel || books.cancel(id, Some(units)) => {
+                order.can_change = order.is_channel || units <= order.open;
+                order.open = order.open.saturating_sub(units);
+            }
+            Act::Cancel if order.is_channel || books.cancel(id, None) => {
+                (order.open, order.can_change) = (0, false);
+            }
+            _ => {}
+        }
+        self.report(id)
+    }
+
+    /// Moves units between a shelf and a customer.
+    fn carry(&mut self, id: usize, at: usize, (shipped, returned): (u64, u64)) -> Option<Fact> {
+        let parcel = Parcel { at, time: self.books.now, shipped, returned };
+        self.shelves[at] = self.shelves[at] + returned - shipped;
+        self.orders[id].open -= shipped;
+        self.orders[id].parcels.push(parcel);
+        self.report(id).or(Some(Fact::Parcel { id, parcel }))
+    }
+
+    fn report(&self, id: usize) -> Option<Fact> {
+        let Order { is_channel, open, ref parcels, .. } = self.orders[id];
+        is_channel.then(|| Fact::ChannelOrder { id, open, parcels: parcels.clone() })
+    }
+
+    fn post(&mut self, fact: &Fact, delays: &[u64]) {
+        if let Fact::ChannelOrder { id: own, .. } = fact {
+            let is_own = |one: &Fact| matches!(one, Fact::ChannelOrder { id, .. } if id == own);
+            self.mail.retain(|one| one.due < u64::MAX || !is_own(&one.fact));
+        }
+        let delays = match delays {
+            _ if self.late == Late::Transfers && !matches!(fact, Fact::Transfer { .. }) => &[0],
+            [] => &[u64::MAX],
+            delays => delays,
+        };
+        let written = self.books.now;
+        for due in delays.iter().map(|delay| delay.saturating_add(written)) {
+            self.mail.push(Letter { due, written, fact: fact.clone() });
+        }
+    }
+
+    /// Returns the first refusal. A refused report stays in the mail.
+    fn deliver_mail(&mut self, until: u64) -> Option<String> {
+        let mut refusals = Vec::new();
+        self.mail.sort_by_key(|one| (one.due, u64::MAX - one.written));
+        self.mail.retain(|Letter { due, written, fact }| {
+            *due > until
+                || self.books.enter(fact, *written).map_err(|why| refusals.push(why)).is_err()
+        });
+        refusals.into_iter().next()
+    }
+}
