@@ -28,6 +28,7 @@ mod policy;
 mod purge;
 mod random_commands;
 mod recovery;
+mod released_rules;
 mod reservations;
 mod restore;
 mod returns;

@@ -475,7 +475,7 @@ fn add_facts(
     author
 }
 
-fn propose(m: &Machine, step: Step) -> Proposal {
+pub(super) fn propose(m: &Machine, step: Step) -> Proposal {
     let mut command = command(m, step);
     let author = if m.state().level() >= FACTS {
         add_facts(m, step, &mut command)
@@ -634,7 +634,7 @@ proptest! {
 }
 
 /// A command that needs several locations.
-fn of_branches(item: u64, units: u64, random: &mut ChaCha8Rng) -> Command {
+pub(super) fn of_branches(item: u64, units: u64, random: &mut ChaCha8Rng) -> Command {
     let [name, to] = [(); 2].map(|()| NAMES[random.random_range(0..3usize)]);
     let book = |change, booking| Command::BookStock(locations::sheet(item, name, change, booking));
     match random.random_range(0..8) {
