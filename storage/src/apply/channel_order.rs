@@ -10,11 +10,15 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use self::difference::Difference;
 use super::{
-    added_units::{Taking, end_of_queue},
-    customer_limits, facts,
-    fetch::{Fetched, check_reference},
-    orders::{check_open_orders, push_order},
-    reservations::still_held,
+    checks::{
+        customer_limits, facts,
+        fetched::{Fetched, check_reference},
+    },
+    sales::{
+        added_units::{Taking, end_of_queue},
+        orders::{check_open_orders, push_order},
+        reservations::still_held,
+    },
 };
 use crate::{
     disk::codec,

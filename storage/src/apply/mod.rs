@@ -4,54 +4,37 @@
 //! iteration in random order. Every replica applies the same entries and must reach the same state,
 //! however the entries are divided into batches. The only I/O precedes all effects: it fetches the
 //! records of its keys and of an old order.
+//!
+//! [`try_apply`] leads from a command to its folder. A command decides what happens, and leaves the
+//! booking of units to `stock`.
 
-mod added_units;
-mod allocation;
-mod apply_state;
-mod batch;
-pub(crate) mod book_stock;
-mod cancel;
-mod cart;
-mod changing;
+mod amendments;
+pub(crate) mod catalog;
 mod channel_order;
-mod confirm;
-mod cost;
-mod credit;
-mod currency;
-mod customer_limits;
-mod edit;
-mod erase;
-mod expiry;
-pub(crate) mod facts;
-mod fetch;
-mod hold_allocation;
-mod idempotency;
-mod item_change;
-mod items;
-mod locations;
-mod order_change;
-mod orders;
-mod overdue;
+pub(crate) mod checks;
+mod entry;
 pub(crate) mod past_orders;
-mod refund;
-mod refused_lines;
-mod reservations;
-mod returns;
-mod shelves;
-mod ship;
-mod skip_time;
+mod sales;
 mod stock;
-pub(crate) mod stock_search;
-mod taken_back;
-mod transfer;
 
 use std::sync::Arc;
 
-pub use self::{
-    apply_state::ApplyState, batch::BATCH_REFUSALS_MAX, cost::CHUNKS_PER_ENTRY,
-    items::IMPORT_REFUSALS_MAX,
+use self::{
+    amendments::{erase, order_change, returns},
+    catalog::{book_stock, currency, items, locations, restock},
+    checks::{
+        facts,
+        fetched::{Fetched, check_reference},
+        lookup::with_sku,
+    },
+    entry::{batch, expiry, fetch, idempotency, skip_time},
+    sales::{cart, confirm, credit, orders, reservations},
+    stock::hold_allocation,
 };
-use self::{fetch::Fetched, item_change::with_sku};
+pub use self::{
+    catalog::items::IMPORT_REFUSALS_MAX,
+    entry::{apply_state::ApplyState, batch::BATCH_REFUSALS_MAX, cost::CHUNKS_PER_ENTRY},
+};
 pub use crate::state::Effects;
 use crate::{
     disk::{
@@ -195,14 +178,12 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
     let stock_search = || fetched?.stock.as_ref();
     let result = match command {
         Command::PlaceOrder(order)
-        | Command::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. }) => {
-            fetch::check_reference(fetched)
-                .and_then(|()| facts::check_time(state, order.happened_ms, FACT_AGE_DAYS))
-                .and_then(|()| match &order.credit {
-                    Some(refund) => credit::take_back(state, order, refund),
-                    None => orders::place_order(state, order),
-                })
-        }
+        | Command::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. }) => check_reference(fetched)
+            .and_then(|()| facts::check_time(state, order.happened_ms, FACT_AGE_DAYS))
+            .and_then(|()| match &order.credit {
+                Some(refund) => credit::take_back(state, order, refund),
+                None => orders::place_order(state, order),
+            }),
         Command::PlaceOrders(batch) => Ok(batch::place_orders(target, batch)),
         Command::PutItem(put) => items::put(state, put, author),
         Command::CreateItem(create) => items::create(state, create, author),
@@ -220,7 +201,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
         Command::ChannelOrder(request) => channel_order::call(state, request, fetched),
-        Command::Restock => Ok(stock::restock(state)),
+        Command::Restock => Ok(restock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)
         }

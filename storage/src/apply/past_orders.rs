@@ -11,7 +11,7 @@ use self::{
     overlap::{Missing, ZoneShifts},
     search::Matches,
 };
-use super::{IMPORT_REFUSALS_MAX, orders};
+use super::{IMPORT_REFUSALS_MAX, sales::orders};
 use crate::{
     disk::level::OVERLAPPING_IMPORTS,
     model::{

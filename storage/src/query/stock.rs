@@ -6,9 +6,11 @@ use super::{View, rows::Rows};
 use crate::{
     Result,
     apply::{
-        book_stock,
-        facts::{age_days, location_of},
-        stock_search::{Question, Replay},
+        catalog::{
+            book_stock,
+            stock_search::{Question, Replay},
+        },
+        checks::facts::{age_days, location_of},
     },
     model::{
         Amendment, Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, MAIN, Rejection,

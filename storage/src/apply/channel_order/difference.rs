@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::route::Route;
 use crate::{
-    apply::orders::{SHORT_LINES_MAX, check_text_bytes},
+    apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
     model::{
         GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection, Report, ReportedLine,
         ReportedUnits, UnknownUnits, WrongState,

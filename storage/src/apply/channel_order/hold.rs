@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{Known, difference::Items};
 use crate::{
-    apply::{
+    apply::sales::{
         cart::replace,
         reservations::{check_ttl, expiry, release, reserve_as},
     },

@@ -6,12 +6,12 @@
 use super::difference::Moves;
 use crate::{
     apply::{
-        added_units::{Taking, open},
-        item_change::update_copy,
-        ship::{put_on_shelf, store_unshipped, take_from_shelf},
-        stock::StockMove,
-        taken_back::Restocked,
-        transfer::transfer,
+        amendments::ship::{put_on_shelf, store_unshipped, take_from_shelf},
+        sales::added_units::{Taking, open},
+        stock::{
+            adjustment::StockMove, item_change::update_copy, taken_back::Restocked,
+            transfer::transfer,
+        },
     },
     model::{Amendment, Event, Item, MAIN, OpenLine, OrderId, Source, StockReason},
     state::State,

@@ -7,7 +7,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
-    apply::shelves::{Parts, origins},
+    apply::stock::shelves::{Parts, origins},
     model::{GoneUnits, Item, MAIN, ReportedLine},
     state::State,
 };

@@ -1,0 +1,10 @@
+//! The commands that change an order after its sale.
+
+mod cancel;
+mod changing;
+mod edit;
+pub(super) mod erase;
+pub(super) mod order_change;
+mod refund;
+pub(super) mod returns;
+pub(super) mod ship;

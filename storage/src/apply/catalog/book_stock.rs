@@ -1,0 +1,218 @@
+//! The commands that book deliveries, write-offs, counts and transfers: once, and at their own
+//! time. Also those that set safety stocks.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use crate::{
+    apply::{
+        checks::{
+            facts::check_time,
+            lookup::{check, existing},
+        },
+        stock::{
+            adjustment::{Shortage, StockMove},
+            item_change::{update_copy, update_item},
+            shelves,
+            transfer::transfer,
+        },
+    },
+    disk::level::SHORT_COUNTS,
+    model::{
+        BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
+        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, StockBooked, StockChange,
+        StockFact, StockPast, StockReason, StockSearch,
+    },
+    state::State,
+};
+
+pub(crate) fn one(
+    state: &mut State,
+    id: ItemId,
+    request: &ChangeStock,
+    search: Option<&StockSearch>,
+) -> Result<Outcome, Rejection> {
+    let mut item = Arc::unwrap_or_clone(existing(state, id)?);
+    let past = past_of(state, &item, &request.fact, search)?;
+    if past.booked.is_some() {
+        return Err(Rejection::AlreadyBooked(()));
+    }
+    check(request.precondition, Some(&item))?;
+    let change = plan(state, (&item, past), (request.change, request.reason), &request.fact)?;
+    change.with_reference(request.reference.as_deref().map(Arc::from)).apply(state, &mut item)?;
+    Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
+}
+
+/// Leaves out the lines that are booked, so a file may be sent again with further rows.
+pub(crate) fn many(
+    state: &mut State,
+    request: &BookStock,
+    search: Option<&StockSearch>,
+) -> Result<StockBooked, Rejection> {
+    let reference = request.reference.as_deref().map(Arc::from);
+    // Each item is stored once, so that its orders see only the sum of its lines.
+    let mut planned: BTreeMap<ItemId, (u64, Vec<_>)> = BTreeMap::new();
+    for ((id, location), &change) in &request.lines {
+        let location = location.as_ref().map(|name| state.locations().find(name)).transpose()?;
+        let (item, location) = (existing(state, *id)?, location.cloned());
+        let line = state
+            .at(location.as_ref(), |state| plan_line(state, request, (&item, change), search))?;
+        if let Some(line) = line {
+            let (moved, lines) = planned.entry(*id).or_default();
+            *moved = moved.saturating_add(line.units());
+            if !item.has_room_for(*moved) {
+                return Err(Rejection::Overflow);
+            }
+            lines.push((location, line));
+        }
+    }
+
+    // Nothing is refused from here on.
+    let (first_row, first_change) = (state.catalog.ledger().next(), state.changes.next());
+    for (id, (_, lines)) in planned {
+        let first = lines[0].0.clone();
+        let book = |state: &mut State, item: &mut Item| {
+            if lines.len() > 1 {
+                item.shelves_mut(state.index());
+            }
+            for (location, line) in lines {
+                state.at(location.as_ref(), |state| line.book(state, item, reference.as_ref()));
+            }
+        };
+        state.at(first.as_ref(), |state| update_copy(state, id, Event::StockChanged, book));
+    }
+    let [waiting, ready] =
+        [Event::Waiting, Event::Ready].map(|event| orders_with(state, first_change, event));
+    Ok(StockBooked { rows: first_row..state.catalog.ledger().next(), waiting, ready })
+}
+
+/// A line that nothing refuses.
+enum Line {
+    Units(StockMove),
+    Transfer(i64, Arc<str>),
+    SafetyStock(u32),
+}
+
+impl Line {
+    /// The most units that it adds to a counter.
+    fn units(&self) -> u64 {
+        match self {
+            Self::Units(change) => change.units(),
+            Self::Transfer(units, _) => units.unsigned_abs().saturating_mul(2),
+            Self::SafetyStock(_) => 0,
+        }
+    }
+
+    fn book(self, state: &mut State, item: &mut Item, reference: Option<&Arc<str>>) {
+        match self {
+            Self::Units(change) => {
+                change.with_reference(reference.cloned()).with_row().book(state, item)
+            }
+            Self::Transfer(units, to) => transfer(state, item, (units, &to), reference),
+            Self::SafetyStock(units) => shelves::change(state, item, |shelf| shelf.safety = units),
+        }
+    }
+}
+
+/// `None` if the line is booked already.
+fn plan_line(
+    state: &State,
+    request: &BookStock,
+    (item, change): (&Item, StockChange),
+    search: Option<&StockSearch>,
+) -> Result<Option<Line>, Rejection> {
+    let (fact, past) = (&request.fact, past_of(state, item, &request.fact, search)?);
+    let is_transfer = matches!(request.booking, Booking::Transfer { .. });
+    let quantity =
+        |change| if is_transfer { units(change).saturating_abs() } else { units(change) };
+    match (past.booked, &request.booking) {
+        (Some(booked), _) if booked == change => Ok(None),
+        (Some(booked), _) => Err(Rejection::BookedOtherwise {
+            item: item.id,
+            sku: item.sku.clone(),
+            booked: quantity(booked),
+            requested: quantity(change),
+            delivered_ms: past.delivered_ms.filter(|_| !is_transfer),
+            location: state.source().location.clone(),
+        }),
+        (None, Booking::Units) => {
+            let change = plan(state, (item, past), (change, request.reason), fact)?;
+            change.check(state, item).map(|()| Some(Line::Units(change)))
+        }
+        (None, Booking::Transfer { to, has_moved }) => {
+            let (to, units) = (state.locations().find(to)?, quantity(change));
+            check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
+            if !has_moved && fact.happened_ms.is_none() {
+                shelves::check_removal(state, item, (units.unsigned_abs(), Some(to)))?;
+            }
+            Ok(Some(Line::Transfer(units, Arc::clone(to))))
+        }
+        (None, Booking::SafetyStock) => {
+            let units = units(change).try_into().map_err(|_| Rejection::Overflow)?;
+            let before = item.shelf_at(state.location()).map_or(0, |shelf| shelf.safety);
+            Ok((units != before).then_some(Line::SafetyStock(units)))
+        }
+    }
+}
+
+fn units(change: StockChange) -> i64 {
+    match change {
+        StockChange::Delta(units) => units,
+        StockChange::Set(units) => units.try_into().unwrap_or(i64::MAX),
+    }
+}
+
+fn orders_with(state: &State, first_change: u64, event: Event) -> (u64, Vec<OrderId>) {
+    let rows = state.changes.rows().from(first_change);
+    let orders: BTreeSet<_> = rows
+        .filter(|row| (row.kind, row.event) == (ChangeKind::Order, Some(event)))
+        .map(|row| row.id)
+        .collect();
+    (orders.len() as u64, orders.into_iter().take(LISTED_ORDERS_MAX).collect())
+}
+
+/// Errors: the item was created, or has got its SKU, after the search.
+fn past_of(
+    state: &State,
+    item: &Item,
+    fact: &StockFact,
+    search: Option<&StockSearch>,
+) -> Result<StockPast, Rejection> {
+    let found = search
+        .and_then(|search| search.shelves.get(&(item.id, Arc::clone(state.location()))).copied());
+    found
+        .or((!fact.needs_search()).then(StockPast::default))
+        .ok_or(Rejection::VersionMismatch { current: Some(item.version) })
+}
+
+fn plan(
+    state: &State,
+    (item, past): (&Item, StockPast),
+    (change, reason): (StockChange, StockReason),
+    fact: &StockFact,
+) -> Result<StockMove, Rejection> {
+    let counted = match change {
+        StockChange::Delta(delta) => {
+            check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
+            let change = StockMove::by(delta, reason);
+            return Ok(if fact.happened_ms.is_some() { change.reported() } else { change });
+        }
+        StockChange::Set(units) => units,
+    };
+    if state.source().location.is_none() {
+        item.check_only_at_main()?;
+    }
+    if !fact.needs_search() {
+        let shortage =
+            if state.level() >= SHORT_COUNTS { Shortage::Owed } else { Shortage::Refused };
+        return StockMove::count(state, item, counted, shortage, reason);
+    }
+    check_time(state, fact.happened_ms, COUNT_AGE_DAYS)?;
+    let expected = match fact.happened_ms {
+        Some(ms) if ms < state.log_time_ms() => past.shelf.filter(|_| !state.is_before_count(item)),
+        _ => Some(item.units_at(state.location())),
+    };
+    StockMove::reported_count(counted, expected, reason)
+}

@@ -1,0 +1,232 @@
+//! Commands that create, change and delete items.
+
+use std::sync::Arc;
+
+use crate::{
+    apply::{
+        checks::{
+            customer_limits,
+            lookup::{check, existing},
+            metadata::patched_metadata,
+        },
+        stock::{
+            adjustment::{Shortage, StockMove},
+            item_change::update_renamed_item,
+        },
+    },
+    disk::level::{FORMER_SKUS, RETIRED_ITEM_IDS, TRUE_COUNTS},
+    model::{
+        Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
+        ItemId, LedgerRow, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow,
+        Rejection, StockReason, WrongState,
+    },
+    state::State,
+};
+
+/// Refused rows that the outcome of an import lists. Keeps its record small.
+pub const IMPORT_REFUSALS_MAX: usize = 100;
+
+pub(crate) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outcome, Rejection> {
+    let before = state.item(put.id).cloned();
+    check(put.precondition, before.as_deref())?;
+    let item = edited(state, put.attributes(), put.id, before.as_deref());
+    let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
+    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, by)?))
+}
+
+/// The units on hand that a request sets; see [`PutItem::on_hand`].
+fn changed_stock(stock: Option<u64>, on_hand: Option<u64>, item: &Item) -> Option<u64> {
+    on_hand.filter(|_| stock == Some(item.on_hand())).or(stock)
+}
+
+/// The item with these attributes, or a new one. Not stored yet.
+fn edited(state: &State, attributes: NewAttributes<'_>, id: ItemId, before: Option<&Item>) -> Item {
+    let (created_index, created_ms) = (state.index(), state.log_time_ms());
+    let new = || Item { id, created_index, created_ms, ..Item::default() };
+    attributes.apply(before.map_or_else(new, Item::clone))
+}
+
+/// Stores an item with new attributes, and sets its stock if one is given.
+fn replace(
+    state: &mut State,
+    mut item: Item,
+    before: Option<&Item>,
+    (stock, shortage): (Option<u64>, Shortage),
+    by: &Author,
+) -> Result<Arc<Item>, Rejection> {
+    if let Some(sku) = &item.sku
+        && let Some(&owner) = state.catalog.skus().get(sku)
+        && owner != item.id
+    {
+        return Err(Rejection::SkuTaken { item: owner, sku: sku.clone() });
+    }
+    let (reason, event) = match before {
+        Some(before) if *before == item && stock.is_some_and(|units| units != item.on_hand()) => {
+            (StockReason::Count, Event::StockChanged)
+        }
+        Some(_) => (StockReason::Count, Event::Edited),
+        None => (StockReason::Received, Event::Created),
+    };
+    // An item that lies in several places can still be sent back as it was read.
+    let only_at_main = item.check_only_at_main();
+    if let Some(stock) = stock.filter(|units| only_at_main.is_ok() || *units != item.on_hand()) {
+        only_at_main?;
+        // The first stock is a delivery. A later one replaces the units that its author has read.
+        let own = by.location.as_deref().filter(|_| before.is_none());
+        let location = own.map(|name| Arc::clone(state.locations().or_main(name)));
+        state.at(location.as_ref(), |state| {
+            StockMove::count(state, &item, stock, shortage, reason)?
+                .in_edit()
+                .apply(state, &mut item)
+        })?;
+    }
+    // Nothing is refused from here on.
+    if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
+        customer_limits::remove_of_item(state, item.id);
+    }
+    let renamed = before.filter(|before| before.sku != item.sku);
+    let former_sku = renamed.and_then(|before| before.sku.as_deref());
+    let item = update_renamed_item(state, item, event, former_sku);
+    if before.is_none() {
+        skip_used_ids(state);
+    }
+    Ok(item)
+}
+
+pub(crate) fn create(
+    state: &mut State,
+    create: &CreateItem,
+    by: &Author,
+) -> Result<Outcome, Rejection> {
+    let id = state.catalog.free_id()?;
+    let item = edited(state, create.attributes(), id, None);
+    let item = replace(state, item, None, (Some(create.stock), Shortage::Refused), by)?;
+    state.catalog.skip_ids_below(id + 1);
+    Ok(Outcome::Item(item))
+}
+
+/// Passes the numbers that clients have used. Each is passed once, so that no refused command
+/// repeats a scan over those of deleted items.
+fn skip_used_ids(state: &mut State) {
+    if state.level() >= RETIRED_ITEM_IDS
+        && let Ok(id) = state.catalog.free_id()
+    {
+        state.catalog.skip_ids_below(id);
+    }
+}
+
+pub(crate) fn patch(
+    state: &mut State,
+    id: ItemId,
+    patch: &PatchItem,
+    by: &Author,
+) -> Result<Outcome, Rejection> {
+    let before = existing(state, id)?;
+    check(patch.precondition, Some(&before))?;
+    let metadata = patched_metadata(&before.metadata, patch.metadata.as_ref())?;
+    let item = edited(state, patch.attributes(metadata), id, Some(&before));
+    let stock = changed_stock(patch.stock, patch.on_hand, &item);
+    let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
+    match item == *before && is_same_stock {
+        true => Ok(Outcome::Item(before)),
+        false => {
+            replace(state, item, Some(&before), (stock, Shortage::Refused), by).map(Outcome::Item)
+        }
+    }
+}
+
+pub(crate) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, Rejection> {
+    let before = existing(state, delete.id)?;
+    check(delete.precondition, Some(&before))?;
+    if before.reserved > 0 {
+        let (item, reserved) = (before.id, before.reserved);
+        return Err(WrongState::ItemReserved { item, reserved }.into());
+    }
+    if let owed @ 1.. = before.committed() - before.allocated {
+        return Err(WrongState::ItemOwed { item: before.id, owed }.into());
+    }
+    if before.allocated > 0 {
+        return Err(WrongState::ItemCommitted { item: before.id, units: before.allocated }.into());
+    }
+
+    // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
+    // number over time.
+    let rest = before.used_shelves().filter(|shelf| shelf.units > 0).map(|shelf| {
+        let delta = i64::try_from(-shelf.units).map_err(|_| Rejection::Overflow)?;
+        let mut row = state.ledger_row(before.id, delta, StockReason::Deleted);
+        row.source.location = before.shelves.as_ref().map(|_| shelf.location);
+        Ok(row)
+    });
+    for row in rest.collect::<Result<Vec<_>, Rejection>>()? {
+        state.catalog.push_ledger(row);
+    }
+    if before.sku.is_some() && state.level() >= FORMER_SKUS {
+        // Readers do not see a row without units. Exports take the SKU of earlier rows from it.
+        let row = state.ledger_row(before.id, 0, StockReason::Deleted);
+        state.catalog.push_ledger(LedgerRow { reference: before.sku.clone(), ..row });
+    }
+    skip_used_ids(state);
+    customer_limits::remove_of_item(state, before.id);
+    state.catalog.remove(before.id, state.level());
+    state.push_item_change(before.id, Event::Deleted, before.sku.as_deref());
+    Ok(Outcome::Deleted { item: before.id, version: before.version })
+}
+
+pub(crate) fn put_many(state: &mut State, import: &PutItems, by: &Author) -> Outcome {
+    let mut outcome = ImportOutcome::default();
+    for (position, row) in (0u32..).zip(&import.rows) {
+        match put_row(state, row, import.stock, by) {
+            Ok(Some(Event::Created)) => outcome.created += 1,
+            Ok(Some(_)) => outcome.replaced += 1,
+            Ok(None) => outcome.unchanged += 1,
+            Err(reason) => {
+                outcome.refused += 1;
+                if outcome.refusals.len() < IMPORT_REFUSALS_MAX {
+                    outcome.refusals.push(ImportRefusal { position, reason });
+                }
+            }
+        }
+    }
+    Outcome::Imported(Arc::new(outcome))
+}
+
+/// Applies a row of an import. `None` if the item already has these values.
+fn put_row(
+    state: &mut State,
+    row: &PutItemsRow,
+    stock: ImportStock,
+    by: &Author,
+) -> Result<Option<Event>, Rejection> {
+    let of_sku = row.sku.as_deref().and_then(|sku| state.catalog.skus().get(sku)).copied();
+    let id = match (row.by_sku, of_sku) {
+        (false, _) => row.id,
+        (true, Some(id)) => id,
+        (true, None) => state.catalog.free_id()?,
+    };
+    let before = state.item(id).cloned();
+    if before.is_none() && !row.can_create(state.level()) {
+        return Err(match &row.sku {
+            Some(sku) if row.by_sku => Rejection::UnknownSku { line: 0, sku: sku.as_str().into() },
+            Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
+        });
+    }
+    let item = edited(state, row.attributes(before.is_none()), id, before.as_deref());
+    let stock = match (stock, &before) {
+        (ImportStock::OnlyNew, Some(_)) => None,
+        (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
+    };
+    let is_same_stock = stock.is_none_or(|units| units == item.on_hand() && item.unbooked == 0);
+    let action = match &before {
+        Some(before) if item == **before && is_same_stock => {
+            return Ok(None);
+        }
+        Some(_) => Event::Edited,
+        None => Event::Created,
+    };
+    let shortage = if state.level() >= TRUE_COUNTS { Shortage::Owed } else { Shortage::Refused };
+    replace(state, item, before.as_deref(), (stock, shortage), by)?;
+    if row.by_sku && of_sku.is_none() {
+        state.catalog.skip_ids_below(id + 1);
+    }
+    Ok(Some(action))
+}

@@ -1,0 +1,8 @@
+//! The commands of the office and the stockroom: items, locations, deliveries and counts.
+
+pub(crate) mod book_stock;
+pub(super) mod currency;
+pub(super) mod items;
+pub(super) mod locations;
+pub(super) mod restock;
+pub(crate) mod stock_search;

@@ -1,0 +1,190 @@
+//! Reads the history for a change of stock: whether its reference is booked, and what the shelf
+//! held at the time of its count.
+//!
+//! The proposer reads nearly all of it. `apply` reads the rows that were added since, so no
+//! concurrent write refuses the change, and none is missed.
+
+use std::sync::Arc;
+
+use crate::{
+    Result,
+    model::{
+        BookStock, Booking, Command, Item, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
+        StockChange, StockReason, StockSearch, reference_keys,
+    },
+    packed::{History, Summary},
+    state::State,
+};
+
+/// What a command asks of the history.
+pub(crate) struct Question<'a> {
+    /// The items, each with the location of its line.
+    pub(crate) lines: Vec<(ItemId, Option<Arc<str>>)>,
+    /// The end of a transfer.
+    to: Option<&'a str>,
+    /// The reason and the reference, if they are to be unique.
+    unique: Option<(StockReason, &'a str)>,
+    /// The time of a count that has one.
+    pub(crate) count_ms: Option<LogTimeMs>,
+}
+
+/// The movements that a search applies to the shelves.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Replay {
+    /// The shelves are the present ones, so the movements after the count are undone.
+    Backward,
+    /// They are those at the count, which lack the earlier movements that were reported since.
+    Forward,
+}
+
+impl<'a> Question<'a> {
+    pub(crate) fn of(state: &State, command: &'a Command) -> Option<Self> {
+        let fact = command.stock_fact()?;
+        let (lines, reason, reference) = match command {
+            Command::ChangeStock(one) => {
+                (vec![((one.item, None), one.change)], one.reason, &one.reference)
+            }
+            Command::ChangeStockOfSku { sku, change: one } => (
+                vec![((state.item_with_sku(sku)?.id, None), one.change)],
+                one.reason,
+                &one.reference,
+            ),
+            Command::BookStock(all) => {
+                (all.lines.clone().into_iter().collect(), all.reason, &all.reference)
+            }
+            _ => return None,
+        };
+        let counts = lines.iter().any(|(_, change)| matches!(change, StockChange::Set(_)));
+        Some(Self {
+            lines: lines.into_iter().map(|(line, _)| line).collect(),
+            to: match command {
+                Command::BookStock(BookStock { booking: Booking::Transfer { to, .. }, .. }) => {
+                    Some(to)
+                }
+                _ => None,
+            },
+            unique: reference.as_deref().filter(|_| fact.is_unique).map(|text| (reason, text)),
+            count_ms: fact.happened_ms.filter(|_| counts),
+        })
+    }
+
+    /// Continues a search to the end of the history.
+    pub(crate) fn read(
+        &self,
+        state: &State,
+        history: Option<&History>,
+        replay: Replay,
+        search: &mut StockSearch,
+    ) -> Result<()> {
+        let has_movements = |summary: &Summary| {
+            self.count_ms.is_some_and(|ms| replay == Replay::Forward || summary.last_ms >= ms)
+        };
+        let keys = self.unique.map(|(_, reference)| reference_keys(reference));
+        let may_match = |summary: &Summary| {
+            has_movements(summary) || keys.is_some_and(|keys| summary.may_have_reference(keys))
+        };
+        state.walk_ledger(history, (search.ledger, &may_match), &mut |row| {
+            self.add_row(state, row, replay, search);
+            Ok(())
+        })?;
+        if let Some(count_ms) = self.count_ms {
+            state.walk_orders(history, (search.orders, &has_movements), &mut |order| {
+                let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
+                let sign = replay.sign(own_ms.unwrap_or(order.placed_ms) >= count_ms);
+                leaving_at_sale(order).for_each(|(item, units)| {
+                    search.add_sold(
+                        state,
+                        (item, order.index),
+                        order.index,
+                        -sign * i128::from(units),
+                    )
+                });
+                Ok(())
+            })?;
+        }
+        (search.orders, search.ledger) = (state.order_count(), state.catalog.ledger().next());
+        Ok(())
+    }
+
+    fn add_row(&self, state: &State, row: &LedgerRow, replay: Replay, search: &mut StockSearch) {
+        let shelf = (row.item, Arc::clone(row.source.shelf()));
+        let Some(past) = search.shelves.get_mut(&shelf) else { return };
+        let Some(item) = state.item(row.item).filter(|item| item.created_index <= row.index) else {
+            return;
+        };
+        if self.unique.is_some()
+            && self.to == row.other_location.as_deref().filter(|_| row.delta < 0)
+            && self.unique == row.reference.as_deref().map(|text| (row.reason, text))
+        {
+            past.delivered_ms = (!row.is_count()).then(|| row.source.time(row.at_ms));
+            past.booked = Some(match (row.counted, past.booked) {
+                (Some(units), _) => StockChange::Set(units),
+                (None, Some(StockChange::Delta(sum))) => {
+                    StockChange::Delta(sum.saturating_add(row.delta))
+                }
+                (None, _) => StockChange::Delta(row.delta),
+            });
+        }
+        let Some(count_ms) = self.count_ms else { return };
+        let at_ms = row.source.time(row.at_ms);
+        if row.is_count() && at_ms > count_ms {
+            past.shelf = None;
+        }
+        // The first stock is no arrival: an item may be created because a count has found it.
+        let is_later = at_ms >= count_ms && !row.is_count() && row.index > item.created_index;
+        // Cancellations below the level `FACTS` do not say where their units were.
+        let stays = row.reason == StockReason::Cancelled && state.stock_policy().commits;
+        let units = row.shelf.unwrap_or(if stays { 0 } else { row.delta });
+        if let Some(shelf) = past.shelf.as_mut().filter(|_| row.reason != StockReason::Committed) {
+            *shelf += replay.sign(is_later) * i128::from(units);
+        }
+    }
+}
+
+impl Replay {
+    fn sign(self, is_after_count: bool) -> i128 {
+        match (self, is_after_count) {
+            (Self::Backward, true) => -1,
+            (Self::Forward, false) => 1,
+            _ => 0,
+        }
+    }
+}
+
+impl StockSearch {
+    /// Adds units that an order has moved in an entry, unless it has sold a deleted namesake, or
+    /// the ledger has that movement.
+    pub(crate) fn add_sold(
+        &mut self,
+        state: &State,
+        (item, sold_index): (ItemId, LogIndex),
+        index: LogIndex,
+        units: i128,
+    ) {
+        if let Some(past) = self.shelves.get_mut(&(item, Arc::clone(&MAIN)))
+            && let Some(shelf) = &mut past.shelf
+            && state.item_since(item, sold_index).is_some_and(|item| !item.had_shelves_at(index))
+        {
+            *shelf += units;
+        }
+    }
+}
+
+/// The units of each line that have left the shelf with the sale.
+fn leaving_at_sale(order: &Order) -> impl Iterator<Item = (ItemId, u64)> {
+    let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
+    let lines = order.lines.iter().zip(waiting);
+    lines
+        .filter(|(line, _)| !(line.is_untracked || order.commits && line.needs_shipment()))
+        .map(|(line, waiting)| (line.item, line.quantity.saturating_sub(waiting)))
+}
+
+/// The proposer's search, with the rows that were added since.
+pub(crate) fn finish(state: &State, command: &Command) -> Result<Option<StockSearch>> {
+    let begun = command.stock_fact().and_then(|fact| fact.search.as_deref());
+    let Some((question, mut search)) = Question::of(state, command).zip(begun.cloned()) else {
+        return Ok(None);
+    };
+    question.read(state, state.history().as_deref(), Replay::Forward, &mut search)?;
+    Ok(Some(search))
+}

@@ -1,0 +1,120 @@
+//! What all writes share: who may make them, in which channel, at which time, and where.
+
+use std::sync::Arc;
+
+use super::fetched::{Fetched, check_reference};
+use crate::{
+    model::{
+        Author, CLOCK_SKEW_MS, Command, DAY_MS, FACT_AGE_DAYS, LocationRefusal, LogTimeMs, Order,
+        OrderChange, Proposal, Rejection, Source, StockSearch, TimeRefusal,
+    },
+    state::State,
+};
+
+const MINUTE_MS: u64 = 60_000;
+
+/// Sets the source of an entry. For a confined author, the objects of other channels do not exist.
+pub(crate) fn begin(
+    state: &mut State,
+    Proposal { command, author, .. }: &Proposal,
+    fetched: Option<&Fetched>,
+) -> Result<(), Rejection> {
+    let channel = match (fetched.and_then(|fetched| fetched.order.as_ref()), command.reservation())
+    {
+        (Some(order), _) if author.sees(order.source.channel.as_deref()) => {
+            order.source.channel.clone()
+        }
+        (Some(order), _) => return Err(Rejection::UnknownOrder { order: order.id }),
+        (None, Some(reservation))
+            if author.is_confined
+                && !author.sees(state.channel_of_hold(reservation).map(|name| &**name)) =>
+        {
+            return Err(Rejection::UnknownReservation { reservation });
+        }
+        (None, _) => state.channel_of(command, author),
+    };
+    state.set_current_order(
+        command.order().or_else(|| command.new_order().map(|_| state.next_order_number())),
+    );
+    let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
+    let may_have_location = command.location().is_some_and(|named| {
+        named.is_some() || author.location.is_some() || state.locations().are_several()
+    });
+    let location =
+        if may_have_location { find_location(state, (command, author), fetched)? } else { None };
+    state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
+    Ok(())
+}
+
+/// A repeated fact is recognized, even if its location was removed since.
+#[inline(never)]
+fn find_location(
+    state: &State,
+    write: (&Command, &Author),
+    fetched: Option<&Fetched>,
+) -> Result<Option<Arc<str>>, Rejection> {
+    let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
+    let is_booked = |StockSearch { shelves, .. }: &StockSearch| {
+        !shelves.is_empty() && shelves.values().all(|past| past.booked.is_some())
+    };
+    match location_of(state, write, sale) {
+        Err(Rejection::Location(LocationRefusal::Unknown(name)))
+            if fetched.and_then(|it| it.stock.as_ref()).is_some_and(is_booked) =>
+        {
+            Ok(Some(name))
+        }
+        Err(unknown) if sale.is_none() => check_reference(fetched).and(Err(unknown)),
+        found => found,
+    }
+}
+
+/// The location of a fact. A cancellation, a refund or an edit changes its sale, so it has the
+/// sale's location, and not the token's. An order outlives the location of its sale.
+pub(crate) fn location_of(
+    state: &State,
+    (command, author): (&Command, &Author),
+    sale: Option<&Order>,
+) -> Result<Option<Arc<str>>, Rejection> {
+    let Some(named) = command.location() else { return Ok(None) };
+    let changes_sale = matches!(command, Command::ChangeOrder(request) if !matches!(
+        request.change,
+        OrderChange::Ship { .. } | OrderChange::RecordShipment { .. } | OrderChange::Return { .. }
+    ));
+    let of_sale = sale.and_then(|sale| sale.source.location.as_deref());
+    let name = named.as_deref().or(if changes_sale { of_sale } else { author.location.as_deref() });
+    let name = name.filter(|name| Some(*name) != of_sale || state.locations().find(name).is_ok());
+    Ok(name.map(|name| state.locations().find(name)).transpose()?.cloned())
+}
+
+/// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized
+/// first, whatever its age.
+pub(crate) fn check_time(
+    state: &State,
+    happened_ms: Option<LogTimeMs>,
+    limit: u64,
+) -> Result<(), Rejection> {
+    let Some(ms) = happened_ms else { return Ok(()) };
+    let (ahead_ms, days) = (ms.saturating_sub(state.log_time_ms()), age_days(state, ms));
+    if ahead_ms > CLOCK_SKEW_MS {
+        return Err(Rejection::Time(TimeRefusal::Future { minutes: ahead_ms / MINUTE_MS }));
+    }
+    if days > limit { Err(Rejection::Time(TimeRefusal::Old { days, limit })) } else { Ok(()) }
+}
+
+pub(crate) fn age_days(state: &State, ms: LogTimeMs) -> u64 {
+    state.log_time_ms().saturating_sub(ms) / DAY_MS
+}
+
+/// Checks the time of a change of an order. A sale that was reported without a time may be older.
+pub(crate) fn check_time_after(
+    state: &State,
+    happened_ms: Option<LogTimeMs>,
+    sale: &Order,
+) -> Result<(), Rejection> {
+    check_time(state, happened_ms, FACT_AGE_DAYS)?;
+    let sold_ms = if sale.is_recorded { sale.source.time(0) } else { sale.date_ms() };
+    match happened_ms.map_or(0, |ms| sold_ms.saturating_sub(ms)) {
+        ..=CLOCK_SKEW_MS => Ok(()),
+        early_ms => Err(Rejection::Time(TimeRefusal::BeforeSale { minutes: early_ms / MINUTE_MS })),
+    }
+}

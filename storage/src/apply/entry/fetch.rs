@@ -1,0 +1,138 @@
+//! Reads the old records that a command needs, before it has any effect.
+//!
+//! No outcome depends on which records are in memory: each replica has the same ones in its engine.
+//! A replica that cannot read them applies nothing more.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::{
+    Result,
+    apply::{catalog::stock_search, checks::fetched::Fetched, past_orders::search::find},
+    disk::level::COLD_AMENDMENTS,
+    model::{
+        Cancellation, Command, Erase, Item, KeyRecord, Order, OrderId, Proposal, ReferenceSearch,
+    },
+    packed::{History, cold_amendments::cold_page_of},
+    state::{ChunkChange, State, Subjects},
+};
+
+/// Below the level [`COLD_AMENDMENTS`], commands carry the facts of the sale, and all amendments
+/// are in memory.
+pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fetched>> {
+    let command = &proposal.command;
+    let order = match command {
+        Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
+        _ if state.level() < COLD_AMENDMENTS => return Ok(None),
+        Command::ImportOrders(orders) => {
+            let imported = find(state, state.history().as_deref(), orders, None)?;
+            return Ok(Some(Fetched { imported, ..Fetched::default() }));
+        }
+        _ if command.stock_fact().is_some() => {
+            return Ok(Some(Fetched {
+                stock: stock_search::finish(state, command)?,
+                ..Fetched::default()
+            }));
+        }
+        _ => command.order(),
+    };
+    let Some(order) = order else {
+        let Some((reference, search)) = command.unique_reference() else { return Ok(None) };
+        let namesake = continue_search(state, proposal, reference, search)?;
+        let channel_order = match (command, namesake.found) {
+            (Command::ChannelOrder(_), Some(id)) if !namesake.is_hidden => {
+                fetch_channel_order(state, id)?
+            }
+            _ => None,
+        };
+        return Ok(Some(Fetched { namesake, channel_order, ..Fetched::default() }));
+    };
+    let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
+    fetch_amendments(state, [order])?;
+    // A cancellation from before the level has left no amendment, but gives the order's version.
+    let is_needed = state.orders.cancelled().contains_key(&order)
+        && state.amendment(order).is_none_or(|row| row.cancel_refund.is_none());
+    let cancellations = if is_needed { cancellations(state, [order])? } else { Vec::new() };
+    Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
+}
+
+fn fetch_channel_order(state: &mut State, id: OrderId) -> Result<Option<Arc<Order>>> {
+    let order =
+        state.read_order(id, state.history().as_deref())?.filter(|order| order.is_stock_only);
+    fetch_amendments(state, order.as_ref().map(|order| order.id))?;
+    Ok(order)
+}
+
+/// The order that the proposer has found, or else the first later one that was sold with a
+/// reference.
+fn continue_search(
+    state: &State,
+    Proposal { command, author, .. }: &Proposal,
+    reference: &str,
+    mut search: ReferenceSearch,
+) -> Result<ReferenceSearch> {
+    if search.found.is_none() {
+        state.walk_orders(state.history().as_deref(), (search.rows, &|_| true), &mut |order| {
+            if order.reference.as_deref() == Some(reference)
+                && state.is_same_sale(command, author, order)
+            {
+                search.offer(order, author);
+            }
+            Ok(())
+        })?;
+    }
+    Ok(search)
+}
+
+fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
+    let keys = prepare_keys(state, erase)?;
+    if state.level() < COLD_AMENDMENTS {
+        return Ok(Fetched { keys, ..Fetched::default() });
+    }
+    let orders = || erase.orders.iter().map(|one| one.order);
+    fetch_amendments(state, orders())?;
+    let cancellations = cancellations(state, orders().filter(|_| erase.fields.reasons))?;
+    Ok(Fetched { cancellations, keys, ..Fetched::default() })
+}
+
+fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {
+    let mut page = (u64::MAX, Vec::new());
+    for order in orders {
+        if state.has_in_memory(order) {
+            continue;
+        }
+        if page.0 != cold_page_of(order) {
+            page = (
+                cold_page_of(order),
+                History::required(state.history())?.cold_page(cold_page_of(order))?,
+            );
+        }
+        if let Some(row) = page.1.iter().find(|row| row.order == order) {
+            state.orders.recall(row);
+        }
+    }
+    Ok(())
+}
+
+/// The cancellations of those of these orders that have one.
+fn cancellations(
+    state: &State,
+    orders: impl IntoIterator<Item = OrderId>,
+) -> Result<Vec<Arc<Cancellation>>> {
+    let found = state.orders.read_cancellations(orders, state.history().as_deref())?;
+    Ok(found.into_iter().flatten().collect())
+}
+
+/// Reads the idempotency records that an erasure changes: those that it names, and those of changes
+/// of its orders that the proposer could not know yet.
+fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChange>> {
+    let (history, mut numbers) = (state.history(), erase.keys.clone());
+    let own = erase.orders.iter().filter(|one| !one.is_former);
+    let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
+    if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {
+        let subjects = Subjects { orders, ..Subjects::default() };
+        numbers.extend(state.keys.of_subjects_after(&subjects, found_at, history.as_deref())?);
+    }
+    state.keys.prepare_changes(numbers, history.as_deref(), |record| {
+        Some(KeyRecord { outcome: record.outcome.without(erase.fields)?, ..*record })
+    })
+}

@@ -1,0 +1,26 @@
+//! A jump of log time that is no passed time: the clocks were behind, and have been corrected.
+
+use crate::{
+    apply::sales::reservations::set_expiry,
+    model::{LogTimeMs, Outcome},
+    state::State,
+};
+
+/// A shorter skip has no effect. It repeats an earlier one, because concurrent writes each announce
+/// the same jump.
+const SKIP_MIN_MS: u64 = 5000;
+
+/// Moves log time forward. Each held reservation keeps the time that it had left.
+pub(crate) fn skip(state: &mut State, to_ms: LogTimeMs) -> Outcome {
+    let from_ms = state.log_time_ms();
+    if to_ms.saturating_sub(from_ms) >= SKIP_MIN_MS {
+        let expiries = state.holds.expiries().clone();
+        state.skip_time(to_ms);
+        for (due_ms, id) in expiries.range((from_ms + 1, 0)..) {
+            let held = state.holds.all().get(id).cloned();
+            let held = held.expect("expiries are derived from the reservations");
+            set_expiry(state, &held, to_ms.saturating_add(due_ms - from_ms));
+        }
+    }
+    Outcome::Ticked
+}

@@ -1,0 +1,235 @@
+//! Commands on reservations.
+
+use std::sync::Arc;
+
+use super::orders::plan;
+use crate::{
+    apply::{
+        checks::customer_limits::{self, Buyer},
+        stock::{
+            hold_allocation::{self, plan_missing},
+            item_change::{update_counts, update_item},
+        },
+    },
+    disk::level::ONE_QUEUE,
+    model::{
+        Event, Item, ItemId, LogIndex, LogTimeMs, Outcome, Rejection, Reservation, ReservationId,
+        ReservationStatus, Reserve, Source, WrongState,
+    },
+    state::{Owner, State},
+};
+
+pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
+    reserve_as(state, request, false)
+}
+
+pub(crate) fn reserve_as(
+    state: &mut State,
+    request: &Reserve,
+    is_stock_only: bool,
+) -> Result<Outcome, Rejection> {
+    check_ttl(state, request.ttl_ms)?;
+    let limit = state.policy().reservation_limit;
+    if state.held_count() >= limit {
+        return Err(Rejection::TooManyReservations { limit });
+    }
+    let expires_ms = expiry(state, request.ttl_ms)?;
+    let buyer =
+        Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
+    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
+    // Nothing is refused from here on.
+    let missing =
+        if plan.is_in_stock { Vec::new() } else { plan_missing(state, &plan.lines, None) };
+    for line in plan.lines.iter().filter(|line| !line.is_untracked) {
+        hold_units(state, line.item, line.quantity);
+    }
+    let id = state.holds.take_id();
+    plan.counts.store(state, Owner::reservation(id));
+    let reservation = Reservation {
+        id,
+        total_cents: plan.total_cents,
+        lines: plan.lines,
+        status: ReservationStatus::Held,
+        customer: request.customer.as_deref().map(Arc::from),
+        reference: request.reference.as_deref().map(Arc::from),
+        index: state.index(),
+        created_ms: state.log_time_ms(),
+        expires_ms,
+        ended: None,
+        currency: state.policy().currency,
+        metadata: request.metadata.clone(),
+        changed: None,
+        source: state.source().clone(),
+        missing,
+        is_stock_only,
+    };
+    let reservation = state.put_reservation(reservation, Event::Reserved);
+    Ok(Outcome::Reservation(reservation))
+}
+
+/// Reserves units that a plan has found.
+pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64) {
+    update_counts(state, id, Event::Reserved, |item| {
+        item.reserve(units).expect("availability was checked in the plan");
+    });
+}
+
+/// Refuses a longer duration than the policy allows.
+pub(crate) fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
+    let max_ms = state.policy().reservation_ttl_max_ms;
+    match ttl_ms <= max_ms {
+        true => Ok(()),
+        false => Err(Rejection::TtlTooLong { ttl_ms, max_ms }),
+    }
+}
+
+/// The log time at which a reservation expires that lasts for this time from now on.
+pub(crate) fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
+    // At least 1 ms: a reservation that expires at once would still be held until the next entry.
+    state.log_time_ms().checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
+}
+
+/// Refuses a reservation that has another version.
+pub(crate) fn check_version(
+    state: &State,
+    id: ReservationId,
+    version: LogIndex,
+) -> Result<(), Rejection> {
+    let current = state.holds.all().get(&id).map(|row| row.version());
+    match current.is_some_and(|current| current != version) {
+        true => Err(Rejection::VersionMismatch { current }),
+        false => Ok(()),
+    }
+}
+
+/// Prolongs a reservation. It never expires earlier than before.
+pub(crate) fn extend(
+    state: &mut State,
+    id: ReservationId,
+    ttl_ms: u64,
+) -> Result<Outcome, Rejection> {
+    check_ttl(state, ttl_ms)?;
+    let held = find_held(state, id)?;
+    let expires_ms = expiry(state, ttl_ms)?;
+    if expires_ms <= held.expires_ms {
+        return Ok(Outcome::Reservation(held));
+    }
+    Ok(Outcome::Reservation(set_expiry(state, &held, expires_ms)))
+}
+
+/// Lets a held reservation expire later.
+pub(crate) fn set_expiry(
+    state: &mut State,
+    held: &Reservation,
+    expires_ms: LogTimeMs,
+) -> Arc<Reservation> {
+    let changed = Some(state.index());
+    state.put_reservation(Reservation { expires_ms, changed, ..held.clone() }, Event::Extended)
+}
+
+/// Releases the reserved units.
+pub(crate) fn release(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
+    let held = find_held(state, id)?;
+    free_lines(state, &held, Event::Released);
+    Ok(Outcome::Reservation(finish(state, &held, ReservationStatus::Released)))
+}
+
+/// Ends a held reservation as expired. Returns the number of its lines.
+pub(crate) fn expire(state: &mut State, id: ReservationId) -> usize {
+    let held = find_held(state, id).expect("expiries are derived from the reservations");
+    // An expiry is no act of the client whose entry it precedes.
+    let of_entry = state.set_source(Source { actor: None, ..held.source.clone() });
+    free_lines(state, &held, Event::Expired);
+    finish(state, &held, ReservationStatus::Expired);
+    hold_allocation::share_marked(state);
+    state.set_source(of_entry);
+    held.lines.len()
+}
+
+/// Prunes ended reservations over the limit, the earliest ended first.
+pub(crate) fn prune(state: &mut State, at_most: u64) {
+    for _ in 0..at_most {
+        if state.holds.ended().len() as u64 <= state.policy().reservation_history {
+            return;
+        }
+        let Some(&(_, id)) = state.holds.ended().get_min() else { return };
+        state.holds.remove(id);
+    }
+}
+
+/// The reservation with this number, if it is held.
+pub(crate) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejection> {
+    let found = state.holds.all().get(&id).cloned();
+    let found = found.ok_or(Rejection::UnknownReservation { reservation: id })?;
+    match found.status {
+        ReservationStatus::Held => Ok(found),
+        status @ (ReservationStatus::Confirmed(_)
+        | ReservationStatus::Released
+        | ReservationStatus::Expired) => {
+            Err(WrongState::ReservationEnded { reservation: id, status }.into())
+        }
+    }
+}
+
+/// The same for a command that needs no reservation. It expires one that is overdue.
+pub(crate) fn still_held(state: &mut State, id: ReservationId) -> Option<Arc<Reservation>> {
+    let held = find_held(state, id).ok()?;
+    if held.expires_ms <= state.log_time_ms() {
+        expire(state, id);
+        return None;
+    }
+    Some(held)
+}
+
+/// Refuses to sell the hold of a channel order, because its report would sell the units again.
+pub(crate) fn check_ordinary(hold: &Reservation) -> Result<(), Rejection> {
+    if hold.is_stock_only { Err(WrongState::StockOnly(()).into()) } else { Ok(()) }
+}
+
+fn free_lines(state: &mut State, held: &Reservation, event: Event) {
+    let missing = held.missing_by_line();
+    for (at, line) in held.lines.iter().enumerate().filter(|(_, line)| !line.is_untracked) {
+        let waiting = missing.get(at).map_or(0, |missing| missing.waiting);
+        free_units(state, line.item, (line.quantity, waiting), event);
+    }
+}
+
+/// Frees reserved units, of which some are `waiting`. The others serve waiting orders first, and
+/// then waiting reservations.
+pub(crate) fn free_units(
+    state: &mut State,
+    id: ItemId,
+    (units, waiting): (u64, u64),
+    event: Event,
+) {
+    // The item exists, because an item with reserved units cannot be deleted.
+    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
+    else {
+        return update_counts(state, id, event, |item| release_units(item, units));
+    };
+    let mut item = Item::clone(short);
+    release_units(&mut item, units);
+    item.deliver(if state.level() >= ONE_QUEUE { units.saturating_sub(waiting) } else { 0 });
+    update_item(state, item, event);
+}
+
+pub(crate) fn release_units(item: &mut Item, units: u64) {
+    item.release(units).expect("the units are reserved while it is held");
+}
+
+/// Ends a reservation, or sells one that has expired.
+pub(crate) fn finish(
+    state: &mut State,
+    held: &Reservation,
+    status: ReservationStatus,
+) -> Arc<Reservation> {
+    let event = match status {
+        ReservationStatus::Held => Event::Edited,
+        ReservationStatus::Confirmed(_) => Event::Confirmed,
+        ReservationStatus::Released => Event::Released,
+        ReservationStatus::Expired => Event::Expired,
+    };
+    customer_limits::remove(state, Owner::reservation(held.id));
+    let ended = Some((state.index(), state.log_time_ms()));
+    state.put_reservation(Reservation { status, ended, missing: Vec::new(), ..held.clone() }, event)
+}

@@ -1,0 +1,131 @@
+//! Shares the unsold units on a shelf among the reservations: the oldest one gets arriving units
+//! first, and the newest one loses missing units first.
+//!
+//! Commands only mark their items. Afterwards the reservations of each of them wait for exactly
+//! `reserved - stock` units again, whatever the command has done.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{
+    disk::level::WAITING_HOLDS,
+    model::{
+        Event, Item, ItemId, MissingUnits, OrderLine, Reservation, ReservationId, tracked_units,
+        units_of,
+    },
+    state::{Holds, State},
+};
+
+/// Marks an item whose counters have changed, if its reservations lack units or have lacked some.
+pub(crate) fn mark(state: &mut State, item: &Item) {
+    let is_short = item.reserved > item.unsold() || state.holds.waiting_units(item.id) > 0;
+    if is_short && state.level() >= WAITING_HOLDS {
+        state.holds.mark_unshared(item.id);
+    }
+}
+
+/// Shares the units of the marked items.
+#[inline]
+pub(crate) fn share_marked(state: &mut State) {
+    if let Some(items) = state.holds.take_unshared() {
+        share(state, items, |_| true);
+    }
+}
+
+/// Shares the units of all items, when the cluster reaches [`WAITING_HOLDS`]. Missing units count
+/// as lost unless their item allows back-orders.
+pub(crate) fn share_all(state: &mut State) {
+    let items = state.holds.held_items().collect();
+    share(state, items, |item| item.backorder_limit == Some(0));
+}
+
+fn share(state: &mut State, items: BTreeSet<ItemId>, is_loss: fn(&Item) -> bool) {
+    // Each reservation is stored once, because an import can change all of its items.
+    let mut changed: BTreeMap<ReservationId, Vec<MissingUnits>> = BTreeMap::new();
+    for id in items {
+        let Some(item) = state.item(id) else { continue };
+        let (lacking, is_loss) = (item.reserved.saturating_sub(item.unsold()), is_loss(item));
+        let known = state.holds.waiting_units(id);
+        let rows = match lacking > known {
+            true => withdraw(&state.holds, id, lacking - known, is_loss),
+            false => serve(&state.holds, id, known - lacking),
+        };
+        for (row, missing) in rows {
+            changed.entry(row).or_default().push(missing);
+        }
+    }
+    for (id, missing) in changed {
+        store(state, id, missing);
+    }
+}
+
+fn serve(holds: &Holds, item: ItemId, mut units: u64) -> Vec<(ReservationId, MissingUnits)> {
+    let served = holds.waiting_for(item).map_while(|row| {
+        let MissingUnits { waiting, lost, .. } = row.missing_of(item);
+        let given = Some(waiting.min(units)).filter(|given| *given > 0)?;
+        units -= given;
+        Some((
+            row.id,
+            MissingUnits { item, waiting: waiting - given, lost: lost.saturating_sub(given) },
+        ))
+    });
+    served.collect()
+}
+
+fn withdraw(
+    holds: &Holds,
+    item: ItemId,
+    mut units: u64,
+    is_loss: bool,
+) -> Vec<(ReservationId, MissingUnits)> {
+    let mut changed = Vec::new();
+    for row in holds.newest_holding(item) {
+        let mut missing = row.missing_of(item);
+        let taken = units.min(units_of(&row.lines, item) - missing.waiting);
+        missing.waiting += taken;
+        missing.lost += if is_loss { taken } else { 0 };
+        changed.push((row.id, missing));
+        units -= taken;
+        if units == 0 {
+            break;
+        }
+    }
+    changed
+}
+
+/// Stores a reservation with new numbers for some of its items.
+fn store(state: &mut State, id: ReservationId, changed: Vec<MissingUnits>) {
+    let before = state.holds.all().get(&id).expect("the lists are derived from the reservations");
+    let has_fewer = changed.iter().any(|one| one.waiting > before.missing_of(one.item).waiting);
+    let by_item: BTreeMap<_, _> =
+        before.missing.iter().copied().chain(changed).map(|one| (one.item, one)).collect();
+    let missing: Vec<_> = by_item.into_values().filter(|one| one.waiting > 0).collect();
+    let event = match (has_fewer, missing.is_empty()) {
+        (true, _) => Event::Waiting,
+        (false, false) => Event::Allocated,
+        (false, true) => Event::Ready,
+    };
+    let row = Reservation { missing, changed: Some(state.index()), ..Reservation::clone(before) };
+    state.put_reservation(row, event);
+}
+
+/// The units that a reservation will wait for with these lines, before it reserves them. It keeps
+/// those that it had on the shelf `before`.
+pub(crate) fn plan_missing(
+    state: &State,
+    lines: &[OrderLine],
+    before: Option<&Reservation>,
+) -> Vec<MissingUnits> {
+    if state.level() < WAITING_HOLDS {
+        return Vec::new();
+    }
+    let held = before.map(|row| tracked_units(&row.lines)).unwrap_or_default();
+    let missing = tracked_units(lines).into_iter().map(|(item, units)| {
+        let earlier = before.map(|row| row.missing_of(item)).unwrap_or_default();
+        let own = held.get(&item).unwrap_or(&0) - earlier.waiting;
+        let waiting = units
+            .saturating_sub(own)
+            .saturating_sub(state.item(item).map_or(0, |item| item.free()));
+        MissingUnits { item, waiting, lost: earlier.lost.min(waiting) }
+    });
+    missing.filter(|one| one.waiting > 0).collect()
+}
