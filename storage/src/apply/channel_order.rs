@@ -117,8 +117,13 @@ fn report(
     amendment.growth = Some(Arc::new(Growth::Reported(Report { revision, fingerprint, ..report })));
     let sale = Sale::with(&order, &amendment);
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
-    let taking = Taking { hold, is_recorded: true, place, reference: order.reference.clone() };
-    movements::book(state, amendment, &moves, &taking);
+    let (at, reference) = (state.source().spot(), order.reference.clone());
+    movements::book(
+        state,
+        amendment,
+        &moves,
+        Taking { hold, is_recorded: true, place, at, reference },
+    );
     customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
     Ok(Outcome::Amended(order.id))
 }

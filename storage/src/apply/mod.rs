@@ -29,7 +29,6 @@ use self::{
     },
     entry::{batch, expiry, fetch, idempotency, skip_time},
     sales::{cart, confirm, credit, orders, reservations},
-    stock::hold_allocation,
 };
 pub use self::{
     catalog::items::IMPORT_REFUSALS_MAX,
@@ -133,7 +132,7 @@ pub fn try_apply(
             Applied { index, replayed: false, outcome }
         }
     };
-    hold_allocation::share_marked(&mut target.state);
+    stock::share_marked(&mut target.state);
     target.state.set_source(Source::default());
     prune(target, &before);
     target.state.take_dirty(effects);
@@ -273,7 +272,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         }
         Command::SkipTime(to_ms) => Ok(skip_time::skip(state, *to_ms)),
         Command::Tick => {
-            locations::sweep(state);
+            stock::sweep(state);
             Ok(Outcome::Ticked)
         }
         Command::RaiseLevel(level) => Ok(raise_level(state, *level)),
@@ -326,7 +325,7 @@ fn raise_level(state: &mut State, level: Level) -> Outcome {
     }
     state.cluster.raise_level(level);
     if begins(WAITING_HOLDS) {
-        hold_allocation::share_all(state);
+        stock::share_all(state);
     }
     Outcome::Level(state.level())
 }

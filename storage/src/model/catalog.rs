@@ -518,6 +518,28 @@ pub struct LedgerRow {
 }
 
 impl LedgerRow {
+    /// A row of the entry with this log index and log time.
+    pub(crate) fn new(
+        item: ItemId,
+        reason: StockReason,
+        (index, at_ms): (LogIndex, LogTimeMs),
+    ) -> Self {
+        let (reference, order, source, counted, shelf, other_location) = Default::default();
+        Self {
+            item,
+            delta: 0,
+            reason,
+            reference,
+            index,
+            at_ms,
+            order,
+            source,
+            counted,
+            shelf,
+            other_location,
+        }
+    }
+
     /// The change of the shelf at its location.
     pub(crate) fn moved(&self) -> i64 {
         self.shelf.unwrap_or(self.delta)

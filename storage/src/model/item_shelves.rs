@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Item, LocationRefusal, LogIndex, MAIN, Shelf, Shelves, describe_item};
+use super::{Item, LocationRefusal, LogIndex, MAIN, Shelf, Shelves, Spot, describe_item};
 
 #[doc(hidden)]
 impl Item {
@@ -36,6 +36,16 @@ impl Item {
     /// The time of its last count at a location.
     pub fn counted_at(&self, location: &str) -> Option<u64> {
         self.shelf_at(location).map(|shelf| shelf.counted_ms)
+    }
+
+    /// Whether the last count of a shelf has seen what has moved there at a time.
+    pub(crate) fn is_counted_since(&self, at: &Spot) -> bool {
+        at.happened_ms.is_some_and(|ms| Some(ms) < self.counted_at(at.shelf()))
+    }
+
+    /// Whether a movement needs the record of its shelves.
+    pub(crate) fn needs_shelves(&self, at: &Spot) -> bool {
+        self.shelves.is_some() || at.location.as_ref().is_some_and(|name| *name != *MAIN)
     }
 
     /// Refuses a number for the whole item unless it can only mean `main`.

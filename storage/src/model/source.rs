@@ -52,7 +52,39 @@ pub struct Source {
     pub location: Option<Arc<str>>,
 }
 
+/// Where and when units move.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Spot {
+    /// `None` for now.
+    pub(crate) happened_ms: Option<LogTimeMs>,
+    /// `None` for `main`, and for sold goods also the rest of the pool.
+    pub(crate) location: Option<Arc<str>>,
+}
+
+impl Spot {
+    pub(crate) fn shelf(&self) -> &Arc<str> {
+        self.location.as_ref().unwrap_or(&MAIN)
+    }
+
+    /// Takes what it leaves open from another one.
+    pub(crate) fn or(&self, other: &Self) -> Self {
+        Self {
+            happened_ms: self.happened_ms.or(other.happened_ms),
+            ..other.at(self.location.as_ref())
+        }
+    }
+
+    /// The same time at another location, if one is given.
+    pub(crate) fn at(&self, location: Option<&Arc<str>>) -> Self {
+        Self { location: location.or(self.location.as_ref()).cloned(), ..*self }
+    }
+}
+
 impl Source {
+    pub(crate) fn spot(&self) -> Spot {
+        Spot { happened_ms: self.happened_ms, location: self.location.clone() }
+    }
+
     /// The location of the shelf that its record has moved.
     pub(crate) fn shelf(&self) -> &Arc<str> {
         self.location.as_ref().unwrap_or(&MAIN)

@@ -97,8 +97,6 @@ impl View {
         self.search_stock(&mut command, author)?;
         state.begin_entry(self.index() + 1, now_ms);
         let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
-
-        state.set_current_order(None);
         let search = command.stock_fact().and_then(|fact| fact.search.as_deref());
         let booked = location_of(&state, (&command, author), None).and_then(|location| {
             state.set_source(Source { happened_ms, location, ..Source::default() });

@@ -4,19 +4,15 @@ use std::sync::Arc;
 
 use super::State;
 use crate::{
-    disk::level::FACTS,
-    model::{
-        Author, Command, Item, ItemId, LedgerRow, LogIndex, Order, OrderId, ReservationId, Source,
-        StockReason,
-    },
+    model::{Author, Command, LogIndex, Order, ReservationId, Source},
     packed::CHUNK_ROWS,
 };
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Current {
     whole: Source,
-    /// The order that the entry places or changes.
-    order: Option<OrderId>,
+    /// Replaces its location in the change history, for a fact that has several.
+    label: Option<Arc<str>>,
     /// Whether the next row of the change history would inherit it.
     is_inherited: bool,
     /// The log index of the last row there that has a source.
@@ -36,26 +32,29 @@ impl State {
         std::mem::replace(&mut self.source.whole, source)
     }
 
-    pub(crate) fn set_current_order(&mut self, order: Option<OrderId>) -> Option<OrderId> {
-        std::mem::replace(&mut self.source.order, order)
+    /// Makes the next row of the change history name its source, even if it could inherit it. The
+    /// hash of a row tells the two apart, so each call is part of the format.
+    pub(crate) fn restate_source(&mut self) {
+        self.source.is_inherited = false;
     }
 
-    /// The location whose shelves the current fact moves.
-    pub(crate) fn location(&self) -> &Arc<str> {
-        self.source().shelf()
+    /// Whether the next row of the change history names a location.
+    pub(crate) fn changes_have_location(&self) -> bool {
+        self.source.label.is_some() || self.source().location.is_some()
     }
 
-    /// Books a part of the current fact, at its own location if it has one.
-    pub(crate) fn at<R>(
+    /// Lists some changes under a location of their own. That moves no unit there.
+    pub(crate) fn label_changes<R>(
         &mut self,
         location: Option<&Arc<str>>,
-        book: impl FnOnce(&mut Self) -> R,
+        change: impl FnOnce(&mut Self) -> R,
     ) -> R {
-        let Some(location) = location else { return book(self) };
-        let before = self.source.whole.location.replace(Arc::clone(location));
-        self.source.is_inherited = false;
-        let result = book(self);
-        (self.source.whole.location, self.source.is_inherited) = (before, false);
+        let Some(location) = location else { return change(self) };
+        let before = self.source.label.replace(Arc::clone(location));
+        self.restate_source();
+        let result = change(self);
+        self.source.label = before;
+        self.restate_source();
         result
     }
 
@@ -68,79 +67,32 @@ impl State {
     ) -> Option<Arc<Source>> {
         let (index, begins_chunk) =
             (self.applied(), self.changes.next().is_multiple_of(CHUNK_ROWS));
-        let Current { whole, is_inherited, written_at, written, .. } = &mut self.source;
+        let Current { whole, is_inherited, written_at, written, label } = &mut self.source;
         let other = channel.filter(|channel| **channel != whole.channel);
         if std::mem::replace(is_inherited, other.is_none()) && other.is_none() && !begins_chunk {
             return None;
         }
         let (actor, channel) = (&whole.actor, other.unwrap_or(&whole.channel));
+        let location = if label.is_some() { &*label } else { &whole.location };
         if actor.is_none()
             && channel.is_none()
             && whole.happened_ms.is_none()
-            && whole.location.is_none()
+            && location.is_none()
             && *written_at != index
         {
             return None;
         }
         *written_at = index;
         self.orders.note_source();
-        if (&written.actor, &written.channel, &written.location)
-            != (actor, channel, &whole.location)
-        {
+        if (&written.actor, &written.channel, &written.location) != (actor, channel, location) {
             *written = Arc::new(Source {
                 actor: actor.clone(),
                 channel: channel.clone(),
                 happened_ms: None,
-                location: whole.location.clone(),
+                location: location.clone(),
             });
         }
         Some(Arc::clone(written))
-    }
-
-    /// A row of the ledger for the current entry.
-    pub(crate) fn ledger_row(&self, item: ItemId, delta: i64, reason: StockReason) -> LedgerRow {
-        LedgerRow {
-            item,
-            delta,
-            reason,
-            reference: None,
-            index: self.index(),
-            at_ms: self.log_time_ms(),
-            order: self.source.order,
-            source: self.source().clone(),
-            counted: None,
-            shelf: None,
-            other_location: None,
-        }
-    }
-
-    /// Whether the last count of an item has seen the fact of the current entry.
-    pub(crate) fn is_before_count(&self, item: &Item) -> bool {
-        self.source().happened_ms.is_some_and(|ms| Some(ms) < item.counted_at(self.location()))
-    }
-
-    /// Adds the row by which a late report explains a difference of the last count.
-    pub(crate) fn correct_count(&mut self, item: &Item, delta: i64) {
-        let mut row = self.ledger_row(item.id, delta, StockReason::Count);
-        row.source.happened_ms = item.counted_at(self.location());
-        self.catalog.push_ledger(row);
-    }
-
-    /// Dates a movement of units that stay sold, for a count that is reported later.
-    pub(crate) fn note_shelf(&mut self, item: ItemId, units: i128, happened_ms: Option<u64>) {
-        if units != 0 && self.level() >= FACTS {
-            let mut row = self.ledger_row(item, 0, StockReason::Correction);
-            (row.shelf, row.source.happened_ms) = (i64::try_from(units).ok(), happened_ms);
-            self.catalog.push_ledger(LedgerRow { order: None, ..row });
-        }
-    }
-
-    /// Adds a row that only the ledger of a shelf lists, because the item's has booked the sale.
-    pub(crate) fn note_sold_units(&mut self, item: ItemId, units: i128, reason: StockReason) {
-        if units != 0 {
-            let shelf = i64::try_from(units).ok();
-            self.catalog.push_ledger(LedgerRow { shelf, ..self.ledger_row(item, 0, reason) });
-        }
     }
 
     pub(crate) fn channel_of_hold(&self, id: ReservationId) -> Option<&Arc<str>> {

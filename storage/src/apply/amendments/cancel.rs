@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::changing::{Changing, Purpose};
 use crate::{
-    apply::stock::taken_back::Restocked,
+    apply::stock::Restocked,
     disk::level::JOURNAL,
     model::{
         Amendment, Cancellation, Event, LineName, Money, OpenLine, RefundAmounts, RefundSubject,
@@ -121,7 +121,7 @@ fn free(
     Changing { state, sale, amendment, .. }: &mut Changing<'_>,
     units: &[(usize, u64)],
 ) -> Result<Restocked, Rejection> {
-    let mut restocked = Restocked::new(sale);
+    let mut restocked = Restocked::of_sale(amendment.order, sale, state.source().spot());
     for &(at, units) in units.iter().filter(|(_, units)| *units > 0) {
         let (mut waiting, mut allocated) = (0, 0);
         if let Some(open) = amendment.open_line(at) {

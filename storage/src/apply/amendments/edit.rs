@@ -50,7 +50,8 @@ pub(crate) fn edit(changing: &mut Changing<'_>, request: &EditOrder) -> Result<E
     let first = u32::try_from(order.lines.len()).expect("lines are limited");
     let lines = (first..).zip(&plan.lines).map(|(at, one)| (OpenLine::of(at, one), one.quantity));
     let (is_recorded, place) = (request.is_recorded, end_of_queue(state));
-    Taking { hold, is_recorded, place, reference: None }.sell(state, &mut amendment, lines);
+    let at = state.source().spot();
+    Taking { hold, is_recorded, place, at, reference: None }.sell(state, &mut amendment, lines);
     plan.counts.store(state, Owner::order(id));
     let addition = Addition {
         lines: plan.lines,

@@ -6,8 +6,8 @@ use super::changing::{Changing, Purpose};
 use crate::{
     disk::level::{JOURNAL, KEPT_REFUNDS},
     model::{
-        Amendment, Event, Item, LISTED_LINES_MAX, LineName, Money, RETURNS_MAX, RefundAmounts,
-        RefundRow, RefundSubject, Rejection, Return, SoldLine, WrongState,
+        Amendment, Event, LISTED_LINES_MAX, LineName, Money, RETURNS_MAX, RefundAmounts, RefundRow,
+        RefundSubject, Rejection, Return, SoldLine, WrongState,
     },
 };
 

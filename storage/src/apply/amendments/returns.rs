@@ -3,7 +3,7 @@
 
 use super::changing::{Changing, Purpose};
 use crate::{
-    apply::stock::taken_back::Restocked,
+    apply::stock::Restocked,
     disk::level::JOURNAL,
     model::{
         Event, ItemId, LineName, OpenLine, RefundAmounts, RefundRow, Rejection, Return, StockReason,
@@ -82,7 +82,8 @@ fn move_units(
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
     let (order, progress) = (amendment.order, sale.progress(amendment));
-    let (mut restocked, mut missing) = (Restocked::new(sale), Vec::new());
+    let (mut restocked, mut missing) =
+        (Restocked::of_sale(amendment.order, sale, state.source().spot()), Vec::new());
     for &Returned { place, position, item: id, units } in lines {
         let refuse = |left| Rejection::LineNotReturnable {
             line: place,
@@ -117,9 +118,7 @@ fn move_units(
 
         match restock {
             true => back.restock(units, (0, given_up))?,
-            false => {
-                back.item.write_off_sold(units).ok_or_else(|| refuse(back.item.delivered()))?
-            }
+            false => back.write_off(units).map_err(refuse)?,
         }
         if let Some(open) = amendment.open_line(at) {
             open.waiting -= given_up;

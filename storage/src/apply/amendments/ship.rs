@@ -6,18 +6,11 @@ use super::changing::{Changing, Purpose};
 use crate::{
     apply::{
         sales::orders::check_open_orders,
-        stock::{
-            adjustment::StockMove,
-            allocation::hand_over,
-            item_change::{update_copy, update_counts, update_item},
-            shelves::{self, Parts},
-            taken_back::Restocked,
-        },
+        stock::{self, Kind, Movement, Parts, Restocked},
     },
-    disk::level::ONE_QUEUE,
     model::{
-        Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, LogTimeMs, MAIN,
-        OpenLine, Rejection, SHIPMENTS_MAX, Shipment, Source, StockReason, WrongState,
+        Amendment, Event, ItemId, LISTED_LINES_MAX, LineName, LogIndex, MAIN, OpenLine, Rejection,
+        SHIPMENTS_MAX, Shipment, Spot, WrongState,
     },
     state::State,
 };
@@ -94,8 +87,11 @@ pub(crate) fn ship(
 
     // Nothing is refused from here on.
     changing.store();
-    for (&id, &units) in &items {
-        take_from_shelf(changing.state, id, units, &[(None, units.0 + units.1)]);
+    for (&id, &(allocated, waiting)) in &items {
+        let parcel = Kind::Shipment { waiting, parts: Parts::new(), is_listed: true };
+        let movement =
+            Movement::leaving(parcel, allocated + waiting, changing.state.source().spot());
+        stock::book(changing.state, id, &movement.of_order(order), Event::Shipped);
     }
     Ok(Event::Shipped)
 }
@@ -113,54 +109,14 @@ fn find_shelves(
     for (&id, (allocated, waiting)) in items {
         let (item, units) = (state.item(id).expect("it has committed units"), allocated + waiting);
         if state.source().location.is_none() {
-            let origins = shelves::origins(state, item, units).into_iter();
+            let origins = stock::origins(item, &Spot::default(), units).into_iter();
             let further = origins.filter(|(location, _)| *location != *MAIN);
             drawn.extend(further.map(|(location, units)| (id, location, units)));
         } else if !has_left {
-            shelves::check_units(state, item, units)?;
+            stock::check_units(item, state.source().shelf(), units)?;
         }
     }
     Ok(drawn)
-}
-
-pub(crate) fn take_from_shelf(
-    state: &mut State,
-    id: ItemId,
-    (allocated, waiting): (u64, u64),
-    parts: &[(Option<Arc<str>>, u64)],
-) {
-    // Allocated units lie on some shelf, so a store with one place needs no look-up.
-    let is_plain =
-        waiting == 0 && state.catalog.stocked().is_empty() && !state.locations().are_several();
-    if !is_plain && state.item(id).is_some_and(|item| shelves::are_needed(state, item)) {
-        return update_copy(state, id, Event::Shipped, |state, item| {
-            // The order gives up its claim, and the pool loses what its shelves give.
-            item.shelves_mut(state.index()).gained += i128::from(allocated);
-            item.close(allocated, waiting);
-            item.owed -= waiting;
-            for (location, units) in parts {
-                state.at(location.as_ref(), |state| {
-                    shelves::depart(state, item, *units, StockReason::Shipped)
-                });
-            }
-        });
-    }
-    let (units, happened_ms) = (allocated + waiting, state.source().happened_ms);
-    if happened_ms.is_some() {
-        state.note_shelf(id, -i128::from(units), happened_ms);
-    } else if waiting == 0 {
-        return update_counts(state, id, Event::Shipped, |item| item.close(allocated, 0));
-    }
-    let mut item = Item::clone(state.item(id).expect("it has committed units"));
-    item.close(allocated, waiting);
-    if state.is_before_count(&item) && item.has_room_for(units) {
-        item.receive(units).expect("it has room");
-        state.correct_count(&item, units.cast_signed());
-    } else {
-        item.take_back(waiting).expect("waiting units are sold");
-        hand_over(state, &mut item, waiting);
-    }
-    update_item(state, item, Event::Shipped);
 }
 
 /// The lines with units that need a shipment.
@@ -189,7 +145,7 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         found.zip(sale.order.as_ref()).ok_or(WrongState::UnknownShipment { shipment })?;
     let mut arrived =
         Shipment { lines: Vec::new(), reference: None, index: state.index(), ..found.clone() };
-    let shipped_ms = found.source.time(found.at_ms);
+    let happened_ms = Some(found.source.time(found.at_ms));
     let origins = (found.source.shelf().clone(), std::mem::take(&mut arrived.drawn));
     found.taken_back = Some((state.index(), state.log_time_ms()));
     if amendment.open.is_empty() {
@@ -197,7 +153,7 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     }
     let mut open: BTreeMap<u32, OpenLine> =
         amendment.open.iter().map(|open| (open.line, *open)).collect();
-    let mut restocked = Restocked::new(sale);
+    let mut restocked = Restocked::of_sale(amendment.order, sale, state.source().spot());
     for &(position, units) in found.lines.iter().rev() {
         let (sold, progress) = (&order.lines[position as usize], progress[position as usize]);
         let returned = progress.returned.saturating_sub(progress.shipped - units);
@@ -207,7 +163,7 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
             true => Some(0),
             false => restocked
                 .item(state, (sold.item, sale.index_of(position as usize)), units)?
-                .and_then(|back| put_on_shelf(state, &mut back.item, (units, shipped_ms))),
+                .and_then(|back| back.unship(state, units, happened_ms)),
         };
         let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;
         let line = open.entry(position).or_insert_with(|| OpenLine::of(position, sold));
@@ -221,72 +177,15 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
 
     // Nothing is refused from here on.
     changing.store();
-    for (item, units) in restocked.into_items() {
-        let (mut parts, mut left) = (Parts::new(), units.unsigned_abs());
-        let drawn = origins.1.iter().filter(|(id, ..)| *id == item.id);
+    restocked.store_unshipped(changing.state, |state, item, mut left| {
+        let mut parts = Parts::new();
+        let drawn = origins.1.iter().filter(|(id, ..)| *id == item);
         for (name, most) in drawn.map(|(_, name, most)| (name, *most)).chain([(&origins.0, left)]) {
-            let location = Arc::clone(changing.state.locations().or_main(name));
-            parts.extend((left > 0).then_some((Some(location), most.min(left))));
+            let location = Some(Arc::clone(state.locations().or_main(name)));
+            parts.extend((left > 0).then_some((Spot { location, happened_ms }, most.min(left))));
             left = left.saturating_sub(most);
         }
-        store_unshipped(changing.state, item, (&parts, shipped_ms));
-    }
+        parts
+    });
     Ok(Event::Unshipped)
-}
-
-/// The parcel has never left, so a count since then has seen its units.
-fn is_counted(item: &Item, shipped_ms: LogTimeMs) -> bool {
-    Some(shipped_ms) < item.counted_ms
-}
-
-/// Stores an item after [`put_on_shelf`].
-pub(crate) fn store_unshipped(
-    state: &mut State,
-    mut item: Item,
-    (parts, shipped_ms): (&Parts, LogTimeMs),
-) {
-    if item.shelves.is_some() {
-        for (location, units) in parts {
-            let (location, happened_ms) = (location.clone(), Some(shipped_ms));
-            let own = state.set_source(Source { location, happened_ms, ..state.source().clone() });
-            state.note_sold_units(item.id, (*units).into(), StockReason::Unshipped);
-            shelves::shift(state, &mut item, (*units).into());
-            state.set_source(own);
-        }
-        update_item(state, item, Event::Unshipped);
-        return;
-    }
-    let units = parts.iter().map(|(_, units)| units.cast_signed()).sum::<i64>();
-    state.note_shelf(item.id, units.into(), Some(shipped_ms));
-    if is_counted(&item, shipped_ms) {
-        StockMove::by(-units, StockReason::Count).reported().move_units(state, &mut item);
-        state.correct_count(&item, -units);
-    }
-    update_item(state, item, Event::Unshipped);
-}
-
-/// Puts shipped units on the shelf, and returns how many of them their order waits for. If others
-/// wait, it takes its place in their queue, because the shipment may have taken their units.
-pub(crate) fn put_on_shelf(
-    state: &State,
-    item: &mut Item,
-    (units, shipped_ms): (u64, LogTimeMs),
-) -> Option<u64> {
-    let has_queue = item.waiting > 0 && state.level() >= ONE_QUEUE && !is_counted(item, shipped_ms);
-    let waiting = item.unship(units)?;
-    if item.shelves.is_some() {
-        // The pool gains these units only when their shelf does.
-        if has_queue {
-            item.unallocate(units);
-            item.lose(units);
-            return Some(units);
-        }
-        item.shelves_mut(state.index()).gained -= i128::from(units);
-    }
-    if !has_queue {
-        return Some(waiting);
-    }
-    item.unallocate(units - waiting);
-    item.deliver(units - waiting);
-    Some(units)
 }

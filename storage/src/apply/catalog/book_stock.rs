@@ -12,17 +12,12 @@ use crate::{
             facts::check_time,
             lookup::{check, existing},
         },
-        stock::{
-            adjustment::{Shortage, StockMove},
-            item_change::{update_copy, update_item},
-            shelves,
-            transfer::transfer,
-        },
+        stock::{self, Kind, Movement, Shortage, update_copy, update_item},
     },
     disk::level::SHORT_COUNTS,
     model::{
         BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
-        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, StockBooked, StockChange,
+        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot, StockBooked, StockChange,
         StockFact, StockPast, StockReason, StockSearch,
     },
     state::State,
@@ -35,13 +30,14 @@ pub(crate) fn one(
     search: Option<&StockSearch>,
 ) -> Result<Outcome, Rejection> {
     let mut item = Arc::unwrap_or_clone(existing(state, id)?);
-    let past = past_of(state, &item, &request.fact, search)?;
+    let at = state.source().spot();
+    let past = past_of((&item, &at), &request.fact, search)?;
     if past.booked.is_some() {
         return Err(Rejection::AlreadyBooked(()));
     }
     check(request.precondition, Some(&item))?;
-    let change = plan(state, (&item, past), (request.change, request.reason), &request.fact)?;
-    change.with_reference(request.reference.as_deref().map(Arc::from)).apply(state, &mut item)?;
+    let movement = plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
+    movement.with_reference(request.reference.as_deref().map(Arc::from)).book(state, &mut item);
     Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
 }
 
@@ -57,9 +53,8 @@ pub(crate) fn many(
     for ((id, location), &change) in &request.lines {
         let location = location.as_ref().map(|name| state.locations().find(name)).transpose()?;
         let (item, location) = (existing(state, *id)?, location.cloned());
-        let line = state
-            .at(location.as_ref(), |state| plan_line(state, request, (&item, change), search))?;
-        if let Some(line) = line {
+        let at = state.source().spot().at(location.as_ref());
+        if let Some(line) = plan_line(state, request, (&item, change, at), search)? {
             let (moved, lines) = planned.entry(*id).or_default();
             *moved = moved.saturating_add(line.units());
             if !item.has_room_for(*moved) {
@@ -75,13 +70,17 @@ pub(crate) fn many(
         let first = lines[0].0.clone();
         let book = |state: &mut State, item: &mut Item| {
             if lines.len() > 1 {
-                item.shelves_mut(state.index());
+                stock::begin_shelves(state, item);
             }
             for (location, line) in lines {
-                state.at(location.as_ref(), |state| line.book(state, item, reference.as_ref()));
+                state.label_changes(location.as_ref(), |state| {
+                    line.book(state, item, reference.as_ref())
+                });
             }
         };
-        state.at(first.as_ref(), |state| update_copy(state, id, Event::StockChanged, book));
+        state.label_changes(first.as_ref(), |state| {
+            update_copy(state, id, Event::StockChanged, book)
+        });
     }
     let [waiting, ready] =
         [Event::Waiting, Event::Ready].map(|event| orders_with(state, first_change, event));
@@ -90,28 +89,28 @@ pub(crate) fn many(
 
 /// A line that nothing refuses.
 enum Line {
-    Units(StockMove),
-    Transfer(i64, Arc<str>),
-    SafetyStock(u32),
+    Moves(Movement),
+    SafetyStock(Spot, u32),
 }
 
 impl Line {
     /// The most units that it adds to a counter.
     fn units(&self) -> u64 {
         match self {
-            Self::Units(change) => change.units(),
-            Self::Transfer(units, _) => units.unsigned_abs().saturating_mul(2),
-            Self::SafetyStock(_) => 0,
+            Self::Moves(one @ Movement { kind: Kind::Transfer { .. }, .. }) => {
+                one.amount().saturating_mul(2)
+            }
+            Self::Moves(one) => one.amount(),
+            Self::SafetyStock(..) => 0,
         }
     }
 
     fn book(self, state: &mut State, item: &mut Item, reference: Option<&Arc<str>>) {
         match self {
-            Self::Units(change) => {
-                change.with_reference(reference.cloned()).with_row().book(state, item)
+            Self::Moves(one) => {
+                one.with_reference(reference.cloned()).with_row().book(state, item);
             }
-            Self::Transfer(units, to) => transfer(state, item, (units, &to), reference),
-            Self::SafetyStock(units) => shelves::change(state, item, |shelf| shelf.safety = units),
+            Self::SafetyStock(at, units) => stock::set_safety(state, item, at.shelf(), units),
         }
     }
 }
@@ -120,10 +119,10 @@ impl Line {
 fn plan_line(
     state: &State,
     request: &BookStock,
-    (item, change): (&Item, StockChange),
+    (item, change, at): (&Item, StockChange, Spot),
     search: Option<&StockSearch>,
 ) -> Result<Option<Line>, Rejection> {
-    let (fact, past) = (&request.fact, past_of(state, item, &request.fact, search)?);
+    let (fact, past) = (&request.fact, past_of((item, &at), &request.fact, search)?);
     let is_transfer = matches!(request.booking, Booking::Transfer { .. });
     let quantity =
         |change| if is_transfer { units(change).saturating_abs() } else { units(change) };
@@ -135,24 +134,24 @@ fn plan_line(
             booked: quantity(booked),
             requested: quantity(change),
             delivered_ms: past.delivered_ms.filter(|_| !is_transfer),
-            location: state.source().location.clone(),
+            location: at.location,
         }),
         (None, Booking::Units) => {
-            let change = plan(state, (item, past), (change, request.reason), fact)?;
-            change.check(state, item).map(|()| Some(Line::Units(change)))
+            Ok(Some(Line::Moves(plan(state, (item, past), (change, request.reason), fact, at)?)))
         }
         (None, Booking::Transfer { to, has_moved }) => {
-            let (to, units) = (state.locations().find(to)?, quantity(change));
+            let (to, units) = (state.locations().find(to)?, quantity(change).unsigned_abs());
             check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
             if !has_moved && fact.happened_ms.is_none() {
-                shelves::check_removal(state, item, (units.unsigned_abs(), Some(to)))?;
+                stock::check_removal(state, item, (at.shelf(), Some(to)), units)?;
             }
-            Ok(Some(Line::Transfer(units, Arc::clone(to))))
+            let kind = Kind::Transfer { to: at.at(Some(to)) };
+            Ok(Some(Line::Moves(Movement::leaving(kind, units, at))))
         }
         (None, Booking::SafetyStock) => {
             let units = units(change).try_into().map_err(|_| Rejection::Overflow)?;
-            let before = item.shelf_at(state.location()).map_or(0, |shelf| shelf.safety);
-            Ok((units != before).then_some(Line::SafetyStock(units)))
+            let before = item.shelf_at(at.shelf()).map_or(0, |shelf| shelf.safety);
+            Ok((units != before).then_some(Line::SafetyStock(at, units)))
         }
     }
 }
@@ -175,13 +174,12 @@ fn orders_with(state: &State, first_change: u64, event: Event) -> (u64, Vec<Orde
 
 /// Errors: the item was created, or has got its SKU, after the search.
 fn past_of(
-    state: &State,
-    item: &Item,
+    (item, at): (&Item, &Spot),
     fact: &StockFact,
     search: Option<&StockSearch>,
 ) -> Result<StockPast, Rejection> {
-    let found = search
-        .and_then(|search| search.shelves.get(&(item.id, Arc::clone(state.location()))).copied());
+    let found =
+        search.and_then(|search| search.shelves.get(&(item.id, Arc::clone(at.shelf()))).copied());
     found
         .or((!fact.needs_search()).then(StockPast::default))
         .ok_or(Rejection::VersionMismatch { current: Some(item.version) })
@@ -192,27 +190,28 @@ fn plan(
     (item, past): (&Item, StockPast),
     (change, reason): (StockChange, StockReason),
     fact: &StockFact,
-) -> Result<StockMove, Rejection> {
-    let counted = match change {
-        StockChange::Delta(delta) => {
-            check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
-            let change = StockMove::by(delta, reason);
-            return Ok(if fact.happened_ms.is_some() { change.reported() } else { change });
-        }
-        StockChange::Set(units) => units,
-    };
-    if state.source().location.is_none() {
+    at: Spot,
+) -> Result<Movement, Rejection> {
+    if matches!(change, StockChange::Set(_)) && at.location.is_none() {
         item.check_only_at_main()?;
     }
-    if !fact.needs_search() {
-        let shortage =
-            if state.level() >= SHORT_COUNTS { Shortage::Owed } else { Shortage::Refused };
-        return StockMove::count(state, item, counted, shortage, reason);
-    }
-    check_time(state, fact.happened_ms, COUNT_AGE_DAYS)?;
-    let expected = match fact.happened_ms {
-        Some(ms) if ms < state.log_time_ms() => past.shelf.filter(|_| !state.is_before_count(item)),
-        _ => Some(item.units_at(state.location())),
+    let movement = match change {
+        StockChange::Delta(delta) if fact.happened_ms.is_none() => {
+            Movement::planned(delta, reason, at)
+        }
+        StockChange::Delta(delta) => {
+            check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
+            Movement::reported(delta, reason, at)
+        }
+        StockChange::Set(units) if fact.needs_search() => {
+            check_time(state, fact.happened_ms, COUNT_AGE_DAYS)?;
+            Movement::reported_count(state, (item, past), (units, reason), at)?
+        }
+        StockChange::Set(units) => {
+            let shortage =
+                if state.level() >= SHORT_COUNTS { Shortage::Owed } else { Shortage::Refused };
+            Movement::count(state, item, (units, reason), shortage, at)?
+        }
     };
-    StockMove::reported_count(counted, expected, reason)
+    movement.check(state, item).map(|()| movement)
 }

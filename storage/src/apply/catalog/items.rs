@@ -9,16 +9,13 @@ use crate::{
             lookup::{check, existing},
             metadata::patched_metadata,
         },
-        stock::{
-            adjustment::{Shortage, StockMove},
-            item_change::update_renamed_item,
-        },
+        stock::{Movement, Shortage, close_ledger, update_renamed_item},
     },
-    disk::level::{FORMER_SKUS, RETIRED_ITEM_IDS, TRUE_COUNTS},
+    disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
-        ItemId, LedgerRow, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow,
-        Rejection, StockReason, WrongState,
+        ItemId, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, Spot,
+        StockReason, WrongState,
     },
     state::State,
 };
@@ -74,11 +71,13 @@ fn replace(
         // The first stock is a delivery. A later one replaces the units that its author has read.
         let own = by.location.as_deref().filter(|_| before.is_none());
         let location = own.map(|name| Arc::clone(state.locations().or_main(name)));
-        state.at(location.as_ref(), |state| {
-            StockMove::count(state, &item, stock, shortage, reason)?
-                .in_edit()
-                .apply(state, &mut item)
-        })?;
+        if location.is_some() {
+            state.restate_source();
+        }
+        let at = Spot { location, happened_ms: None };
+        let count = Movement::count(state, &item, (stock, reason), shortage, at)?.in_edit();
+        count.check(state, &item)?;
+        count.book(state, &mut item);
     }
     // Nothing is refused from here on.
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
@@ -149,22 +148,7 @@ pub(crate) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
         return Err(WrongState::ItemCommitted { item: before.id, units: before.allocated }.into());
     }
 
-    // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
-    // number over time.
-    let rest = before.used_shelves().filter(|shelf| shelf.units > 0).map(|shelf| {
-        let delta = i64::try_from(-shelf.units).map_err(|_| Rejection::Overflow)?;
-        let mut row = state.ledger_row(before.id, delta, StockReason::Deleted);
-        row.source.location = before.shelves.as_ref().map(|_| shelf.location);
-        Ok(row)
-    });
-    for row in rest.collect::<Result<Vec<_>, Rejection>>()? {
-        state.catalog.push_ledger(row);
-    }
-    if before.sku.is_some() && state.level() >= FORMER_SKUS {
-        // Readers do not see a row without units. Exports take the SKU of earlier rows from it.
-        let row = state.ledger_row(before.id, 0, StockReason::Deleted);
-        state.catalog.push_ledger(LedgerRow { reference: before.sku.clone(), ..row });
-    }
+    close_ledger(state, &before)?;
     skip_used_ids(state);
     customer_limits::remove_of_item(state, before.id);
     state.catalog.remove(before.id, state.level());

@@ -1,16 +1,11 @@
 //! The automatic restock of sold-out items.
 
-use std::sync::Arc;
-
 use crate::{
     apply::{
         checks::lookup::existing,
-        stock::{
-            adjustment::{Shortage, StockMove},
-            item_change::update_item,
-        },
+        stock::{self, Movement, Shortage},
     },
-    model::{Event, Outcome, StockReason},
+    model::{Event, Outcome, Spot, StockReason},
     state::State,
 };
 
@@ -18,12 +13,14 @@ pub(crate) fn restock(state: &mut State) -> Outcome {
     let quantity = state.policy().restock_quantity;
     let mut restocked = 0;
     for id in state.catalog.sold_out().clone() {
-        let Ok(mut item) = existing(state, id).map(Arc::unwrap_or_clone) else { continue };
-        let change =
-            StockMove::count(state, &item, quantity, Shortage::Refused, StockReason::Restock);
+        let Ok(item) = existing(state, id) else { continue };
+        let wanted = (quantity, StockReason::Restock);
         // Skips only an item whose counters would overflow.
-        if change.and_then(|change| change.apply(state, &mut item)).is_ok() {
-            update_item(state, item, Event::StockChanged);
+        if let Ok(arrival) =
+            Movement::count(state, &item, wanted, Shortage::Refused, Spot::default())
+            && arrival.check(state, &item).is_ok()
+        {
+            stock::book(state, id, &arrival, Event::StockChanged);
             restocked += 1;
         }
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::{
     Result,
     model::{
-        BookStock, Booking, Command, Item, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
+        BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
         StockChange, StockReason, StockSearch, reference_keys,
     },
     packed::{History, Summary},

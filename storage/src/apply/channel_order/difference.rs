@@ -48,8 +48,6 @@ pub(super) struct Moves {
     pub(super) restocked: u64,
     /// Units of the baseline that are back. The store has never counted them as sold.
     pub(super) arrived: u64,
-    /// When the unshipped units were said to have left.
-    pub(super) shipped_ms: LogTimeMs,
     pub(super) route: Route,
 }
 
@@ -68,7 +66,7 @@ impl Moves {
         if shipped > 0 || !line.sold.needs_shipment() {
             line.shipped_ms = now_ms;
         }
-        let (skips_shipment, shipped_ms) = (line.sold.is_untracked, line.shipped_ms);
+        let skips_shipment = line.sold.is_untracked;
         let line = OpenLine { skips_shipment, ..OpenLine::of(at, &line.sold) };
         Self {
             line,
@@ -78,7 +76,6 @@ impl Moves {
             unshipped,
             cancelled,
             restocked,
-            shipped_ms,
             route: Route::default(),
         }
     }

@@ -7,11 +7,12 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
-    apply::stock::shelves::{Parts, origins},
-    model::{GoneUnits, Item, MAIN, ReportedLine},
+    apply::stock::{Parts, origins},
+    model::{GoneUnits, Item, MAIN, ReportedLine, Spot},
     state::State,
 };
 
+/// A part without a location or a time has those of the report.
 #[derive(Default)]
 pub(super) struct Route {
     pub(super) shipped: Parts,
@@ -19,24 +20,30 @@ pub(super) struct Route {
     pub(super) restocked: Parts,
     pub(super) arrived: Parts,
     /// Each with its start and its end.
-    pub(super) transfers: Vec<(Arc<str>, Arc<str>, i64)>,
+    pub(super) transfers: Vec<(Spot, Spot, u64)>,
     /// The first location that the line names.
     pub(super) named: Option<Arc<str>>,
 }
 
-/// The units that are still to leave each location; negative if they are to arrive.
+/// The units that are still to leave each spot; negative if they are to arrive.
 struct Leaving {
-    units: BTreeMap<Option<Arc<str>>, i64>,
-    /// The location of units that both leave and arrive.
-    rest: Option<Arc<str>>,
+    units: BTreeMap<Spot, i64>,
+    /// The spot of units that both leave and arrive.
+    rest: Spot,
 }
 
 impl Leaving {
+    /// Makes units leave at a spot that is known more exactly than `vague`.
+    fn refine(&mut self, vague: Spot, exact: Spot, units: i64) {
+        *self.units.entry(vague).or_default() -= units;
+        *self.units.entry(exact).or_default() += units;
+    }
+
     fn take(&mut self, mut left: u64, sign: i64) -> Parts {
         let mut parts = Parts::new();
-        for (location, units) in self.units.iter_mut().rev() {
+        for (at, units) in self.units.iter_mut().rev() {
             let taken = (sign * *units).max(0).unsigned_abs().min(left);
-            parts.extend((taken > 0).then(|| (location.clone(), taken)));
+            parts.extend((taken > 0).then(|| (at.clone(), taken)));
             *units -= sign * taken.cast_signed();
             left -= taken;
         }
@@ -56,46 +63,47 @@ impl Route {
         gone: GoneUnits,
         [shipped, unshipped, restocked, arrived]: [u64; 4],
     ) -> Self {
-        let present = |name: &Arc<str>| Arc::clone(state.locations().or_main(name));
+        let place = |name: Option<&Arc<str>>| {
+            Spot::default().at(name.map(|it| state.locations().or_main(it)))
+        };
         let net = shipped.cast_signed() - (unshipped + restocked + arrived).cast_signed();
-        let named = gone.keys().next().map(present);
-        let mut leaving = Leaving { units: [(None, net)].into(), rest: named.clone() };
+        let mut leaving =
+            Leaving { units: [(place(None), net)].into(), rest: place(gone.keys().next()) };
         for (sign, all) in [(1, &gone), (-1, &line.gone)] {
             for (name, units) in all {
-                *leaving.units.entry(Some(present(name))).or_default() += sign * i64::from(*units);
-                *leaving.units.entry(None).or_default() -= sign * i64::from(*units);
+                leaving.refine(place(None), place(Some(name)), sign * i64::from(*units));
             }
         }
         let shipped = leaving.take(shipped, 1);
         let [mut unshipped, restocked, arrived] =
             [unshipped, restocked, arrived].map(|units| leaving.take(units, -1));
-        let earlier = present(line.shipped_from.as_ref().unwrap_or(&MAIN));
-        for (location, _) in &mut unshipped {
-            location.get_or_insert_with(|| Arc::clone(&earlier));
-        }
-        let mut transfers = Vec::new();
+        // Both correct the last shipment, which a count may have seen since.
+        let earlier = place(line.shipped_from.as_ref().or(Some(&MAIN)));
+        let earlier = Spot { happened_ms: Some(line.shipped_ms), ..earlier };
+        unshipped.iter_mut().for_each(|(at, _)| *at = at.or(&earlier));
+        let (mut transfers, report) = (Vec::new(), state.source().spot());
         // The units of a baseline have left no shelf of this store.
         let unexplained =
             (line.index < state.index() && line.baseline == 0).then(|| leaving.units.clone());
-        for (from, units) in unexplained.into_iter().flatten() {
-            let from = from.or_else(|| state.source().location.clone());
-            for (to, units) in leaving.take(units.max(0).unsigned_abs(), -1) {
-                let [from, to] = [&from, &to].map(|it| Arc::clone(it.as_ref().unwrap_or(&earlier)));
-                transfers.extend((from != to).then(|| (from, to, units.cast_signed())));
+        for (from, units) in unexplained.into_iter().flatten().filter(|(_, units)| *units > 0) {
+            let from = from.or(&earlier.at(report.location.as_ref()));
+            for (to, units) in leaving.take(units.unsigned_abs(), -1) {
+                let to = to.or(&earlier);
+                transfers.extend((from != to).then(|| (from.clone(), to, units)));
             }
         }
-        if let Some((_, units)) = shipped.iter().find(|(location, _)| location.is_none()) {
-            let most = origins(state, item, *units).into_iter().max_by_key(|(_, units)| *units);
+        if let Some((_, units)) = shipped.iter().find(|(at, _)| at.location.is_none()) {
+            let most = origins(item, &report, *units).into_iter().max_by_key(|(_, units)| *units);
             line.shipped_from = most.map(|(name, _)| name).filter(|name| *name != *MAIN);
         }
         line.gone = gone;
-        Self { shipped, unshipped, restocked, arrived, transfers, named }
+        Self { shipped, unshipped, restocked, arrived, transfers, named: leaving.rest.location }
     }
 
     /// Whether it names another location than `main`.
-    pub(super) fn leaves_main(&self) -> bool {
+    pub(super) fn is_spread(&self) -> bool {
         let steps = [&self.shipped, &self.unshipped, &self.restocked, &self.arrived];
-        let mut locations = steps.into_iter().flatten().flat_map(|(location, _)| location);
-        !self.transfers.is_empty() || locations.any(|it| *it != *MAIN)
+        !self.transfers.is_empty()
+            || steps.into_iter().flatten().any(|(at, _)| *at.shelf() != *MAIN)
     }
 }

@@ -33,9 +33,6 @@ pub(crate) fn begin(
         }
         (None, _) => state.channel_of(command, author),
     };
-    state.set_current_order(
-        command.order().or_else(|| command.new_order().map(|_| state.next_order_number())),
-    );
     let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
     let may_have_location = command.location().is_some_and(|named| {
         named.is_some() || author.location.is_some() || state.locations().are_several()

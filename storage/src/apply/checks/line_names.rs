@@ -2,7 +2,7 @@
 
 use crate::{
     disk::level::RENAMED_SKUS,
-    model::{Item, ItemId, LineName, OrderLine, Rejection},
+    model::{ItemId, LineName, OrderLine, Rejection},
     state::State,
 };
 

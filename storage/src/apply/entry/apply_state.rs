@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::overdue::OverdueIndex;
 use crate::{
     Result,
-    model::{Item, KeyClaim, KeyHash, KeyRecord, LogTimeMs, Pool},
+    model::{KeyClaim, KeyHash, KeyRecord, LogTimeMs, Pool},
     packed::{History, Packed},
     state::{KeyIndex, State, Tag},
 };

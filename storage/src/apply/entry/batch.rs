@@ -107,7 +107,7 @@ pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
         // Nothing is refused from here on.
         let (mut shortfall, sale) = (Shortfall::default(), sale_terms(&target.state));
         for (item, (units, shipping)) in taken {
-            shortfall.sell(&mut target.state, sale.with_shipping(shipping), (item, units), |_| ());
+            shortfall.sell(&mut target.state, sale.with_shipping(shipping), (item, units), 0);
         }
         // The last orders wait.
         let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));

@@ -9,9 +9,7 @@ use crate::{
     Result,
     apply::{catalog::stock_search, checks::fetched::Fetched, past_orders::search::find},
     disk::level::COLD_AMENDMENTS,
-    model::{
-        Cancellation, Command, Erase, Item, KeyRecord, Order, OrderId, Proposal, ReferenceSearch,
-    },
+    model::{Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch},
     packed::{History, cold_amendments::cold_page_of},
     state::{ChunkChange, State, Subjects},
 };

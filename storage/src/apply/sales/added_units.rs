@@ -2,18 +2,15 @@
 
 use std::sync::Arc;
 
-use super::reservations::{finish, release_units};
+use super::reservations::finish;
 use crate::{
     apply::{
         checks::customer_limits,
-        stock::{
-            item_change::{update_copy, update_item},
-            shelves,
-        },
+        stock::{self, Held, Kind, Movement},
     },
     model::{
-        Amendment, Event, Item, LedgerRow, OpenLine, OrderId, QueuePlace, Reservation,
-        ReservationStatus, SaleTerms, StockReason, units_of,
+        Amendment, Event, OpenLine, OrderId, QueuePlace, Reservation, ReservationStatus, SaleTerms,
+        Spot, units_of,
     },
     state::State,
 };
@@ -27,6 +24,7 @@ pub(crate) struct Taking {
     /// Whether they are sold already, and so may take the units of other reservations.
     pub(crate) is_recorded: bool,
     pub(crate) place: QueuePlace,
+    pub(crate) at: Spot,
     /// For the ledger.
     pub(crate) reference: Option<Arc<str>>,
 }
@@ -46,17 +44,19 @@ impl Taking {
     ) {
         let mut rest = self.hold.as_deref().cloned();
         let is_at_till =
-            state.source().location.is_some() && !amendment.commits && amendment.open.is_empty();
+            self.at.location.is_some() && !amendment.commits && amendment.open.is_empty();
         for (line, units) in lines {
-            let held = rest.as_mut().map_or((0, 0), |rest| draw(rest, &line, units));
+            let held = rest.as_mut().map_or(Held::default(), |rest| draw(rest, &line, units));
             let commits = amendment.commits && !line.skips_shipment;
-            let waiting = match line.is_untracked {
-                true => 0,
-                false if is_at_till => {
-                    self.hand_over(state, (&line, units), held.0);
-                    0
-                }
-                false => self.sell_tracked(state, (&line, units), held, commits),
+            let spares_reserved = !self.is_recorded;
+            let terms = SaleTerms { commits, is_queued: true, spares_reserved, withheld: 0 };
+            let kind = Kind::AddedSale { terms: (!is_at_till).then_some(terms), held };
+            let sale = Movement::leaving(kind, units, self.at.clone());
+            let sale = sale.of_order(amendment.order).with_reference(self.reference.clone());
+            let waiting = if line.is_untracked {
+                0
+            } else {
+                stock::book(state, line.item, &sale, Event::Sold)
             };
             let allocated = if commits { units - waiting } else { 0 };
             open(amendment, OpenLine { allocated, waiting, place: self.place, ..line });
@@ -64,49 +64,6 @@ impl Taking {
         if let Some((hold, rest)) = self.hold.as_deref().zip(rest) {
             store_rest(state, hold, rest, amendment.order);
         }
-    }
-
-    /// Units that are added to the sale of a till leave its shelf.
-    fn hand_over(&self, state: &mut State, (line, units): (&OpenLine, u64), held: u64) {
-        self.push_row(state, (line, units), 0);
-        update_copy(state, line.item, Event::Sold, |state, item| {
-            release_units(item, held);
-            item.sold += units;
-            shelves::depart(state, item, units, StockReason::Sold);
-            shelves::settle_pool(state, item);
-            item.deliver(0);
-        });
-    }
-
-    fn push_row(&self, state: &mut State, (line, units): (&OpenLine, u64), left_shelf: u64) {
-        state.catalog.push_ledger(LedgerRow {
-            reference: self.reference.clone(),
-            shelf: Some(-left_shelf.cast_signed()),
-            ..state.ledger_row(line.item, -units.cast_signed(), StockReason::Sold)
-        });
-    }
-
-    /// Returns the units that wait.
-    fn sell_tracked(
-        &self,
-        state: &mut State,
-        (line, units): (&OpenLine, u64),
-        (held, on_shelf): (u64, u64),
-        commits: bool,
-    ) -> u64 {
-        let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
-        if item.shelves.is_none() && shelves::are_needed(state, &item) {
-            item.shelves_mut(state.index());
-        }
-        release_units(&mut item, held);
-        let own = SaleTerms { commits, is_queued: true, spares_reserved: false, withheld: 0 };
-        let further = SaleTerms { spares_reserved: !self.is_recorded, ..own };
-        let waiting = item.sell(on_shelf, own) + item.sell(units - on_shelf, further);
-        item.admit_backorders();
-        let left_shelf = if commits || item.shelves.is_some() { 0 } else { units - waiting };
-        self.push_row(state, (line, units), left_shelf);
-        update_item(state, item, Event::Sold);
-        waiting
     }
 }
 
@@ -123,9 +80,8 @@ pub(crate) fn open(amendment: &mut Amendment, new: OpenLine) {
     }
 }
 
-/// Takes at most these units out of a reservation. Returns how many it had, and how many of them
-/// are on the shelf.
-fn draw(hold: &mut Reservation, wanted: &OpenLine, units: u64) -> (u64, u64) {
+/// Takes at most these units out of a reservation.
+fn draw(hold: &mut Reservation, wanted: &OpenLine, units: u64) -> Held {
     let (item, mut drawn) = (wanted.item, 0);
     let on_shelf = units_of(&hold.lines, item) - hold.missing_of(item).waiting;
     for line in &mut hold.lines {
@@ -140,7 +96,7 @@ fn draw(hold: &mut Reservation, wanted: &OpenLine, units: u64) -> (u64, u64) {
         missing.waiting -= drawn.saturating_sub(on_shelf);
         missing.lost = missing.lost.min(missing.waiting);
     }
-    (drawn, drawn.min(on_shelf))
+    Held { units: drawn, on_shelf: drawn.min(on_shelf) }
 }
 
 /// A reservation keeps its unused units, and is confirmed when it has none left.

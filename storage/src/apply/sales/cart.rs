@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use super::{
     orders::plan,
-    reservations::{check_version, find_held, free_units, hold_units},
+    reservations::{check_version, find_held},
 };
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
-        stock::hold_allocation::plan_missing,
+        stock::{free_units, hold_units, plan_missing},
     },
     disk::level::KEPT_INACTIVE,
     model::{

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     orders::{self, Shortfall, push_order, sale_terms},
-    reservations::{check_ordinary, find_held, finish, release_units},
+    reservations::{check_ordinary, find_held, finish},
 };
 use crate::{
     apply::checks::{
@@ -83,8 +83,7 @@ pub(crate) fn confirm(
         let withheld = missing.get(at).map_or(0, |missing| missing.waiting);
         let terms = SaleTerms { withheld, ..terms.with_shipping(line.requires_shipping) };
         let reserved = if is_late { 0 } else { line.quantity };
-        shortfall
-            .sell(state, terms, (line.item, line.quantity), |item| release_units(item, reserved));
+        shortfall.sell(state, terms, (line.item, line.quantity), reserved);
     }
     let order = state.next_order_number();
     counts.store(state, Owner::order(order));

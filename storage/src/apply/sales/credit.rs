@@ -1,13 +1,11 @@
 //! A return without a receipt. Each refund belongs to an order, so it becomes an order whose lines
 //! were free and are all returned, like an imported credit note.
 
-use std::sync::Arc;
-
 use super::orders::{add_order, charge, plan_order};
 use crate::{
     apply::{
         checks::{customer_limits::NewCounts, lookup::existing},
-        stock::{adjustment::StockMove, item_change::update_item},
+        stock::{self, Movement},
     },
     model::{
         ChargedLine, Credit, Event, OrderCharge, Outcome, PlaceOrder, RefundRow, Rejection,
@@ -26,9 +24,9 @@ pub(crate) fn take_back(
     for (id, units) in tracked_units(&plan.lines).into_iter().filter(|_| credit.restock) {
         let (item, units) =
             (existing(state, id)?, units.try_into().map_err(|_| Rejection::Overflow)?);
-        let arrival = StockMove::by(units, StockReason::Returned);
+        let arrival = Movement::planned(units, StockReason::Returned, state.source().spot());
         arrival.check(state, &item)?;
-        arrivals.push((Arc::unwrap_or_clone(item), arrival));
+        arrivals.push((id, arrival));
     }
     for line in &mut plan.lines {
         (line.is_untracked, line.requires_shipping) = (true, None);
@@ -44,9 +42,8 @@ pub(crate) fn take_back(
     let id = add_order(state, request, (plan, None));
     let returned = &state.amendment(id).expect("it begins with its return").returns[0];
     state.orders.push_refund(RefundRow::of(id, 1, returned, state.policy().currency));
-    for (mut item, arrival) in arrivals {
-        arrival.apply(state, &mut item).expect("it was checked");
-        update_item(state, item, Event::Returned);
+    for (item, arrival) in arrivals {
+        stock::book(state, item, &arrival.of_order(id), Event::Returned);
     }
     Ok(Outcome::Ordered(id))
 }

@@ -8,18 +8,13 @@ use crate::{
             customer_limits::{BatchCounts, Buyer, NewCounts},
             refused_lines::RefusedLines,
         },
-        stock::{
-            allocation::hand_over,
-            item_change::{update_counts, update_item},
-            shelves,
-        },
+        stock::{self, Kind, Movement},
     },
     disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
         OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RecordedSale,
-        RefusedLine, Rejection, SaleTerms, StockReason, check_total, text_bytes, title_bytes,
-        units_of,
+        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes, units_of,
     },
     state::{Owner, State},
 };
@@ -61,49 +56,29 @@ pub(crate) struct Plan {
 pub(crate) struct Shortfall(Vec<(ItemId, u64)>);
 
 impl Shortfall {
-    /// Sells units of an item. `release` ends their reservation, if they have one.
+    /// Sells units of an item, of which some are `reserved`.
     pub(crate) fn sell(
         &mut self,
         state: &mut State,
         terms: SaleTerms,
         (id, units): (ItemId, u64),
-        release: impl FnOnce(&mut Item),
+        reserved: u64,
     ) {
-        update_counts(state, id, Event::Sold, |item| {
-            release(item);
-            let owed = item.sell(units, terms);
-            if owed > 0 && terms.is_queued {
-                self.0.push((id, owed));
-            }
-        });
+        self.add(terms, id, stock::sell(state, id, (units, reserved), terms));
     }
 
     /// Sells units that are sold already, even if others have counted on them.
     fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
-        let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
-        let terms = SaleTerms { spares_reserved: false, ..terms };
-        let has_left =
-            how == RecordedSale::HandedOver || state.stock_policy().commits && !terms.commits;
-        let is_counted = has_left && state.is_before_count(&item);
-        match how {
-            _ if (is_counted || how == RecordedSale::HandedOver)
-                && shelves::are_needed(state, &item) =>
-            {
-                item.sold += line.quantity;
-                shelves::depart(state, &mut item, line.quantity, StockReason::Sold);
-            }
-            _ if is_counted && item.has_room_for(line.quantity) => {
-                item.sell_counted(line.quantity);
-                state.correct_count(&item, line.quantity.cast_signed());
-            }
-            RecordedSale::Promised => {
-                let owed = item.sell(line.quantity, terms);
-                self.0.extend(terms.is_queued.then_some((item.id, owed)));
-            }
-            RecordedSale::HandedOver => hand_over(state, &mut item, line.quantity),
+        let sale =
+            Movement::leaving(Kind::Sale { terms, how }, line.quantity, state.source().spot());
+        let sale = sale.of_order(state.next_order_number());
+        self.add(terms, line.item, stock::book(state, line.item, &sale, Event::Sold));
+    }
+
+    fn add(&mut self, terms: SaleTerms, id: ItemId, waiting: u64) {
+        if waiting > 0 && terms.is_queued {
+            self.0.push((id, waiting));
         }
-        item.admit_backorders();
-        update_item(state, item, Event::Sold);
     }
 
     /// Takes the waiting units of each line, beginning with the last one; see
@@ -160,7 +135,7 @@ pub(crate) fn place_order(state: &mut State, order: &PlaceOrder) -> Result<Outco
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
         let terms = sale.with_shipping(line.requires_shipping);
         match order.recorded {
-            None => shortfall.sell(state, terms, (line.item, line.quantity), |_| ()),
+            None => shortfall.sell(state, terms, (line.item, line.quantity), 0),
             Some(how) => shortfall.record(state, terms, line, how),
         }
     }

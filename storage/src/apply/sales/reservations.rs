@@ -6,14 +6,10 @@ use super::orders::plan;
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
-        stock::{
-            hold_allocation::{self, plan_missing},
-            item_change::{update_counts, update_item},
-        },
+        stock::{self, free_units, hold_units, plan_missing},
     },
-    disk::level::ONE_QUEUE,
     model::{
-        Event, Item, ItemId, LogIndex, LogTimeMs, Outcome, Rejection, Reservation, ReservationId,
+        Event, Item, LogIndex, LogTimeMs, Outcome, Rejection, Reservation, ReservationId,
         ReservationStatus, Reserve, Source, WrongState,
     },
     state::{Owner, State},
@@ -65,13 +61,6 @@ pub(crate) fn reserve_as(
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))
-}
-
-/// Reserves units that a plan has found.
-pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64) {
-    update_counts(state, id, Event::Reserved, |item| {
-        item.reserve(units).expect("availability was checked in the plan");
-    });
 }
 
 /// Refuses a longer duration than the policy allows.
@@ -141,7 +130,7 @@ pub(crate) fn expire(state: &mut State, id: ReservationId) -> usize {
     let of_entry = state.set_source(Source { actor: None, ..held.source.clone() });
     free_lines(state, &held, Event::Expired);
     finish(state, &held, ReservationStatus::Expired);
-    hold_allocation::share_marked(state);
+    stock::share_marked(state);
     state.set_source(of_entry);
     held.lines.len()
 }
@@ -192,29 +181,6 @@ fn free_lines(state: &mut State, held: &Reservation, event: Event) {
         let waiting = missing.get(at).map_or(0, |missing| missing.waiting);
         free_units(state, line.item, (line.quantity, waiting), event);
     }
-}
-
-/// Frees reserved units, of which some are `waiting`. The others serve waiting orders first, and
-/// then waiting reservations.
-pub(crate) fn free_units(
-    state: &mut State,
-    id: ItemId,
-    (units, waiting): (u64, u64),
-    event: Event,
-) {
-    // The item exists, because an item with reserved units cannot be deleted.
-    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
-    else {
-        return update_counts(state, id, event, |item| release_units(item, units));
-    };
-    let mut item = Item::clone(short);
-    release_units(&mut item, units);
-    item.deliver(if state.level() >= ONE_QUEUE { units.saturating_sub(waiting) } else { 0 });
-    update_item(state, item, event);
-}
-
-pub(crate) fn release_units(item: &mut Item, units: u64) {
-    item.release(units).expect("the units are reserved while it is held");
 }
 
 /// Ends a reservation, or sells one that has expired.

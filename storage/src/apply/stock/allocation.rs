@@ -1,14 +1,17 @@
 //! Shares the units on a shelf among the open orders: the oldest order gets arriving units first,
 //! and the newest one loses missing units first.
 
+use std::sync::Arc;
+
+use super::ledger::note_time;
 use crate::{
-    model::{ChangeKind, Event, Fulfillment, Item, MAIN, OpenLine, OrderId, QueuePlace, SaleTerms},
+    model::{ChangeKind, Event, Fulfillment, Item, MAIN, OpenLine, OrderId, QueuePlace, Spot},
     state::State,
 };
 
 /// Gives the units that an item no longer owes to the orders that wait for them. Units that are
 /// owed to no known order are older, so they were served first.
-pub(crate) fn serve_waiting(state: &mut State, item: &mut Item) {
+pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
     let mut left_shelf = 0;
     while item.waiting > item.owed {
         let (place, order) =
@@ -34,13 +37,16 @@ pub(crate) fn serve_waiting(state: &mut State, item: &mut Item) {
         state.amend(amendment);
     }
     // Without shelves, the item lies at `main`, wherever the current fact is.
-    let main = state.source().location.as_ref().map(|_| &*MAIN);
-    state.at(main, |state| state.note_shelf(item.id, -left_shelf, None));
+    let location = state.changes_have_location().then(|| Arc::clone(&MAIN));
+    if location.is_some() {
+        state.restate_source();
+    }
+    note_time(state, item.id, -left_shelf, &Spot { location, happened_ms: None });
 }
 
 /// Takes allocated units back into the stock, for a count or a sale that removes them. Their orders
 /// wait again.
-pub(crate) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
+pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
     if missing > 0 {
         item.unallocate(missing);
     }
@@ -66,12 +72,4 @@ pub(crate) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
         state.push_change_in(&amendment.channel, (ChangeKind::Order, order), Event::Waiting);
         state.amend(amendment);
     }
-}
-
-/// Sells units that have left the shelf already: unsold ones, then those of the newest orders, and
-/// then unbooked ones.
-pub(crate) fn hand_over(state: &mut State, item: &mut Item, units: u64) {
-    withdraw(state, item, units.saturating_sub(item.unsold()).min(item.allocated));
-    let terms = SaleTerms { commits: false, is_queued: false, spares_reserved: false, withheld: 0 };
-    item.sell_taken(units, terms);
 }

@@ -1,4 +1,4 @@
-//! What all changes of an item share: its precondition, its version, and its row in the feed.
+//! What all changes of an item share: its queue, its version, and its row in the feed.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::{
 
 /// Changes the unit counters of an existing item. This is the most frequent change, because every
 /// sale makes it, so the item is changed in place unless a reader still holds it.
-pub(crate) fn update_counts(
+pub(super) fn update_counts(
     state: &mut State,
     id: ItemId,
     event: Event,
@@ -36,15 +36,16 @@ pub(crate) fn update_counts(
 
 /// Stores a changed copy of an existing item.
 #[inline(never)]
-pub(crate) fn update_copy(
+pub(crate) fn update_copy<R>(
     state: &mut State,
     id: ItemId,
     event: Event,
-    change: impl FnOnce(&mut State, &mut Item),
-) {
+    change: impl FnOnce(&mut State, &mut Item) -> R,
+) -> R {
     let mut item = Item::clone(state.item(id).expect("the caller has found it"));
-    change(state, &mut item);
+    let result = change(state, &mut item);
     update_item(state, item, event);
+    result
 }
 
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
@@ -71,7 +72,9 @@ pub(crate) fn update_renamed_item(
         state.push_item_change(item.id, event, former_sku);
     }
     for location in &locations {
-        state.at(Some(location), |state| state.push_item_change(item.id, event, former_sku));
+        state.label_changes(Some(location), |state| {
+            state.push_item_change(item.id, event, former_sku)
+        });
     }
     let item = Arc::new(item);
     state.catalog.update(&item, state.policy().price_history);

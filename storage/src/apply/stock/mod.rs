@@ -1,9 +1,48 @@
-//! The units of items.
+//! The only module that changes the counters of an item, its shelves, and the ledger.
+//!
+//! A command decides which [`Movement`]s happen, each with its units, its place and its time. One
+//! rule then gives the books: **a shelf is its last count plus the later movements**.
+//!
+//! Say that the books have 5 lamps at `main` and 3 in town. An offline till in town sells 2 at
+//! 10:00, a clerk counts 1 there at 11:00, and the till reports at 12:00.
+//!
+//! | movement | rows of the ledger | town | pool |
+//! |---|---|--:|--:|
+//! | `Adjustment` of -2, town, 11:00 | `count` -2 | 1 | 6 |
+//! | `Sale` of -2, town, 10:00 | `sold` -2, `count` +2 | 1 | 6 |
+//!
+//! The count has seen the sale, so the second movement leaves the shelf alone, and only explains
+//! what the count has missed. For each movement, [`book`] takes three steps:
+//!
+//! 1. It copies the item.
+//! 2. It moves the units: in `shelves`, or in `one_place` for an item that has only ever lain at
+//!    `main`. Both write their rows through `ledger`.
+//! 3. `item_change` stores the copy. If the pool has lost units, the newest reservations and orders
+//!    now wait, and if it has gained some, the oldest get them (`hold_allocation`, `allocation`).
+//!
+//! Reservations and sales from the pool have no place. They are in `promises`, which reads no shelf.
 
-pub(super) mod adjustment;
-pub(super) mod allocation;
-pub(super) mod hold_allocation;
-pub(super) mod item_change;
-pub(super) mod shelves;
-pub(super) mod taken_back;
-pub(super) mod transfer;
+mod adjustment;
+mod allocation;
+mod booking;
+mod hold_allocation;
+mod item_change;
+mod ledger;
+mod movement;
+mod one_place;
+mod promises;
+mod settings;
+mod shelves;
+mod taken_back;
+
+pub(super) use self::{
+    booking::{book, expect_shelves},
+    hold_allocation::{plan_missing, share_all, share_marked},
+    item_change::{update_copy, update_item, update_renamed_item},
+    ledger::close_ledger,
+    movement::{Held, Kind, Movement, Parts, Shortage},
+    promises::{free_units, hold_units, sell},
+    settings::{set_safety, sweep},
+    shelves::{begin_shelves, check_removal, check_units, origins},
+    taken_back::Restocked,
+};

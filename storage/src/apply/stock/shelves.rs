@@ -6,48 +6,93 @@
 
 use std::sync::Arc;
 
-use super::allocation::withdraw;
+use super::{allocation::withdraw, ledger::Rows, movement::Parts};
 use crate::{
-    model::{Item, LocationRefusal, MAIN, Shelf, Source, StockReason, clamped},
+    model::{Item, LocationRefusal, LogTimeMs, MAIN, Shelf, Source, Spot, StockReason, clamped},
     state::State,
 };
 
-/// Units, each at its location. `None` is the location of the current fact.
-pub(crate) type Parts = Vec<(Option<Arc<str>>, u64)>;
-
-/// Whether the current fact moves the item by its shelves.
-pub(crate) fn are_needed(state: &State, item: &Item) -> bool {
-    item.shelves.is_some() || state.source().location.as_ref().is_some_and(|name| *name != *MAIN)
+/// Gives the copy of an item its shelves, before it moves at several places.
+pub(crate) fn begin_shelves(state: &State, item: &mut Item) {
+    if item.shelves.is_none() {
+        item.shelves_mut(state.index());
+    }
 }
 
-/// Changes the shelf at the location of the current fact.
-pub(crate) fn change(state: &State, item: &mut Item, change: impl FnOnce(&mut Shelf)) {
-    let (location, shelves) = (state.location(), item.shelves_mut(state.index()));
+pub(super) fn change(
+    state: &State,
+    item: &mut Item,
+    location: &Arc<str>,
+    change: impl FnOnce(&mut Shelf),
+) {
+    let shelves = item.shelves_mut(state.index());
     let new = || Shelf::empty(location, state.locations().is_pooled(location) == Some(true));
     let mut shelf = shelves.get(location).cloned().unwrap_or_else(new);
     change(&mut shelf);
     shelves.put(shelf);
 }
 
-/// Adds units to that shelf. If its last count has seen them, corrects the count instead.
-pub(crate) fn shift(state: &mut State, item: &mut Item, units: i128) {
+/// Adds units to a shelf. If its last count has seen them, corrects the count instead.
+pub(super) fn shift(state: &mut State, item: &mut Item, rows: Rows<'_>, units: i128) {
     let seen = i64::try_from(units)
         .ok()
-        .filter(|units| state.is_before_count(item) && item.has_room_for(units.unsigned_abs()));
-    change(state, item, |shelf| shelf.units += if seen.is_some() { 0 } else { units });
+        .filter(|units| item.is_counted_since(rows.at) && item.has_room_for(units.unsigned_abs()));
+    change(state, item, rows.at.shelf(), |shelf| {
+        shelf.units += if seen.is_some() { 0 } else { units }
+    });
     if let Some(units) = seen {
         item.add_to_history(-units);
-        state.correct_count(item, -units);
+        rows.correct_count(state, item, units);
     }
 }
 
-/// Refuses a promise for which that shelf lacks the units.
+pub(super) fn adjust(
+    state: &mut State,
+    item: &mut Item,
+    rows: Rows<'_>,
+    delta: i64,
+    count_ms: Option<LogTimeMs>,
+) {
+    if delta != 0 {
+        shift(state, item, rows, delta.into());
+        item.add_to_history(delta);
+    }
+    if let Some(ms) = count_ms {
+        change(state, item, rows.at.shelf(), |shelf| shelf.counted_ms = shelf.counted_ms.max(ms));
+    }
+}
+
+pub(super) fn hand_over(state: &mut State, item: &mut Item, rows: Rows<'_>, units: u64) {
+    item.sold += units;
+    depart(state, item, rows, units, StockReason::Sold);
+}
+
+/// The order gives up its claim, and the pool loses what its shelves give.
+pub(super) fn ship(
+    state: &mut State,
+    item: &mut Item,
+    rows: Rows<'_>,
+    (allocated, waiting): (u64, u64),
+    parts: &Parts,
+) {
+    item.shelves_mut(state.index()).gained += i128::from(allocated);
+    item.close(allocated, waiting);
+    item.owed -= waiting;
+    if parts.is_empty() {
+        depart(state, item, rows, allocated + waiting, StockReason::Shipped);
+    }
+    for (at, units) in parts {
+        depart(state, item, Rows { at, ..rows }, *units, StockReason::Shipped);
+    }
+}
+
+/// Refuses a plan for which a shelf lacks the units.
 pub(crate) fn check_units(
-    state: &State,
     item: &Item,
+    location: &Arc<str>,
     requested: u64,
 ) -> Result<(), LocationRefusal> {
-    let (location, on_hand) = (state.location(), clamped(item.units_at(state.location())));
+    let on_hand = clamped(item.units_at(location));
     if requested <= on_hand {
         return Ok(());
     }
@@ -60,15 +105,16 @@ pub(crate) fn check_units(
 pub(crate) fn check_removal(
     state: &State,
     item: &Item,
-    (requested, to): (u64, Option<&Arc<str>>),
+    (from, to): (&Arc<str>, Option<&Arc<str>>),
+    requested: u64,
 ) -> Result<(), LocationRefusal> {
-    check_units(state, item, requested)?;
+    check_units(item, from, requested)?;
     let in_pool = |location: &Arc<str>, units| {
         let own = item.shelf_at(location).map(|shelf| shelf.is_pooled);
         if own.or(state.locations().is_pooled(location)) == Some(true) { units } else { 0 }
     };
     let arriving = |to: &Arc<str>| requested.saturating_sub(clamped(-item.units_at(to)));
-    let lost: u64 = in_pool(state.location(), requested);
+    let lost: u64 = in_pool(from, requested);
     match lost.saturating_sub(to.map_or(0, |to| in_pool(to, arriving(to)))) <= item.free() {
         true => Ok(()),
         false => {
@@ -81,9 +127,9 @@ pub(crate) fn check_removal(
 /// The shelves from which sold units leave. Without a location they leave `main`, then the rest of
 /// the pool, and its safety stocks last. If `main` alone gave them, it would have unbooked units
 /// while the pool still offered the goods that have gone.
-pub(crate) fn origins(state: &State, item: &Item, units: u64) -> Vec<(Arc<str>, u64)> {
-    if state.source().location.is_some() {
-        return vec![(Arc::clone(state.location()), units)];
+pub(crate) fn origins(item: &Item, at: &Spot, units: u64) -> Vec<(Arc<str>, u64)> {
+    if let Some(location) = &at.location {
+        return vec![(Arc::clone(location), units)];
     }
     let others = || item.stored_shelves().iter().filter(|shelf| shelf.location != *MAIN);
     let offers = others().map(|shelf| (&shelf.location, shelf.pooled() - shelf.kept()));
@@ -106,17 +152,28 @@ pub(crate) fn origins(state: &State, item: &Item, units: u64) -> Vec<(Arc<str>, 
 }
 
 /// Takes sold units from their shelves.
-pub(crate) fn depart(state: &mut State, item: &mut Item, units: u64, reason: StockReason) {
-    for (location, units) in origins(state, item, units) {
-        state.at(Some(&location), |state| {
-            state.note_sold_units(item.id, -i128::from(units), reason);
-            shift(state, item, -i128::from(units));
-        });
+fn depart(state: &mut State, item: &mut Item, rows: Rows<'_>, units: u64, reason: StockReason) {
+    for (location, units) in origins(item, rows.at, units) {
+        let at = &rows.at.at(Some(&location));
+        move_sold(state, item, Rows { at, ..rows }, -i128::from(units), reason);
     }
 }
 
+/// Moves units that stay sold.
+pub(super) fn move_sold(
+    state: &mut State,
+    item: &mut Item,
+    rows: Rows<'_>,
+    units: i128,
+    reason: StockReason,
+) {
+    state.restate_source();
+    rows.note_sold(state, item.id, units, reason);
+    shift(state, item, rows, units);
+}
+
 /// Gives the counters what the pool has gained or lost, as for a count.
-pub(crate) fn settle_pool(state: &mut State, item: &mut Item) {
+pub(super) fn settle_pool(state: &mut State, item: &mut Item) {
     let Some(shelves) = item.shelves.as_mut().filter(|all| all.gained != 0) else { return };
     let gained = std::mem::take(&mut Arc::make_mut(shelves).gained);
     let lost = clamped(-gained).min(item.pooled());
@@ -126,7 +183,7 @@ pub(crate) fn settle_pool(state: &mut State, item: &mut Item) {
 }
 
 /// Ends the change of an item. Returns the locations whose shelves it has changed.
-pub(crate) fn finish(state: &mut State, item: &mut Item) -> Vec<Arc<str>> {
+pub(super) fn finish(state: &mut State, item: &mut Item) -> Vec<Arc<str>> {
     let Some(shelves) = &item.shelves else { return Vec::new() };
     let without = state.item(item.id).filter(|stored| stored.shelves.is_none());
     let committed = without.map_or(0, |stored| stored.committed() - stored.unbooked);
@@ -135,13 +192,13 @@ pub(crate) fn finish(state: &mut State, item: &mut Item) -> Vec<Arc<str>> {
         return Vec::new();
     }
     // Neither movement belongs to the current fact.
-    let (source, order) = (state.set_source(Source::default()), state.set_current_order(None));
-    state.note_sold_units(item.id, committed.into(), StockReason::Committed);
+    let source = state.set_source(Source::default());
+    let rows = Rows { at: &Spot::default(), order: None };
+    rows.note_sold(state, item.id, committed.into(), StockReason::Committed);
     if left > 0 {
-        depart(state, item, left, StockReason::Sold);
+        depart(state, item, rows, left, StockReason::Sold);
     }
     state.set_source(source);
-    state.set_current_order(order);
     let shelves = item.shelves_mut(state.index());
     shelves.gained += i128::from(left);
     std::mem::take(&mut shelves.changed)

@@ -2,19 +2,26 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{item_change::update_item, shelves};
+use super::{
+    item_change::update_item,
+    movement::{Kind, Movement, Parts, Returned},
+    shelves,
+};
 use crate::{
-    disk::level::FACTS,
-    model::{Event, Item, ItemId, LedgerRow, LogIndex, LogTimeMs, Rejection, Sale, StockReason},
+    disk::level::ONE_QUEUE,
+    model::{
+        Event, Item, ItemId, LogIndex, LogTimeMs, OrderId, Rejection, Sale, Spot, StockReason,
+    },
     state::State,
 };
 
 /// Changed copies of the items of an order. Nothing is stored before all lines are accepted.
-#[derive(Default)]
 pub(crate) struct Restocked {
+    order: OrderId,
+    at: Spot,
     /// For the ledger.
     reference: Option<Arc<str>>,
-    /// No unit comes back before this time, because none has left the shelf before it.
+    /// See [`Returned::earliest_ms`].
     earliest_ms: LogTimeMs,
     /// In the order of the lines.
     items: Vec<TakenBack>,
@@ -22,7 +29,7 @@ pub(crate) struct Restocked {
 }
 
 pub(crate) struct TakenBack {
-    pub(crate) item: Item,
+    item: Item,
     units: i64,
     /// Those of them that had not left the shelf.
     unshipped: i64,
@@ -48,16 +55,51 @@ impl TakenBack {
         self.item.gain(pooled);
         Ok(())
     }
+
+    /// Writes off returned units. Errors: the units that customers have, if they are fewer.
+    pub(crate) fn write_off(&mut self, units: u64) -> Result<(), u64> {
+        self.item.write_off_sold(units).ok_or_else(|| self.item.delivered())
+    }
+
+    /// Gives shipped units back to their order, and returns how many of them it waits for. If others
+    /// wait, it takes its place in their queue, because the shipment may have taken their units.
+    pub(crate) fn unship(
+        &mut self,
+        state: &State,
+        units: u64,
+        shipped_ms: Option<LogTimeMs>,
+    ) -> Option<u64> {
+        let item = &mut self.item;
+        // The parcel has never left, so a count since then has seen its units.
+        let is_counted = shipped_ms < item.counted_ms;
+        let has_queue = item.waiting > 0 && state.level() >= ONE_QUEUE && !is_counted;
+        let waiting = item.unship(units)?;
+        if item.shelves.is_some() {
+            // The pool gains these units only when their shelf does.
+            if has_queue {
+                item.unallocate(units);
+                item.lose(units);
+                return Some(units);
+            }
+            item.shelves_mut(state.index()).gained -= i128::from(units);
+        }
+        if !has_queue {
+            return Some(waiting);
+        }
+        item.unallocate(units - waiting);
+        item.deliver(units - waiting);
+        Some(units)
+    }
 }
 
 impl Restocked {
-    pub(crate) fn new(sale: &Sale) -> Self {
-        let late = sale.order.as_ref().filter(|order| order.leaves_at_booking);
-        Self { earliest_ms: late.map_or(0, |order| order.placed_ms), ..Self::default() }
+    pub(crate) fn new(order: OrderId, at: Spot, reference: Option<Arc<str>>) -> Self {
+        Self { order, at, reference, earliest_ms: 0, items: Vec::new(), places: BTreeMap::new() }
     }
 
-    pub(crate) fn with_reference(reference: Option<Arc<str>>) -> Self {
-        Self { reference, ..Self::default() }
+    pub(crate) fn of_sale(order: OrderId, sale: &Sale, at: Spot) -> Self {
+        let late = sale.order.as_ref().filter(|order| order.leaves_at_booking);
+        Self { earliest_ms: late.map_or(0, |order| order.placed_ms), ..Self::new(order, at, None) }
     }
 
     /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
@@ -71,15 +113,15 @@ impl Restocked {
         let Some(sold) = state.item_since(id, sold_index) else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
             let mut item = Item::clone(sold);
-            if item.shelves.is_none() && shelves::are_needed(state, &item) {
-                item.shelves_mut(state.index());
+            if item.needs_shelves(&self.at) {
+                shelves::begin_shelves(state, &mut item);
             }
             self.items.push(TakenBack {
                 item,
                 units: 0,
                 unshipped: 0,
-                is_counted: state.is_before_count(sold)
-                    && Some(self.earliest_ms) < sold.counted_at(state.location()),
+                is_counted: sold.is_counted_since(&self.at)
+                    && Some(self.earliest_ms) < sold.counted_at(self.at.shelf()),
             });
             self.items.len() - 1
         });
@@ -93,35 +135,36 @@ impl Restocked {
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
         for TakenBack { mut item, units, unshipped, is_counted } in self.items {
-            let mut arrived = units - unshipped;
-            if is_sellable && state.source().happened_ms.is_some_and(|ms| ms < self.earliest_ms) {
-                state.note_shelf(
-                    item.id,
-                    std::mem::take(&mut arrived).into(),
-                    Some(self.earliest_ms),
-                );
-            }
-            let shelf = (state.level() >= FACTS).then_some(arrived);
-            state.catalog.push_ledger(LedgerRow {
-                shelf,
-                reference: self.reference.clone(),
-                ..state.ledger_row(item.id, units, reason)
-            });
-            if !is_sellable {
-                state.catalog.push_ledger(state.ledger_row(item.id, -units, StockReason::Damaged));
-            } else if is_counted && units > unshipped {
-                state.correct_count(&item, unshipped - units);
-            } else if item.shelves.is_some() && units > unshipped {
-                shelves::change(state, &mut item, |shelf| {
-                    shelf.units += i128::from(units - unshipped)
-                });
-            }
+            let how = Returned {
+                reason,
+                unshipped,
+                is_counted,
+                is_sellable,
+                earliest_ms: self.earliest_ms,
+            };
+            let movement = Movement::arriving(Kind::Return(how), units, self.at.clone());
+            movement
+                .of_order(self.order)
+                .with_reference(self.reference.clone())
+                .book(state, &mut item);
             update_item(state, item, event);
         }
     }
 
-    /// The items with their units, if these stay sold.
-    pub(crate) fn into_items(self) -> impl Iterator<Item = (Item, i64)> {
-        self.items.into_iter().map(|back| (back.item, back.units))
+    /// Stores the items after [`TakenBack::unship`]. `origins` says where and when the units of
+    /// each were booked as leaving.
+    pub(crate) fn store_unshipped(
+        self,
+        state: &mut State,
+        mut origins: impl FnMut(&State, ItemId, u64) -> Parts,
+    ) {
+        for TakenBack { mut item, units, .. } in self.items {
+            let parts = origins(state, item.id, units.unsigned_abs());
+            let at = Spot { happened_ms: parts[0].0.happened_ms, ..self.at.clone() };
+            Movement::arriving(Kind::Unshipment { parts }, units, at)
+                .of_order(self.order)
+                .book(state, &mut item);
+            update_item(state, item, Event::Unshipped);
+        }
     }
 }

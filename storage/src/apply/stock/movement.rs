@@ -1,0 +1,116 @@
+//! What a command tells this module: which units move, where, when and why.
+
+use std::sync::Arc;
+
+use crate::model::{LogTimeMs, OrderId, RecordedSale, SaleTerms, Spot, StockReason, clamped};
+
+/// Units of one item that leave a shelf, or arrive on it.
+pub(crate) struct Movement {
+    pub(crate) kind: Kind,
+    /// Negative if they leave.
+    pub(crate) units: i128,
+    pub(crate) at: Spot,
+    /// For the ledger, like `reference`.
+    pub(crate) order: Option<OrderId>,
+    pub(crate) reference: Option<Arc<str>>,
+}
+
+/// The other end of a movement.
+pub(crate) enum Kind {
+    /// Outside the books: a delivery, a loss, or the difference that a count finds.
+    Adjustment(Adjustment),
+    /// Another shelf.
+    Transfer { to: Spot },
+    /// The customer of a new order that was sold elsewhere.
+    Sale { terms: SaleTerms, how: RecordedSale },
+    /// The customer of an existing order. Without terms, the customer takes the units at once.
+    AddedSale { terms: Option<SaleTerms>, held: Held },
+    /// A parcel with units that an order had on the shelf, or was `waiting` for. It `is_listed` if
+    /// the order keeps its time.
+    Shipment { waiting: u64, parts: Parts, is_listed: bool },
+    /// A parcel that has never left. `Restocked` has given its units back to their order.
+    Unshipment { parts: Parts },
+    /// An order that returns or cancels them. `Restocked` has made them unsold.
+    Return(Returned),
+}
+
+/// The shares of a movement that has several places or times. Empty if it has one.
+pub(crate) type Parts = Vec<(Spot, u64)>;
+
+/// The units of a sale that a reservation has had.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Held {
+    pub(crate) units: u64,
+    pub(crate) on_shelf: u64,
+}
+
+/// What happens if a change removes reserved or allocated units.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shortage {
+    /// The change is refused, because it may be a mistake.
+    Refused,
+    /// They become back-orders, because a count is true whatever is promised.
+    Owed,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Returned {
+    pub(super) reason: StockReason,
+    /// The units that had not left the shelf.
+    pub(super) unshipped: i64,
+    /// Whether the last count has seen the others.
+    pub(super) is_counted: bool,
+    /// Otherwise the units are written off.
+    pub(super) is_sellable: bool,
+    /// No unit comes back before this time, because none has left the shelf before it.
+    pub(super) earliest_ms: LogTimeMs,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Adjustment {
+    pub(super) reason: StockReason,
+    pub(super) shortage: Shortage,
+    /// Whether it replaces the units on hand, and so includes the unbooked ones.
+    pub(super) is_total: bool,
+    /// The units that a count has found.
+    pub(super) counted: Option<u64>,
+    /// Whether it may exceed the shelf, and gets a row with its reference even without a
+    /// difference.
+    pub(super) is_reported: bool,
+}
+
+impl Adjustment {
+    /// One that has happened, so that no lack of units refuses it, or one that is only planned.
+    pub(super) fn new(reason: StockReason, is_reported: bool) -> Self {
+        let shortage = if is_reported { Shortage::Owed } else { Shortage::Refused };
+        Self { reason, shortage, is_total: false, counted: None, is_reported }
+    }
+}
+
+impl Movement {
+    pub(crate) fn arriving(kind: Kind, units: impl Into<i128>, at: Spot) -> Self {
+        Self { kind, units: units.into(), at, order: None, reference: None }
+    }
+
+    pub(crate) fn leaving(kind: Kind, units: u64, at: Spot) -> Self {
+        Self::arriving(kind, -i128::from(units), at)
+    }
+
+    pub(crate) fn of_order(self, order: OrderId) -> Self {
+        Self { order: Some(order), ..self }
+    }
+
+    pub(crate) fn with_reference(self, reference: Option<Arc<str>>) -> Self {
+        Self { reference, ..self }
+    }
+
+    /// Its units without their direction.
+    pub(crate) fn amount(&self) -> u64 {
+        clamped(self.units.abs())
+    }
+
+    /// Its units in a row of the ledger.
+    pub(super) fn delta(&self) -> i64 {
+        self.units.try_into().expect("the command has checked that they fit")
+    }
+}

@@ -1,0 +1,44 @@
+//! The settings of a shelf: its safety stock, and its copy of the switch of its location.
+
+use std::sync::Arc;
+
+use super::{item_change::update_item, shelves};
+use crate::{
+    model::{Event, Item, Shelf},
+    state::State,
+};
+
+/// The items and shelves that one entry reads, and the items that it changes: about a millisecond.
+const READ_PER_ENTRY: usize = 4096;
+const CHANGED_PER_ENTRY: usize = 128;
+
+/// Changes a copy of an item that the caller stores.
+pub(crate) fn set_safety(state: &State, item: &mut Item, location: &Arc<str>, units: u32) {
+    shelves::change(state, item, location, |shelf| shelf.safety = units);
+}
+
+/// Gives the shelves of the next items the settings of their locations.
+pub(crate) fn sweep(state: &mut State) {
+    let Some(first) = state.next_swept_item() else { return };
+    let corrected = |shelf: &Shelf| match state.locations().is_pooled(&shelf.location) {
+        Some(is_pooled) if is_pooled == shelf.is_pooled => None,
+        Some(is_pooled) => Some(Shelf { is_pooled, ..shelf.clone() }),
+        None => Some(Shelf::empty(&shelf.location, false)),
+    };
+    let (mut changed, mut read, mut next) = (Vec::new(), 0, None);
+    for (id, item) in state.catalog.items().range(first..) {
+        if read >= READ_PER_ENTRY || changed.len() == CHANGED_PER_ENTRY {
+            next = Some(*id);
+            break;
+        }
+        read += 1 + item.stored_shelves().len();
+        let shelves: Vec<_> = item.stored_shelves().iter().filter_map(corrected).collect();
+        changed.extend((!shelves.is_empty()).then(|| (Arc::clone(item), shelves)));
+    }
+    state.cluster.locations_mut().set_sweep_from(next);
+    for (item, shelves) in changed {
+        let mut item = Arc::unwrap_or_clone(item);
+        shelves.into_iter().for_each(|shelf| item.shelves_mut(state.index()).put(shelf));
+        update_item(state, item, Event::StockChanged);
+    }
+}
