@@ -25,7 +25,7 @@ use self::{
     checks::{
         facts,
         fetched::{Fetched, check_reference},
-        lookup::with_sku,
+        lookup::{existing, with_sku},
     },
     entry::{batch, expiry, fetch, idempotency, skip_time},
     sales::{cart, confirm, credit, orders, reservations},
@@ -38,7 +38,7 @@ pub use crate::state::Effects;
 use crate::{
     disk::{
         Level,
-        level::{DATED_CLAIMS, JOURNAL, WAITING_HOLDS},
+        level::{DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS},
     },
     model::{
         Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS,
@@ -200,6 +200,9 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
         Command::ChannelOrder(request) => channel_order::call(state, request, fetched),
+        Command::DismissWithheld(id) => {
+            existing(state, *id).map(|item| Outcome::Item(stock::dismiss_withheld(state, item)))
+        }
         Command::Restock => Ok(restock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)
@@ -326,6 +329,9 @@ fn raise_level(state: &mut State, level: Level) -> Outcome {
     state.cluster.raise_level(level);
     if begins(WAITING_HOLDS) {
         stock::share_all(state);
+    }
+    if begins(SHELF_DEBTS) {
+        stock::begin_debts(state);
     }
     Outcome::Level(state.level())
 }

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves, Source, clamped};
+use super::{
+    Discrepancies, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves, Source,
+    clamped,
+};
 use crate::disk::Since;
 
 /// An item.
@@ -101,6 +104,10 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub shelves: Option<Arc<Shelves>>,
+    /// Shelves below zero lower the offer only with this record, which earlier levels never write.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub discrepancies: Option<Arc<Discrepancies>>,
 }
 
 impl Item {
@@ -135,6 +142,31 @@ impl Item {
         self.of_shelves(|all| all.kept)
     }
 
+    /// The units that have left shelves whose books lacked them, and that no count has settled.
+    #[doc(hidden)]
+    pub fn below_zero(&self) -> u64 {
+        self.unbooked.saturating_add(self.of_shelves(|all| all.unbooked))
+    }
+
+    /// Those that a count has settled, and whose origin is unknown.
+    #[doc(hidden)]
+    pub fn withheld(&self) -> u64 {
+        self.discrepancies.as_ref().map_or(0, |known| known.withheld())
+    }
+
+    /// The units of both kinds that the pool may still have in its books.
+    #[inline]
+    fn doubted(&self) -> u64 {
+        let Some(known) = &self.discrepancies else { return 0 };
+        self.of_shelves(|all| all.unbooked).saturating_add(known.withheld())
+    }
+
+    /// The units in the pool that are not offered, although no customer waits because of them.
+    #[doc(hidden)]
+    pub fn unoffered(&self) -> u64 {
+        self.kept().saturating_add(self.doubted())
+    }
+
     /// The units that have left the pool at their sale, and are still on its shelves.
     #[inline]
     pub(crate) fn left_without_shipment(&self) -> u64 {
@@ -156,7 +188,7 @@ impl Item {
 
     /// Units in stock that can be sold now.
     pub fn available(&self) -> u64 {
-        self.free().saturating_sub(self.kept())
+        self.free().saturating_sub(self.unoffered())
     }
 
     /// The units in the pool that no reservation or order has.
@@ -166,7 +198,8 @@ impl Item {
 
     /// Units sold or reserved beyond the stock.
     pub fn backordered(&self) -> u64 {
-        self.owed.saturating_add(self.reserved).saturating_sub(self.stock)
+        let claimed = self.owed.saturating_add(self.reserved).saturating_add(self.doubted());
+        claimed.saturating_sub(self.stock)
     }
 
     /// Units that can be sold or reserved now: those available, and those that may be back-ordered.

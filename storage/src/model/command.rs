@@ -263,6 +263,9 @@ pub enum Command {
         name: String,
         location: Option<Location>,
     },
+    /// Offers the withheld units of an item again.
+    #[doc(hidden)]
+    DismissWithheld(#[serde(with = "Added::<16>")] ItemId),
 }
 
 impl Command {
@@ -305,6 +308,7 @@ impl Command {
             | Self::ChangeStockOfSku { .. }
             | Self::PatchItemOfSku { .. }
             | Self::BookStock(_)
+            | Self::DismissWithheld(_)
             | Self::SetLocation { .. }
             | Self::ChannelOrder(_)
             | Self::ImportOrders(_)

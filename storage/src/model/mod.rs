@@ -7,6 +7,7 @@ mod changes;
 mod charges;
 mod command;
 mod currency;
+mod discrepancies;
 mod erasure;
 mod filter_keys;
 mod fulfillment;
@@ -58,6 +59,7 @@ pub use self::{
         ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
     },
     currency::Currency,
+    discrepancies::Discrepancies,
     filter_keys::{customer_key, item_key, reference_key},
     fulfillment::{Fulfillment, LineProgress, OpenLine, RETURNS_MAX, SHIPMENTS_MAX, Shipment},
     full_order::{FullOrder, Revision},

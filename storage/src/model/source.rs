@@ -66,6 +66,10 @@ impl Spot {
         self.location.as_ref().unwrap_or(&MAIN)
     }
 
+    pub(crate) fn time(&self, now_ms: LogTimeMs) -> LogTimeMs {
+        self.happened_ms.unwrap_or(now_ms)
+    }
+
     /// Takes what it leaves open from another one.
     pub(crate) fn or(&self, other: &Self) -> Self {
         Self {

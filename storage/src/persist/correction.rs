@@ -215,6 +215,9 @@ impl Dated for Item {
             all.iter_mut().for_each(|shelf| shelf.counted_ms = times.event(shelf.counted_ms));
             *shelves = Arc::new((all, shelves.since).into());
         }
+        if let Some(known) = self.discrepancies.as_mut().map(Arc::make_mut) {
+            known.emptied_ms = times.event(known.emptied_ms);
+        }
         self.updated_ms = times.event(self.updated_ms);
     }
 }

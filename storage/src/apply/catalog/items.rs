@@ -11,7 +11,7 @@ use crate::{
         },
         stock::{Movement, Shortage, close_ledger, update_renamed_item},
     },
-    disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
+    disk::level::{RETIRED_ITEM_IDS, SHELF_DEBTS, TRUE_COUNTS},
     model::{
         Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
         ItemId, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, Spot,
@@ -199,7 +199,12 @@ fn put_row(
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
     };
-    let is_same_stock = stock.is_none_or(|units| units == item.on_hand() && item.unbooked == 0);
+    // Even the same number is a count if it settles unbooked units.
+    let settles = match state.level() >= SHELF_DEBTS {
+        true => item.below_zero() > 0 && item.check_only_at_main().is_ok(),
+        false => item.unbooked > 0,
+    };
+    let is_same_stock = stock.is_none_or(|units| units == item.on_hand() && !settles);
     let action = match &before {
         Some(before) if item == **before && is_same_stock => {
             return Ok(None);

@@ -8,7 +8,7 @@ use super::{
     movement::{Adjustment, Held, Kind, Movement, Returned},
     one_place,
     promises::release_units,
-    shelves,
+    shelves, withheld,
 };
 use crate::{
     disk::level::FACTS,
@@ -96,8 +96,13 @@ impl Movement {
             });
         }
         let is_count = how.counted.is_some() || delta != 0 && how.reason == StockReason::Count;
-        let count_ms = (is_count && state.level() >= FACTS)
-            .then(|| self.at.happened_ms.unwrap_or(state.log_time_ms()));
+        let count_ms =
+            (is_count && state.level() >= FACTS).then(|| self.at.time(state.log_time_ms()));
+        if is_count && delta != 0 && !item.is_counted_since(&self.at) {
+            let expected = how.counted.map(|units| i128::from(units) - self.units);
+            let expected = expected.unwrap_or_else(|| item.units_at(self.at.shelf()));
+            withheld::note_count(state, item, &self.at, (expected, self.units));
+        }
         match has_shelves {
             true => shelves::adjust(state, item, self.rows(), delta, count_ms),
             false => one_place::adjust(state, item, self.rows(), (delta, how), count_ms),

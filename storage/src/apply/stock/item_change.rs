@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{allocation::serve_waiting, hold_allocation, shelves};
+use super::{allocation::serve_waiting, hold_allocation, shelves, withheld};
 use crate::{
     disk::level::SPLIT_HASHES,
     model::{ChangeKind, Event, Item, ItemId},
@@ -64,6 +64,7 @@ pub(crate) fn update_renamed_item(
     serve_waiting(state, &mut item);
     let locations = shelves::finish(state, &mut item);
     item.limit_unbooked(item.owed - item.waiting);
+    withheld::finish(state, &mut item);
     hold_allocation::mark(state, &item);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();

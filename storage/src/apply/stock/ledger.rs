@@ -1,6 +1,6 @@
 //! The rows of the ledger.
 
-use super::movement::Movement;
+use super::{movement::Movement, withheld};
 use crate::{
     disk::level::{FACTS, FORMER_SKUS},
     model::{Item, ItemId, LedgerRow, OrderId, Rejection, Source, Spot, StockReason},
@@ -54,6 +54,7 @@ impl Rows<'_> {
 
     /// Takes a late movement out of the difference of the count that has seen it.
     pub(super) fn correct_count(self, state: &mut State, item: &mut Item, moved: i64) {
+        withheld::note_late(state, item, self.at, (moved, self.order.is_some()));
         self.write(state, item.id, StockReason::Count, |row| {
             (row.delta, row.source.happened_ms) = (-moved, item.counted_at(self.at.shelf()));
         });

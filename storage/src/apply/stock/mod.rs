@@ -20,7 +20,10 @@
 //! 3. `item_change` stores the copy. If the pool has lost units, the newest reservations and orders
 //!    now wait, and if it has gained some, the oldest get them (`hold_allocation`, `allocation`).
 //!
-//! Reservations and sales from the pool have no place. They are in `promises`, which reads no shelf.
+//! Had the till sold 5, town would be at -2, and `main` would offer only 3, because those lamps have
+//! probably come from there. `withheld` keeps that offer low after town is counted.
+//!
+//! Reservations and sales from the pool have no place, so `promises` reads no shelf.
 
 mod adjustment;
 mod allocation;
@@ -34,6 +37,7 @@ mod promises;
 mod settings;
 mod shelves;
 mod taken_back;
+mod withheld;
 
 pub(super) use self::{
     booking::{book, expect_shelves},
@@ -42,7 +46,7 @@ pub(super) use self::{
     ledger::close_ledger,
     movement::{Held, Kind, Movement, Parts, Shortage},
     promises::{free_units, hold_units, sell},
-    settings::{set_safety, sweep},
+    settings::{begin_debts, dismiss_withheld, set_safety, sweep},
     shelves::{begin_shelves, check_removal, check_units, origins},
     taken_back::Restocked,
 };

@@ -1,8 +1,8 @@
-//! The settings of a shelf: its safety stock, and its copy of the switch of its location.
+//! Changes of the offer that move no unit: safety stocks, the switch `pooled`, and dismissals.
 
 use std::sync::Arc;
 
-use super::{item_change::update_item, shelves};
+use super::{item_change::update_item, shelves, withheld};
 use crate::{
     model::{Event, Item, Shelf},
     state::State,
@@ -33,12 +33,33 @@ pub(crate) fn sweep(state: &mut State) {
         }
         read += 1 + item.stored_shelves().len();
         let shelves: Vec<_> = item.stored_shelves().iter().filter_map(corrected).collect();
-        changed.extend((!shelves.is_empty()).then(|| (Arc::clone(item), shelves)));
+        let is_changed = !shelves.is_empty() || withheld::lacks_record(state, item);
+        changed.extend(is_changed.then(|| (Arc::clone(item), shelves)));
     }
     state.cluster.locations_mut().set_sweep_from(next);
     for (item, shelves) in changed {
         let mut item = Arc::unwrap_or_clone(item);
         shelves.into_iter().for_each(|shelf| item.shelves_mut(state.index()).put(shelf));
         update_item(state, item, Event::StockChanged);
+    }
+}
+
+/// Offers the withheld units of an item again, because the office knows that they exist.
+pub(crate) fn dismiss_withheld(state: &mut State, item: Arc<Item>) -> Arc<Item> {
+    if item.withheld() == 0 {
+        return item;
+    }
+    let mut item = Arc::unwrap_or_clone(item);
+    if let Some(known) = &mut item.discrepancies {
+        Arc::make_mut(known).limit_withheld(0);
+    }
+    update_item(state, item, Event::StockChanged)
+}
+
+/// Lets the sweep find the shelves that have fallen below zero at an earlier level.
+pub(crate) fn begin_debts(state: &mut State) {
+    if !state.catalog.stocked().is_empty() {
+        state.cluster.locations_mut().set_sweep_from(Some(0));
+        sweep(state);
     }
 }

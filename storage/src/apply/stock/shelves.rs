@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use super::{allocation::withdraw, ledger::Rows, movement::Parts};
+use super::{allocation::withdraw, ledger::Rows, movement::Parts, withheld};
 use crate::{
     model::{Item, LocationRefusal, LogTimeMs, MAIN, Shelf, Source, Spot, StockReason, clamped},
     state::State,
@@ -43,6 +43,8 @@ pub(super) fn shift(state: &mut State, item: &mut Item, rows: Rows<'_>, units: i
     if let Some(units) = seen {
         item.add_to_history(-units);
         rows.correct_count(state, item, units);
+    } else if units < 0 {
+        withheld::note_departure(state, item, rows.at);
     }
 }
 

@@ -31,6 +31,12 @@ impl Business {
         pooled.map(|at| (self.shelves[at] - kept[at]).max(0)).sum::<i64>() - claimed.sum::<i64>()
     }
 
+    /// The units below zero, and the withheld ones, whose rules the judge checks.
+    fn doubted(&self, m: &Machine) -> i64 {
+        let withheld = m.state().item(1).unwrap().withheld().cast_signed();
+        withheld - self.shelves.iter().map(|units| units.min(&0)).sum::<i64>()
+    }
+
     fn waiting(&self) -> i64 {
         (-self.spare([0; 3])).max(0)
     }
@@ -41,7 +47,7 @@ impl Business {
             (self.clone(), random.random_range(0..3usize), random.random_range(1..4i64));
         let (lines, location) = ([(1, units.unsigned_abs())], Some(NAMES[at].to_owned()));
         let book = |change, booking| Command::BookStock(sheet(1, NAMES[at], change, booking));
-        let is_available = units <= self.spare(self.safety);
+        let is_available = units <= self.spare(self.safety) - self.doubted(m);
         match random.random_range(0..14) {
             0 | 1 => {
                 self.orders.push((m.state().order_count() + 1, units));
@@ -115,8 +121,10 @@ fn pool_follows_its_shelves() {
             }
             let item = m.state().item(1).unwrap();
             let on_hand = model.shelves.map(|units| units.max(0)).iter().sum();
-            let stored = [item.on_hand(), item.available(), item.backordered() - item.unbooked];
-            let expected = [on_hand, model.spare(model.safety).max(0), model.waiting()];
+            let lacking = (item.waiting + item.reserved).saturating_sub(item.stock);
+            let stored = [item.on_hand(), item.available(), lacking];
+            let available = (model.spare(model.safety) - model.doubted(&m)).max(0);
+            let expected = [on_hand, available, model.waiting()];
             assert_eq!(stored, expected.map(i64::unsigned_abs), "{step}");
         }
         assert_eq!(shelves(&m, 1), model.shelves.map(i128::from));
