@@ -1,6 +1,7 @@
 //! Orders that another system keeps: finds the order and the hold of a reference, and decides
 //! whether a report is new.
 
+mod dated;
 mod difference;
 mod hold;
 mod movements;
@@ -43,6 +44,9 @@ pub(super) fn call(
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let known = find(state, &request.reference, fetched)?;
+    if known.report.created_ms.zip(request.created_ms).is_some_and(|(old, new)| old != new) {
+        return Err(Rejection::ReferenceReused(()));
+    }
     match &request.call {
         ChannelCall::Hold { lines, ttl_ms } => hold::hold(state, request, &known, (lines, *ttl_ms)),
         ChannelCall::Report { revision, lines, is_baseline } => {
@@ -82,6 +86,7 @@ fn report(
     Known { order, report: last, hold }: Known,
     (revision, lines, is_baseline): (u64, &BTreeMap<&str, ReportedUnits>, bool),
 ) -> Result<Outcome, Rejection> {
+    // Without times, so that an upgraded adapter can send an old revision again.
     let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));
     if let Some(order) = order.as_ref().filter(|_| revision <= last.revision) {
         let is_repeated = revision == last.revision;
@@ -93,9 +98,13 @@ fn report(
         }
     }
     facts::check_time(state, request.happened_ms, FACT_AGE_DAYS)?;
+    // Each report repeats the old lines, so a line may have any age.
+    let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
+    facts::check_time(state, newest, u64::MAX)?;
+    let created_ms = last.created_ms.or(request.created_ms);
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
     let Difference { report, moves } =
-        Difference::of(state, (last, held), (lines, &request.gone), is_baseline)?;
+        Difference::of(state, (last, held), (lines, request), is_baseline)?;
     let amendment = order.as_ref().and_then(|order| state.amendment(order.id));
     if amendment.is_none_or(|row| row.open.is_empty()) && moves.iter().any(|one| one.opens()) {
         check_open_orders(state)?;
@@ -114,7 +123,8 @@ fn report(
     let positions: BTreeMap<_, _> =
         moves.iter().map(|one| (one.line.item, one.line.line)).collect();
     amendment.open.iter_mut().for_each(|open| open.line = positions[&open.item]);
-    amendment.growth = Some(Arc::new(Growth::Reported(Report { revision, fingerprint, ..report })));
+    amendment.growth =
+        Some(Arc::new(Growth::Reported(Report { revision, fingerprint, created_ms, ..report })));
     let sale = Sale::with(&order, &amendment);
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
     let (at, reference) = (state.source().spot(), order.reference.clone());

@@ -7,7 +7,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogIndex, LogTimeMs, OrderLine};
+use super::{LogIndex, LogTimeMs, OrderLine, Spot};
+use crate::disk::Since;
 
 /// The numbers of one SKU in a report.
 #[doc(hidden)]
@@ -50,6 +51,23 @@ impl ReportedUnits {
 #[doc(hidden)]
 pub type GoneUnits = BTreeMap<Arc<str>, i32>;
 
+/// The lines of a SKU that have their own time, by that time and the location that they name.
+pub(crate) type DatedLines = BTreeMap<Spot, DatedUnits>;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DatedUnits {
+    /// The shipped and the restocked ones.
+    pub(crate) units: [u32; 2],
+    /// Where and when they were booked, as far as their line says otherwise or nothing.
+    pub(crate) booked: Spot,
+}
+
+impl DatedUnits {
+    pub(crate) fn add(&mut self, units: [u32; 2]) {
+        self.units = [0, 1].map(|kind| self.units[kind].saturating_add(units[kind]));
+    }
+}
+
 /// The newest report of a channel order.
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,6 +80,9 @@ pub struct Report {
     /// One for each item.
     pub lines: Vec<ReportedLine>,
     pub(crate) unknown: BTreeMap<Arc<str>, UnknownUnits>,
+    /// When its own system first used the reference.
+    #[serde(with = "Since::<16>")]
+    pub created_ms: Option<u64>,
 }
 
 #[doc(hidden)]
@@ -89,6 +110,9 @@ pub struct ReportedLine {
     pub(crate) gone: GoneUnits,
     /// Where units without a location of their own have last left, unless that is `main`.
     pub(crate) shipped_from: Option<Arc<str>>,
+    /// Those of the last report, so the limit of its lines bounds them.
+    #[serde(with = "Since::<16>")]
+    pub(crate) dated: Vec<(Spot, DatedUnits)>,
 }
 
 /// The units of a SKU that no item has.

@@ -273,7 +273,15 @@ impl Dated for Amendment {
                 additions.iter_mut().for_each(|one| one.at_ms = times.event(one.at_ms))
             }
             Some(Growth::Reported(report)) => {
-                report.lines.iter_mut().for_each(|one| one.shipped_ms = times.event(one.shipped_ms))
+                for line in &mut report.lines {
+                    line.shipped_ms = times.event(line.shipped_ms);
+                    // The reported time stays, because the next report has it again.
+                    for (at, one) in &mut line.dated {
+                        if one.booked.or(at).happened_ms > Some(times.now_ms) {
+                            one.booked.happened_ms = Some(times.now_ms);
+                        }
+                    }
+                }
             }
             None => {}
         }

@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::route::Route;
+use super::{dated, route::Route};
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
     model::{
-        GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection, Report, ReportedLine,
-        ReportedUnits, UnknownUnits, WrongState,
+        ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
+        Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
     },
     state::State,
 };
@@ -15,8 +15,16 @@ use crate::{
 /// The most units of an item. Sums and differences of such numbers cannot overflow.
 const UNITS_MAX: u64 = 1 << 48;
 
-/// The units of each SKU, and their locations.
-type Reported<'a> = (&'a BTreeMap<&'a str, ReportedUnits>, &'a BTreeMap<String, GoneUnits>);
+/// The units of each SKU, and the request that has their places and times.
+type Reported<'a> = (&'a BTreeMap<&'a str, ReportedUnits>, &'a ChannelOrder);
+
+/// The new state of a line.
+#[derive(Clone, Default)]
+struct Wanted {
+    units: ReportedUnits,
+    gone: GoneUnits,
+    dated: DatedLines,
+}
 
 /// Finds the item of a SKU. A booked or held line keeps its item, even if that is renamed.
 pub(super) struct Items<'a> {
@@ -107,18 +115,20 @@ impl Difference {
     pub(super) fn of(
         state: &State,
         (last, held): (Report, &[OrderLine]),
-        (reported, gone): Reported<'_>,
+        (reported, request): Reported<'_>,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
         if reported.values().any(|units| !units.is_consistent() || units.quantity > UNITS_MAX) {
             return Err(Rejection::Overflow);
         }
-        let (mut report, wanted) = resolve(state, (last, held), (reported, gone), is_baseline);
+        let (mut report, wanted) = resolve(state, (last, held), (reported, request), is_baseline);
         let (now_ms, mut moves) = (state.source().time(state.log_time_ms()), Vec::new());
-        for ((at, line), (units, gone)) in (0..).zip(&mut report.lines).zip(wanted) {
+        for ((at, line), Wanted { units, gone, dated }) in (0..).zip(&mut report.lines).zip(wanted)
+        {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
                 return Err(Rejection::Overflow);
             }
+            let dated = dated::compare(state, line, (units, dated));
             let mut one = Moves::of(at, line, units, now_ms);
             if !line.sold.is_untracked {
                 let item = state.item(line.sold.item).expect("other lines were dropped");
@@ -128,7 +138,7 @@ impl Difference {
                     state.locations().find(name)?;
                 }
                 let steps = [one.shipped, one.unshipped, one.restocked, one.arrived];
-                one.route = Route::of(state, (item, line), gone, steps);
+                one.route = Route::of(state, (item, line), (gone, dated), steps);
             }
             moves.push(one);
         }
@@ -141,12 +151,12 @@ impl Difference {
 fn resolve(
     state: &State,
     (mut last, held): (Report, &[OrderLine]),
-    (reported, gone): Reported<'_>,
+    (reported, request): Reported<'_>,
     is_baseline: bool,
-) -> (Report, Vec<(ReportedUnits, GoneUnits)>) {
+) -> (Report, Vec<Wanted>) {
     let mut report = Report { index: state.index(), ..Report::default() };
     report.lines = kept_lines(state, &mut last);
-    let mut wanted = vec![<(ReportedUnits, GoneUnits)>::default(); report.lines.len()];
+    let mut wanted = vec![Wanted::default(); report.lines.len()];
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
     let items = Items::of(state, &last.lines, held);
@@ -174,11 +184,14 @@ fn resolve(
         line.baseline += before.gone();
         // A counted item that needs no shipment, such as a ticket, leaves at its sale.
         let leaves = line.sold.requires_shipping == Some(false);
-        for (location, units) in gone.get(sku).into_iter().flatten() {
-            let sum = wanted[at].1.entry(Arc::clone(location)).or_default();
+        for (location, units) in request.gone.get(sku).into_iter().flatten() {
+            let sum = wanted[at].gone.entry(Arc::clone(location)).or_default();
             *sum = sum.saturating_add(*units);
         }
-        wanted[at].0.add(if leaves {
+        for (spot, one) in request.dated.get(sku).into_iter().flatten() {
+            wanted[at].dated.entry(spot.clone()).or_default().add(one.units);
+        }
+        wanted[at].units.add(if leaves {
             ReportedUnits { shipped: units.quantity, ..units }
         } else {
             units

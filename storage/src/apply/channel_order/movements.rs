@@ -37,10 +37,12 @@ pub(super) fn book(
         }
     }
     let added = || moves.iter().filter(|one| one.added > 0);
-    // The report of sales goes by this location.
-    let named = added().filter(|one| !one.line.is_untracked).map(|one| one.route.named.as_ref());
+    // The report of sales goes by this place and time. Units are sold no later than they leave.
+    let routes = || added().filter(|one| !one.line.is_untracked).map(|one| &one.route);
+    let named = routes().map(|it| it.first_parcel().map_or(&it.named, |at| &at.location).as_ref());
     let common = named.reduce(|one, other| one.filter(|_| one == other)).flatten();
-    taking.at = report.at(common);
+    let times = routes().filter_map(|it| it.first_parcel()?.happened_ms).chain(report.happened_ms);
+    taking.at = Spot { happened_ms: times.min(), ..report.at(common) };
     state.label_changes(common, |state| {
         taking.sell(state, &mut amendment, added().map(|one| (one.line, one.added)))
     });

@@ -1,11 +1,12 @@
-//! The locations at which the steps of a report move the units of one item.
+//! The places and times at which the steps of a report move the units of one item.
 //!
-//! A report may say how many units have gone from each location. The steps follow the differences
-//! of these numbers, and a transfer books what no step explains. So the shelves depend only on the
-//! last report.
+//! A report may say how many units have gone from each location, and when. The steps follow the
+//! differences of these numbers, and a transfer books what no step explains. So the shelves depend
+//! only on the last report.
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use super::dated::DatedChange;
 use crate::{
     apply::stock::{Parts, origins},
     model::{GoneUnits, Item, MAIN, ReportedLine, Spot},
@@ -60,7 +61,7 @@ impl Route {
     pub(super) fn of(
         state: &State,
         (item, line): (&Item, &mut ReportedLine),
-        gone: GoneUnits,
+        (gone, dated): (GoneUnits, Vec<DatedChange>),
         [shipped, unshipped, restocked, arrived]: [u64; 4],
     ) -> Self {
         let place = |name: Option<&Arc<str>>| {
@@ -74,6 +75,9 @@ impl Route {
                 leaving.refine(place(None), place(Some(name)), sign * i64::from(*units));
             }
         }
+        for DatedChange { named, at, leaving: units } in dated {
+            leaving.refine(place(named.as_ref()), place(at.location.as_ref()).or(&at), units);
+        }
         let shipped = leaving.take(shipped, 1);
         let [mut unshipped, restocked, arrived] =
             [unshipped, restocked, arrived].map(|units| leaving.take(units, -1));
@@ -83,11 +87,12 @@ impl Route {
         unshipped.iter_mut().for_each(|(at, _)| *at = at.or(&earlier));
         let (mut transfers, report) = (Vec::new(), state.source().spot());
         // The units of a baseline have left no shelf of this store.
-        let unexplained =
-            (line.index < state.index() && line.baseline == 0).then(|| leaving.units.clone());
-        for (from, units) in unexplained.into_iter().flatten().filter(|(_, units)| *units > 0) {
+        let is_booked = |at: &Spot| line.baseline == 0 || at.happened_ms >= Some(item.created_ms);
+        leaving.units.retain(|at, _| line.index < state.index() && is_booked(at));
+        for (from, units) in leaving.units.clone().into_iter().filter(|(_, units)| *units > 0) {
             let from = from.or(&earlier.at(report.location.as_ref()));
-            for (to, units) in leaving.take(units.unsigned_abs(), -1) {
+            let arriving = leaving.units.values().map(|units| (-units).max(0)).sum();
+            for (to, units) in leaving.take(units.min(arriving).unsigned_abs(), -1) {
                 let to = to.or(&earlier);
                 transfers.extend((from != to).then(|| (from.clone(), to, units)));
             }
@@ -100,10 +105,19 @@ impl Route {
         Self { shipped, unshipped, restocked, arrived, transfers, named: leaving.rest.location }
     }
 
-    /// Whether it names another location than `main`.
+    /// The oldest of the new parcels that have their own time.
+    pub(super) fn first_parcel(&self) -> Option<&Spot> {
+        self.shipped.iter().map(|(at, _)| at).filter(|at| at.happened_ms.is_some()).min()
+    }
+
+    /// Whether it names another location than `main`, or one of its movements has several times.
     pub(super) fn is_spread(&self) -> bool {
         let steps = [&self.shipped, &self.unshipped, &self.restocked, &self.arrived];
+        let has_times =
+            |parts: &Parts| parts.iter().any(|(at, _)| at.happened_ms != parts[0].0.happened_ms);
         !self.transfers.is_empty()
+            || has_times(&self.shipped)
+            || has_times(&self.unshipped)
             || steps.into_iter().flatten().any(|(at, _)| *at.shelf() != *MAIN)
     }
 }

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::ReferenceSearch;
-use crate::model::{GoneUnits, LogTimeMs, ReportedUnits};
+use crate::{
+    disk::Since,
+    model::{DatedLines, GoneUnits, LogTimeMs, ReportedUnits, Spot},
+};
 
 /// See [`Command::ChannelOrder`](super::Command::ChannelOrder).
 #[doc(hidden)]
@@ -22,6 +25,12 @@ pub struct ChannelOrder {
     pub location: Option<String>,
     /// By SKU.
     pub gone: BTreeMap<String, GoneUnits>,
+    /// When its own system first used the reference. Another time means another order.
+    #[serde(with = "Since::<16>")]
+    pub created_ms: Option<u64>,
+    /// By SKU. The sums of the report, and `gone`, include these units.
+    #[serde(with = "Since::<16>")]
+    pub(crate) dated: BTreeMap<String, DatedLines>,
 }
 
 /// A promise or a fact.
@@ -47,6 +56,23 @@ impl ChannelOrder {
             search,
             location: None,
             gone: BTreeMap::new(),
+            created_ms: None,
+            dated: BTreeMap::new(),
+        }
+    }
+
+    /// Gives some shipped and restocked units of the report their own time.
+    pub fn add_dated(
+        &mut self,
+        sku: &str,
+        location: Option<&str>,
+        at_ms: LogTimeMs,
+        units: ReportedUnits,
+    ) {
+        let units = [units.shipped, units.restocked].map(|it| it.try_into().unwrap_or(u32::MAX));
+        if units != [0; 2] {
+            let at = Spot { happened_ms: Some(at_ms), location: location.map(Into::into) };
+            self.dated.entry(sku.to_owned()).or_default().entry(at).or_default().add(units);
         }
     }
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use pygmy_storage::{
-    disk::Level,
+    disk::{Level, level::FACTS},
     model::{
         Booking, ChangeOrder, ChannelCall, Command, EditOrder, Item, LineName, OrderChange,
-        Outcome, PlaceOrder, RecordedSale, RefundAmounts, Rejection, StockChange, StockFact,
+        Outcome, PlaceOrder, RecordedSale, RefundAmounts, Rejection, ReportedUnits, StockChange,
+        StockFact,
     },
 };
 
@@ -194,6 +195,10 @@ impl Books {
             let [out, back] = [one.shipped, one.returned].map(|it| i32::try_from(it).unwrap());
             let gone = request.gone.entry(SKU.to_owned()).or_default();
             *gone.entry(PLACES[one.at].into()).or_default() += out - back;
+            if self.m.state().level() > FACTS {
+                let units = ReportedUnits::new(0, one.shipped, one.returned);
+                request.add_dated(SKU, Some(PLACES[one.at]), one.time * EVENT_MS, units);
+            }
         }
         command
     }
