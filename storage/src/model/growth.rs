@@ -9,6 +9,7 @@ use super::{
     Charged, ChargedLine, LineCharge, LogIndex, LogTimeMs, Money, Order, OrderCharge, OrderLine,
     Report, Source,
 };
+use crate::disk::Since;
 
 /// Where the later lines of an order come from.
 #[doc(hidden)]
@@ -34,6 +35,9 @@ pub struct Addition {
     pub index: LogIndex,
     pub at_ms: LogTimeMs,
     pub source: Source,
+    /// Whether it has cancelled units that have left nevertheless.
+    #[serde(with = "Since::<16>")]
+    pub(crate) is_late_parcel: bool,
 }
 
 #[doc(hidden)]

@@ -227,7 +227,9 @@ fn visit_refunds(row: &FullOrder, query: &SalesQuery, visit: Visit<'_>) {
         );
     }
     if let Some((one, money)) = row.cancellation.as_ref().zip(row.cancel_refund()) {
-        let progress = sale.progress(&row.amendment.as_deref().cloned().unwrap_or_default());
+        let mut progress = sale.progress(&row.amendment.as_deref().cloned().unwrap_or_default());
+        // Without the lines of a parcel that was reported later.
+        progress.truncate((0..shipping).take_while(|at| sale.index_of(*at) <= one.index).count());
         let has_shipped = progress.iter().any(|line| line.shipped > line.returned);
         let lines =
             progress.iter().enumerate().filter(|(at, _)| !has_shipped || sale.is_cancellable(*at));

@@ -50,6 +50,16 @@ fn wrong_story(level: Level, late: Late, allows: fn(&Act) -> bool) -> Option<Str
 }
 
 #[test]
+fn books_equal_shelves_after_late_reports() {
+    assert_eq!(wrong_story(Level::LATEST, Late::All, |_| true), None);
+}
+
+#[test]
+fn late_transfers_oversell_nothing() {
+    assert_eq!(wrong_story(Level::LATEST, Late::Transfers, |_| true), None);
+}
+
+#[test]
 fn judge_finds_overselling_at_level_15() {
     let verdict = wrong_story(FACTS, Late::Transfers, |_| true).unwrap();
     assert!(verdict.contains("are promised or on offer"), "{verdict}");

@@ -16,9 +16,9 @@ use crate::{
         },
     },
     model::{
-        ADDITIONS_MAX, Addition, ChangeKind, EditOrder, Event, GROWN_LINES_MAX, Growth, Item,
-        OpenLine, Order, RecordedSale, RefundRow, Rejection, Reservation, WrongState,
-        at_catalog_prices,
+        ADDITIONS_MAX, Addition, Amendment, ChangeKind, EditOrder, Event, GROWN_LINES_MAX, Growth,
+        Item, OpenLine, Order, OrderLine, RecordedSale, RefundRow, Rejection, Reservation,
+        WrongState, at_catalog_prices,
     },
     state::{Owner, State},
 };
@@ -45,29 +45,57 @@ pub(crate) fn edit(changing: &mut Changing<'_>, request: &EditOrder) -> Result<E
 
     // Nothing is refused from here on.
     let state = &mut *changing.state;
-    let mut amendment = state.orders.amendment_of(id);
-    (amendment.commits, amendment.channel) = (order.commits, order.source.channel.clone());
-    let first = u32::try_from(order.lines.len()).expect("lines are limited");
-    let lines = (first..).zip(&plan.lines).map(|(at, one)| (OpenLine::of(at, one), one.quantity));
-    let (is_recorded, place) = (request.is_recorded, end_of_queue(state));
-    let at = state.source().spot();
-    Taking { hold, is_recorded, place, at, reference: None }.sell(state, &mut amendment, lines);
-    plan.counts.store(state, Owner::order(id));
-    let addition = Addition {
-        lines: plan.lines,
-        total_cents: plan.total_cents,
-        charged: plan.charged,
-        reference,
+    let Plan { lines, total_cents, charged, counts, .. } = plan;
+    let addition = Addition { total_cents, charged, reference, ..free_addition(state, lines) };
+    add(state, &order, addition, (hold, request.is_recorded));
+    counts.store(state, Owner::order(id));
+    Ok(Event::UnitsAdded)
+}
+
+pub(super) fn free_addition(state: &State, lines: Vec<OrderLine>) -> Addition {
+    Addition {
+        lines,
+        total_cents: 0,
+        charged: None,
+        reference: None,
         index: state.index(),
         at_ms: state.log_time_ms(),
         source: state.source().clone(),
-    };
+        is_late_parcel: false,
+    }
+}
+
+/// Sells the checked lines of an addition, and stores it.
+pub(super) fn add(
+    state: &mut State,
+    order: &Order,
+    addition: Addition,
+    (hold, is_recorded): (Option<Arc<Reservation>>, bool),
+) {
+    let mut amendment = state.orders.amendment_of(order.id);
+    (amendment.commits, amendment.channel) = (order.commits, order.source.channel.clone());
+    let first = u32::try_from(order.lines.len()).expect("lines are limited");
+    let lines =
+        (first..).zip(&addition.lines).map(|(at, one)| (OpenLine::of(at, one), one.quantity));
+    let (place, at) = (end_of_queue(state), addition.source.spot());
+    Taking { hold, is_recorded, place, at, reference: None }.sell(state, &mut amendment, lines);
     let mut additions = amendment.additions().to_vec();
-    state.orders.push_refund(RefundRow::of_addition(&order, additions.len(), &addition));
+    state.orders.push_refund(RefundRow::of_addition(order, additions.len(), &addition));
     additions.push(addition);
     amendment.growth = Some(Arc::new(Growth::Added(additions)));
     state.amend(amendment);
-    Ok(Event::UnitsAdded)
+}
+
+/// Refuses a further addition with this number of lines at the limits of an order.
+pub(super) fn check_room(
+    order: &Order,
+    amendment: &Amendment,
+    lines: usize,
+) -> Result<(), Rejection> {
+    if amendment.additions().len() >= ADDITIONS_MAX || order.lines.len() + lines > GROWN_LINES_MAX {
+        return Err(WrongState::TooManyAdditions { order: order.id }.into());
+    }
+    Ok(())
 }
 
 fn can_grow(state: &State, order: &Order) -> bool {
@@ -85,11 +113,7 @@ fn plan_addition(
     hold: Option<&Reservation>,
 ) -> Result<Plan, Rejection> {
     let Changing { state, amendment, .. } = changing;
-    if amendment.additions().len() >= ADDITIONS_MAX
-        || order.lines.len() + request.add.len() > GROWN_LINES_MAX
-    {
-        return Err(WrongState::TooManyAdditions { order: order.id }.into());
-    }
+    check_room(order, amendment, request.add.len())?;
     if amendment.open.is_empty() {
         check_open_orders(state)?;
     }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{cancel, changing::Changing, edit, refund, returns, ship};
+use super::{cancel, changing::Changing, edit, late_parcel, refund, returns, ship};
 use crate::{
     apply::checks::{customer_limits, facts, fetched::Fetched, metadata::patched_metadata},
     model::{
@@ -68,10 +68,11 @@ pub(crate) fn change_order(
         OrderChange::Return { lines, restock, refund, reason } => {
             Some(returns::take_back(&mut changing, lines, *restock, *refund, reason.as_deref())?)
         }
-        OrderChange::Ship { lines, reference }
-        | OrderChange::RecordShipment { lines, reference } => {
-            let has_left = matches!(request.change, OrderChange::RecordShipment { .. });
-            Some(ship::ship(&mut changing, lines, reference.as_deref(), has_left)?)
+        OrderChange::Ship { lines, reference } => {
+            Some(ship::ship(&mut changing, lines, reference.as_deref(), false)?)
+        }
+        OrderChange::RecordShipment { lines, reference } => {
+            Some(late_parcel::record_shipment(&mut changing, record, lines, reference.as_deref())?)
         }
         OrderChange::CancelUnits { lines, refund, reason } => {
             Some(cancel::cancel_units(&mut changing, lines, *refund, reason.as_deref())?)
