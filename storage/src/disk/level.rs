@@ -83,14 +83,17 @@ pub(crate) const KEPT_REFUNDS: Level = Level(15);
 pub(crate) const RENAMED_SKUS: Level = Level(15);
 /// The change that deletes an item, or replaces its SKU, has the former SKU.
 pub(crate) const FORMER_SKUS: Level = Level(15);
-/// A shelf below zero lowers the offer, and so do the units that its count leaves unexplained.
-pub(crate) const SHELF_DEBTS: Level = Level(16);
-/// A parcel that has left is booked although its units were cancelled.
-pub(crate) const LATE_PARCELS: Level = Level(16);
 /// A sale hashes only the counters of its items.
 pub(crate) const SPLIT_HASHES: Level = Level(15);
 /// A chunk of the change history has each pattern of a row once, and is not compressed.
 pub(crate) const CHANGE_PATTERNS: Level = Level(15);
+
+/// A shelf below zero lowers the offer, and so do the units that its count leaves unexplained.
+pub(crate) const SHELF_DEBTS: Level = Level(16);
+/// A parcel that has left is booked although its units were cancelled.
+pub(crate) const LATE_PARCELS: Level = Level(16);
+/// An item with shelves books an import, and a dated sale without a shipment, like any other.
+pub(crate) const EQUAL_BOOKS: Level = Level(16);
 
 // The rules of the crates above this one.
 

@@ -11,7 +11,7 @@ use crate::{
         },
         stock::{Movement, Shortage, close_ledger, update_renamed_item},
     },
-    disk::level::{RETIRED_ITEM_IDS, SHELF_DEBTS, TRUE_COUNTS},
+    disk::level::{EQUAL_BOOKS, RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
         ItemId, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, Spot,
@@ -200,7 +200,7 @@ fn put_row(
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
     };
     // Even the same number is a count if it settles unbooked units.
-    let settles = match state.level() >= SHELF_DEBTS {
+    let settles = match state.level() >= EQUAL_BOOKS {
         true => item.below_zero() > 0 && item.check_only_at_main().is_ok(),
         false => item.unbooked > 0,
     };

@@ -11,7 +11,7 @@ use super::{
     shelves, withheld,
 };
 use crate::{
-    disk::level::FACTS,
+    disk::level::{EQUAL_BOOKS, FACTS},
     model::{Event, Item, ItemId, RecordedSale, SaleTerms, Spot, StockReason},
     state::State,
 };
@@ -132,15 +132,18 @@ impl Movement {
     ) -> u64 {
         let (units, mut waiting) = (self.amount(), 0);
         // Goods that need no shipment leave at their sale, so a count may have missed them.
+        let leaves = state.stock_policy().commits && !terms.commits;
         let has_left = how == RecordedSale::HandedOver
-            || state.stock_policy().commits
-                && !terms.commits
+            || leaves
                 && item.is_counted_since(&self.at)
                 && (has_shelves || item.has_room_for(units));
         match (has_left, has_shelves) {
             (true, true) => shelves::hand_over(state, item, self.rows(), units),
             (true, false) => one_place::hand_over(state, item, self.rows(), units),
             (false, _) => waiting = item.sell(units, SaleTerms { spares_reserved: false, ..terms }),
+        }
+        if leaves && !has_left && state.level() >= EQUAL_BOOKS {
+            shelves::depart_unshipped(state, item, self.rows());
         }
         item.admit_backorders();
         waiting

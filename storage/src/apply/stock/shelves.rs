@@ -197,11 +197,15 @@ pub(super) fn finish(state: &mut State, item: &mut Item) -> Vec<Arc<str>> {
     let source = state.set_source(Source::default());
     let rows = Rows { at: &Spot::default(), order: None };
     rows.note_sold(state, item.id, committed.into(), StockReason::Committed);
-    if left > 0 {
-        depart(state, item, rows, left, StockReason::Sold);
-    }
+    depart_unshipped(state, item, rows);
     state.set_source(source);
-    let shelves = item.shelves_mut(state.index());
-    shelves.gained += i128::from(left);
-    std::mem::take(&mut shelves.changed)
+    std::mem::take(&mut item.shelves_mut(state.index()).changed)
+}
+
+/// Takes the units from their shelves that have left the pool without a shipment.
+pub(super) fn depart_unshipped(state: &mut State, item: &mut Item, rows: Rows<'_>) {
+    if let left @ 1.. = item.left_without_shipment() {
+        depart(state, item, rows, left, StockReason::Sold);
+        item.shelves_mut(state.index()).gained += i128::from(left);
+    }
 }
