@@ -15,8 +15,8 @@ use pygmy_storage::{
         Item, ItemFlags, KeyClaim, LineCharge, LineName, Metadata, MetadataPatch, Order,
         OrderChange, OrderCharge, Outcome, PatchItem, PersonalFields, PlaceOrder, PlaceOrders,
         Policy, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
-        RefundAmounts, RegistryChange, Rejection, ReplaceLines, ReservationChange, Reserve,
-        ReturnUnits, Sold, StockChange, StockFact, StockPolicy, StockReason, TokenChange,
+        RefundAmounts, RegistryChange, Rejection, ReplaceLines, ReportedUnits, ReservationChange,
+        Reserve, ReturnUnits, Sold, StockChange, StockFact, StockPolicy, StockReason, TokenChange,
         TokenHash,
     },
     persist::store,
@@ -196,6 +196,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         20 => Command::ReserveNodeId { at_least: other },
         30.. if !is_latest && units < 3 => Command::RaiseLevel(Level::LATEST),
         30.. if is_latest => latest_command(m, step),
+        21 if units > 3 && state.level() > FACTS => Command::DismissWithheld(item),
         21 if units == 2 => Command::Purge(()),
         22 => Command::PlaceOrder(PlaceOrder {
             charges: Some(charges(other, units)),
@@ -456,7 +457,12 @@ fn add_facts(
                 (reference, is_unique, happened_ms)
         }
         Command::ChannelOrder(request) => {
-            (request.happened_ms, request.customer) = (happened_ms, Some(some_customer(item)))
+            (request.happened_ms, request.customer) = (happened_ms, Some(some_customer(item)));
+            for number in (0..wait_ms % 4).filter(|_| m.state().level() > FACTS) {
+                let at_ms = (m.state().log_time_ms() / 200).saturating_sub(number) * 200;
+                let moved = ReportedUnits::new(0, other % 3, number % 2);
+                request.add_dated(&format!("SKU {}", item % 3 + 1), None, at_ms, moved);
+            }
         }
         Command::ChangeStock(change) => {
             (change.reference, change.fact) = (reference, StockFact::new(happened_ms, is_unique))
@@ -546,6 +552,9 @@ fn is_recorded(command: &Command) -> bool {
         Command::PlaceOrder(sale) => sale.recorded.is_some(),
         Command::ChangeOrder(ChangeOrder { change: OrderChange::Edit(edit), .. }) => {
             edit.is_recorded
+        }
+        Command::ChangeOrder(request) => {
+            matches!(request.change, OrderChange::RecordShipment { .. })
         }
         Command::ChannelOrder(request) => matches!(request.call, ChannelCall::Report { .. }),
         _ => false,

@@ -1,0 +1,212 @@
+//! Shelves below zero, and the units that their counts leave withheld.
+
+use pygmy_storage::{
+    disk::{Level, level::FACTS},
+    model::{Booking, Command, Item, Outcome, PlaceOrder, RecordedSale, StockChange, StockFact},
+};
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+
+use super::{
+    Machine, at, channel_orders,
+    locations::{set, sheet, shelves, with_branches},
+    order, plain_order, put, released_rules, stock_policy,
+};
+
+pub(super) const NOW_MS: u64 = 400 * 86_400_000;
+
+/// The time of an hour of the day before now.
+pub(super) fn hour(number: u64) -> u64 {
+    NOW_MS - (24 - number) * 3_600_000
+}
+
+/// A store with 5 lamps in the depot, 3 in town, and 4 in the unpooled van.
+pub(super) struct Lamps(pub(super) Machine);
+
+impl Lamps {
+    pub(super) fn new() -> Self {
+        let mut lamps = Self(with_branches());
+        lamps.0.run(channel_orders::put_with_sku(1, 5));
+        lamps.deliver(0, "town", 3);
+        lamps.deliver(0, "van", 4);
+        lamps
+    }
+
+    pub(super) fn try_run(&mut self, mut command: Command) -> Outcome {
+        self.0.view().search_reference(&mut command).unwrap();
+        let outcome = self.0.apply(&at(NOW_MS, command)).outcome;
+        self.0.assert_consistent();
+        outcome
+    }
+
+    /// Returns the available and the withheld units.
+    pub(super) fn run(&mut self, command: Command) -> [u64; 2] {
+        let outcome = self.try_run(command);
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+        let item = self.0.state().item(1).unwrap();
+        [item.available(), item.withheld()]
+    }
+
+    pub(super) fn shelves(&self) -> [i128; 3] {
+        shelves(&self.0, 1)
+    }
+
+    fn book(&mut self, time: u64, place: &str, change: StockChange, how: Booking) -> [u64; 2] {
+        let mut sheet = sheet(1, place, change, how);
+        sheet.fact = StockFact::new(Some(hour(time)), false);
+        self.run(Command::BookStock(sheet))
+    }
+
+    fn deliver(&mut self, time: u64, place: &str, units: i64) -> [u64; 2] {
+        self.book(time, place, StockChange::Delta(units), Booking::Units)
+    }
+
+    pub(super) fn count(&mut self, time: u64, place: &str, units: u64) -> [u64; 2] {
+        self.book(time, place, StockChange::Set(units), Booking::Units)
+    }
+
+    fn bring_to_town(&mut self, time: u64, units: i64) -> [u64; 2] {
+        let booking = Booking::Transfer { to: "town".to_owned(), has_moved: true };
+        self.book(time, "main", StockChange::Delta(-units), booking)
+    }
+
+    fn sell(&mut self, time: u64, place: &str, units: u64) -> [u64; 2] {
+        self.run(Command::PlaceOrder(PlaceOrder {
+            happened_ms: Some(hour(time)),
+            ..receipt(1, place, units)
+        }))
+    }
+
+    /// Town has sold 5 at 10:00, and has counted 0 at 11:00.
+    fn with_two_withheld() -> Self {
+        let mut lamps = Self::new();
+        lamps.sell(10, "town", 5);
+        assert_eq!(lamps.count(11, "town", 0), [3, 2]);
+        Self(lamps.0.restarted())
+    }
+}
+
+fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
+    let (recorded, location) = (Some(RecordedSale::HandedOver), Some(place.to_owned()));
+    PlaceOrder { recorded, location, ..plain_order(&[(item, units)]) }
+}
+
+#[test]
+fn forgotten_transfer_changes_no_offer() {
+    let mut lamps = Lamps::new();
+    assert_eq!([lamps.sell(10, "town", 5), lamps.bring_to_town(9, 2)], [[3, 0]; 2]);
+}
+
+#[test]
+fn unentered_delivery_lowers_the_offer() {
+    let mut lamps = Lamps::new();
+    assert_eq!([lamps.sell(10, "van", 5), lamps.deliver(9, "van", 1)], [[7, 0], [8, 0]]);
+}
+
+#[test]
+fn debt_makes_no_customer_wait() {
+    let mut lamps = Lamps::new();
+    lamps.run(order(&[(1, 8)]));
+    lamps.sell(10, "van", 6);
+    assert_eq!(lamps.0.state().item(1).unwrap().waiting, 0);
+}
+
+#[test]
+fn each_explanation_releases_withheld_units() {
+    assert_eq!(Lamps::with_two_withheld().bring_to_town(9, 2), [3, 0]);
+    assert_eq!(Lamps::with_two_withheld().deliver(9, "town", 2), [5, 0]);
+    assert_eq!(Lamps::with_two_withheld().count(12, "main", 3), [3, 0]);
+    assert_eq!(Lamps::with_two_withheld().run(Command::DismissWithheld(1)), [5, 0]);
+    let mut lamps = Lamps::with_two_withheld();
+    assert_eq!([lamps.count(12, "main", 5), lamps.count(12, "van", 4)], [[3, 2], [5, 0]]);
+}
+
+#[test]
+fn later_arrivals_release_nothing() {
+    let mut lamps = Lamps::with_two_withheld();
+    assert_eq!([lamps.bring_to_town(12, 2), lamps.deliver(13, "town", 1)], [[3, 2], [4, 2]]);
+}
+
+#[test]
+fn other_shelves_limit_withheld_units() {
+    let mut lamps = Lamps::new();
+    lamps.sell(10, "town", 30);
+    assert_eq!(lamps.count(11, "town", 6), [2, 9]);
+}
+
+#[test]
+fn withheld_units_ignore_sequence_of_reports() {
+    let mut lamps = Lamps::new();
+    lamps.count(11, "town", 0);
+    assert_eq!(lamps.sell(10, "town", 5), [3, 2]);
+
+    let mut lamps = Lamps::new();
+    lamps.sell(10, "town", 5);
+    lamps.count(12, "main", 3);
+    assert_eq!(lamps.count(11, "town", 0), [3, 0]);
+
+    // The van's loss turns out to be a sale, so it does not explain town's.
+    let mut lamps = Lamps::with_two_withheld();
+    lamps.count(12, "van", 2);
+    assert_eq!(lamps.sell(10, "van", 2), [3, 2]);
+}
+
+#[test]
+fn found_units_are_believed() {
+    let mut lamps = Lamps::new();
+    assert_eq!([lamps.count(11, "town", 4), lamps.sell(10, "town", 1)], [[9, 0]; 2]);
+}
+
+#[test]
+fn upgrade_lowers_the_offer_of_old_debts() {
+    let mut m = Machine::memory();
+    for command in [Command::RaiseLevel(FACTS), stock_policy(true), set("town", true)] {
+        m.run(command);
+    }
+    for id in 1..=200 {
+        m.run(put(id, 100, 5));
+        m.run(Command::PlaceOrder(receipt(id, "town", 2)));
+    }
+    let offers = |m: &Machine| [1, 200].map(|id| m.state().item(id).unwrap().available());
+    assert_eq!(offers(&m), [5, 5]);
+    m.run(Command::RaiseLevel(Level::LATEST));
+    let mut m = m.restarted();
+    m.run(Command::Tick);
+    assert_eq!(offers(&m), [3, 3]);
+    m.assert_consistent();
+}
+
+/// Two stores get the same commands. In one, each item has had a safety stock.
+#[test]
+fn items_with_and_without_shelves_answer_alike() {
+    let numbers = |it: &Item| {
+        let offer = [it.available(), it.sellable(), it.backordered(), it.withheld()];
+        (it.on_hand(), it.reserved, it.committed(), it.waiting, it.below_zero(), offer)
+    };
+    for seed in 0..200 {
+        let mut twins = [(); 2].map(|()| (Machine::latest(), ChaCha8Rng::seed_from_u64(seed)));
+        for step in 0..200 {
+            let mut last = None;
+            let [plain, shelved] = [0, 1].map(|safety: u8| {
+                let (m, random) = &mut twins[usize::from(safety)];
+                let first = m.view().index();
+                let proposal = released_rules::draw(m, false, random);
+                let is_refused = matches!(m.apply(&proposal).outcome, Outcome::Rejected(_));
+                let items = m.view().items(None, None, 100).rows;
+                for item in items.iter().filter(|item| item.created_index > first) {
+                    for units in [safety.into(), 0].map(StockChange::Set) {
+                        m.run(Command::BookStock(sheet(
+                            item.id,
+                            "main",
+                            units,
+                            Booking::SafetyStock,
+                        )));
+                    }
+                }
+                last = Some(proposal.command);
+                (is_refused, Vec::from_iter(items.iter().map(|item| numbers(item))))
+            });
+            assert_eq!(plain, shelved, "seed {seed}, step {step}: {last:?}");
+        }
+    }
+}
