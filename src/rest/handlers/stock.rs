@@ -9,7 +9,7 @@ use pygmy_storage::{
         ChangeStock, Command, Outcome, Precondition, StockChange, StockFact, StockPolicy,
         StockReason,
     },
-    query::{LedgerCursor, View},
+    query::View,
 };
 
 use super::items::{changed_reply, check_sku_in_path, no_such_item};
@@ -203,21 +203,16 @@ pub(super) async fn ledger(
     let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());
     let has_sales = params.choice("sales", &["true", "false"]) == "true";
     params.finish()?;
-    // No sale is below row 0 of the orders.
-    let without_sales = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
-    let start = if has_sales { before } else { Some(without_sales) };
-    // The ledger of a shelf has its own rows for sold units.
-    let hides_sold = !has_sales && source.location.is_some();
+    let read = if has_sales { View::ledger_rows } else { View::ledger_rows_without_sales };
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
-    let page = read_blocking(move || view.ledger_rows((id, &source), start, limit)).await?;
+    let page = read_blocking(move || read(&view, (id, &source), before, limit)).await?;
     let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
     if has_no_rows && reply.view.item(id).is_none() {
         return Ok(reply.error(no_such_item(id)));
     }
     let mut shown = api::LedgerDetailsPage::default();
     shown.rows = page.rows.iter().map(render::movement).collect();
-    shown.rows.retain(|row| !(hides_sold && ["sold", "shipped"].contains(&&*row.reason)));
     shown.next_cursor = page.next.map(extract::ledger_cursor);
     Ok(reply.json(&shown))
 }

@@ -189,3 +189,12 @@ async fn order_without_customer_stays_within_limit() {
     let refused = store.send(hold(&json!([some("L", 1)[0], some("M", 4)[0]]))).await;
     assert_eq!(table(&json!([refused.json()]), "code line"), ["customer_limit_exceeded 1"]);
 }
+
+#[tokio::test]
+async fn ledger_without_sales_omits_channel_orders() {
+    let store = clothes().await;
+    ok(&store, count(1, 9)).await;
+    ok(&store, report(1, [2, 2, 0])).await;
+    let path = "/v1/items/1/ledger?sales=false&limit=1";
+    assert_eq!(rows(&store, path, "reason delta").await, ["count -1"]);
+}

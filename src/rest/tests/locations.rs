@@ -12,7 +12,7 @@ use super::{
 };
 use crate::fixtures::store::{Store, TestRequest, buy, get, post, put, request};
 
-async fn lamps() -> Store {
+pub(super) async fn lamps() -> Store {
     let store = committing().await;
     ok(&store, patch("/v1/items/1", &json!({ "sku": "L" }))).await;
     for (name, pooled) in [("town", true), ("outlet", false), ("van", false)] {
@@ -29,7 +29,7 @@ async fn lamps() -> Store {
     store
 }
 
-fn location(name: &str, pooled: bool) -> TestRequest {
+pub(super) fn location(name: &str, pooled: bool) -> TestRequest {
     put(
         &format!("/v1/locations/{name}"),
         &json!({ "pooled": pooled, "title": format!("Our {name}") }),
@@ -40,15 +40,15 @@ fn sale(quantity: u64, location: Option<&str>) -> Value {
     of(quantity, json!({ "already_sold": true, "handed_over": true, "location": location }))
 }
 
-fn till(location: &str, quantity: u64) -> TestRequest {
+pub(super) fn till(location: &str, quantity: u64) -> TestRequest {
     post("/v1/orders", &sale(quantity, Some(location)))
 }
 
-fn at(path: &str, location: &str, quantity: u64) -> TestRequest {
+pub(super) fn at(path: &str, location: &str, quantity: u64) -> TestRequest {
     post(&format!("/v1/{path}"), &of(quantity, json!({ "reference": "r", "location": location })))
 }
 
-fn transfer(from: &str, to: &str, quantity: u64) -> TestRequest {
+pub(super) fn transfer(from: &str, to: &str, quantity: u64) -> TestRequest {
     post("/v1/transfers", &of(quantity, json!({ "reference": "r", "from": from, "to": to })))
 }
 
@@ -59,7 +59,7 @@ async fn refused(store: &Store, request: TestRequest, code: Code) -> String {
     problem.detail
 }
 
-async fn shelves(store: &Store) -> String {
+pub(super) async fn shelves(store: &Store) -> String {
     let rows = table(&store.item(1).await["locations"], "location on_hand unbooked");
     rows.join(", ").replace(" null", "")
 }

@@ -111,8 +111,30 @@ impl View {
         before: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<LedgerPage<MovementRow>> {
+        self.selected_rows((item, Selection::of(&self.state, filter)), before, limit)
+    }
+
+    /// The same without sales and their shipments.
+    #[doc(hidden)]
+    pub fn ledger_rows_without_sales(
+        &self,
+        (item, filter): (ItemId, &SourceFilter),
+        before: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<LedgerPage<MovementRow>> {
+        // No sale is below row 0 of the orders.
+        let before = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
+        let selection = Selection::of(&self.state, filter).without_sales();
+        self.selected_rows((item, selection), Some(before), limit)
+    }
+
+    fn selected_rows(
+        &self,
+        (item, selection): (ItemId, Selection<'_>),
+        before: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<LedgerPage<MovementRow>> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
-        let selection = Selection::of(&self.state, filter);
         let criteria = Criteria {
             keys: selection.source.keys().chain([item_key(item)]).collect(),
             ..Criteria::default()
