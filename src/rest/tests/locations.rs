@@ -3,6 +3,7 @@
 
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::problem::Code;
+use pygmy_storage::disk::{Level, level::FACTS};
 use serde_json::{Value, json};
 
 use super::{
@@ -435,4 +436,35 @@ async fn line_at_main_leaves_no_row_elsewhere() {
         ok(&store, request).await;
     }
     assert_eq!(ok(&store, get("/v1/items/3/ledger?location=town")).await["rows"], json!([]));
+}
+
+/// The shelves begin with a count, with unshipped units, with a safety stock, or never. Each story
+/// has a new item with the same number.
+#[tokio::test]
+async fn deleted_item_keeps_ledger_of_main() {
+    for level in [FACTS, Level::LATEST] {
+        let store = Store::start_at(level).await;
+        ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": true }))).await;
+        ok(&store, location("town", true)).await;
+        let ship = |order: u64| request("POST", &format!("/v1/orders/{order}/ship"));
+        let safety = post("/v1/safety-stocks", &of(1, json!({})));
+        let ledger = async || {
+            let page = store.get("/v1/items/1/ledger?location=main").await.json();
+            table(&page["rows"], "index reason delta")
+        };
+        for story in [
+            vec![till("main", 1), at("counts", "town", 2), till("town", 2), till("main", 1)],
+            vec![buy(1, 2), transfer("main", "town", 1), ship(4)],
+            vec![till("main", 1), safety, buy(1, 2), transfer("main", "town", 1), ship(6)],
+            vec![buy(1, 2), ship(7)],
+        ] {
+            let item = json!({ "title": "Lamp", "topic": "A", "price_cents": 1 });
+            for request in [put("/v1/items/1", &item), count(1, 9)].into_iter().chain(story) {
+                ok(&store, request).await;
+            }
+            let before = ledger().await;
+            assert_eq!(store.send(request("DELETE", "/v1/items/1")).await.status, 204);
+            assert_eq!(ledger().await[1..], before, "{level:?}");
+        }
+    }
 }

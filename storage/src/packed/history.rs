@@ -14,7 +14,7 @@ use std::{
 use serde::de::DeserializeOwned;
 
 use super::{
-    CHUNK_ROWS, Chunk, ChunkIndex, Packed, SharedChunk,
+    CHUNK_ROWS, Chunk, ChunkIndex, Packed, SharedChunk, ShelfPeriods,
     cold_amendments::{self, PageSummaries, PageSummary},
     read_record,
 };
@@ -53,6 +53,8 @@ pub struct History {
     has_erased_data: AtomicBool,
     /// The reads of the kinds of chunks that have no cache.
     uncached_reads: AtomicU64,
+    /// Continued only when a listing meets a deleted item.
+    pub(crate) shelf_periods: Mutex<ShelfPeriods>,
 }
 
 /// The history that views can still read as it was. Only the oldest changes and idempotency records
@@ -112,6 +114,7 @@ impl History {
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
             uncached_reads: AtomicU64::new(0),
+            shelf_periods: Mutex::default(),
         }
     }
 

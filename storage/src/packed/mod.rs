@@ -7,9 +7,12 @@ pub(crate) mod cold_amendments;
 mod history;
 mod history_scan;
 mod sequence;
+mod shelf_periods;
 mod undo_log;
 
-pub(crate) use self::{chunk_index::*, history::*, history_scan::*, sequence::*, undo_log::*};
+pub(crate) use self::{
+    chunk_index::*, history::*, history_scan::*, sequence::*, shelf_periods::*, undo_log::*,
+};
 pub use self::{
     chunk_index::{ChunkIndex, ImportedSpan, Indexed, Summaries, Summary},
     history::{History, Pin},

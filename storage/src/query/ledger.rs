@@ -111,7 +111,7 @@ impl View {
         before: Option<LedgerCursor>,
         limit: usize,
     ) -> Result<LedgerPage<MovementRow>> {
-        self.selected_rows((item, Selection::of(&self.state, filter)), before, limit)
+        self.selected_rows((item, Selection::of(self, filter)), before, limit)
     }
 
     /// The same without sales and their shipments.
@@ -124,7 +124,7 @@ impl View {
     ) -> Result<LedgerPage<MovementRow>> {
         // No sale is below row 0 of the orders.
         let before = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
-        let selection = Selection::of(&self.state, filter).without_sales();
+        let selection = Selection::of(self, filter).without_sales();
         self.selected_rows((item, selection), Some(before), limit)
     }
 
@@ -187,7 +187,7 @@ impl View {
             rows.extend(movement);
         };
         let next = LedgerCursor { orders: sales.boundary(), ledger: changes.boundary() };
-        Ok(LedgerPage { rows, next: more.then_some(next) })
+        selection.finish(LedgerPage { rows, next: more.then_some(next) })
     }
 
     /// The movements of all items in a period, oldest first, from a cursor on, and the next cursor.
@@ -239,7 +239,7 @@ impl View {
         sales.skip(|order| order.placed_ms < period_ms.start)?;
         changes.skip(|row| row.at_ms < period_ms.start)?;
         let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
-        let (selection, mut read) = (Selection::of(&self.state, filter), 0);
+        let (selection, mut read) = (Selection::of(self, filter), 0);
         while read < limit && sales.next < last_sale {
             let sale = sales.peek()?.filter(|order| order.placed_ms < period_ms.end);
             let change = changes.peek()?.filter(|row| row.at_ms < period_ms.end);
@@ -257,10 +257,10 @@ impl View {
                 rows.extend(sold.map(|(item, units)| (item, sale_of(&order, units))));
                 sales.next += 1;
             } else {
-                return Ok(LedgerPage { rows, next: None });
+                return selection.finish(LedgerPage { rows, next: None });
             }
         }
-        Ok(LedgerPage {
+        selection.finish(LedgerPage {
             rows,
             next: Some(LedgerCursor { orders: sales.next, ledger: changes.next }),
         })

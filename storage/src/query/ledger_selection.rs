@@ -1,23 +1,30 @@
 //! Which records a listing of the ledger has. With a location it lists the movements of that shelf.
 
+use std::{cell::OnceCell, sync::PoisonError};
+
+use super::View;
 use crate::{
+    Result,
     model::{ItemId, LedgerRow, LogIndex, MAIN, Order, SourceFilter, StockReason},
-    state::State,
+    packed::ShelfPeriods,
 };
 
 pub(super) struct Selection<'a> {
-    state: &'a State,
+    view: &'a View,
     location: Option<&'a str>,
     /// Without `main`, which a record need not name.
     pub(super) source: SourceFilter,
     has_sales: bool,
+    /// Read for the first record of a deleted item.
+    periods: OnceCell<Result<ShelfPeriods>>,
 }
 
 impl<'a> Selection<'a> {
-    pub(super) fn of(state: &'a State, filter: &'a SourceFilter) -> Self {
+    pub(super) fn of(view: &'a View, filter: &'a SourceFilter) -> Self {
         let mut source = filter.clone();
         source.location.take_if(|name| *name == *MAIN);
-        Self { state, location: filter.location.as_deref(), source, has_sales: true }
+        let location = filter.location.as_deref();
+        Self { view, location, source, has_sales: true, periods: OnceCell::new() }
     }
 
     /// Leaves out the rows of sold units, which channel orders, edits and shelves have.
@@ -27,8 +34,19 @@ impl<'a> Selection<'a> {
 
     /// Whether the item's ordinary rows stand for the entry with this index.
     fn is_ordinary(&self, item: ItemId, index: LogIndex) -> bool {
-        let has_shelves = || self.state.item(item).is_some_and(|it| it.had_shelves_at(index));
+        let has_shelves = || match self.view.state.item_since(item, index) {
+            Some(item) => item.had_shelves_at(index),
+            None => {
+                let periods = self.periods.get_or_init(|| self.view.shelf_periods());
+                periods.as_ref().is_ok_and(|periods| periods.contains(item, index))
+            }
+        };
         self.location.is_none_or(|name| name == &**MAIN && !has_shelves())
+    }
+
+    /// Returns the selected page, unless a read for the selection has failed.
+    pub(super) fn finish<T>(self, page: T) -> Result<T> {
+        self.periods.into_inner().transpose().map(|_| page)
     }
 
     pub(super) fn has_sale(&self, item: ItemId, order: &Order) -> bool {
@@ -46,5 +64,20 @@ impl<'a> Selection<'a> {
         };
         let is_listed = delta != 0 || row.counted.is_some();
         (is_here && is_listed && self.source.matches(&row.source)).then_some(delta)
+    }
+}
+
+impl View {
+    /// The first call reads the whole ledger, and later ones only its new rows.
+    fn shelf_periods(&self) -> Result<ShelfPeriods> {
+        let mut periods = self.history.shelf_periods.lock().unwrap_or_else(PoisonError::into_inner);
+        if periods.rows() < self.state.catalog.ledger().next() {
+            self.state.walk_ledger(
+                Some(&self.history),
+                (periods.rows(), &|_| true),
+                &mut |row| periods.add(row, |id| Ok(self.order(id)?.map(|order| order.index))),
+            )?;
+        }
+        Ok(periods.clone())
     }
 }
