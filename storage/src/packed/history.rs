@@ -22,7 +22,8 @@ use crate::{
     Error, Result,
     disk::{Batch, Damage, Engine, Key, Level, Record, blob},
     model::{
-        Cancellation, Change, ChangeRow, KeyRecord, LedgerRow, LogIndex, Order, Pool, RefundRow,
+        Cancellation, Change, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order, Pool,
+        RefundRow,
     },
 };
 
@@ -55,6 +56,8 @@ pub struct History {
     uncached_reads: AtomicU64,
     /// Continued only when a listing meets a deleted item.
     pub(crate) shelf_periods: Mutex<ShelfPeriods>,
+    /// The items whose invariants did not hold when a checkpoint last wrote them.
+    inconsistent_items: Mutex<BTreeSet<ItemId>>,
 }
 
 /// The history that views can still read as it was. Only the oldest changes and idempotency records
@@ -115,6 +118,7 @@ impl History {
             has_erased_data: AtomicBool::new(false),
             uncached_reads: AtomicU64::new(0),
             shelf_periods: Mutex::default(),
+            inconsistent_items: Mutex::default(),
         }
     }
 
@@ -130,6 +134,16 @@ impl History {
         let has_erased_data = AtomicBool::new(!unfinished(&*engine)?.is_empty());
         let cold = Mutex::new(cold_amendments::load_summaries(&*engine)?);
         Ok(Self { index, cold, has_erased_data, ..Self::new(engine) })
+    }
+
+    /// The first item whose counters did not add up at a checkpoint, and have not since.
+    #[doc(hidden)]
+    pub fn inconsistent_item(&self) -> Option<ItemId> {
+        self.inconsistent_items().first().copied()
+    }
+
+    pub(crate) fn inconsistent_items(&self) -> MutexGuard<'_, BTreeSet<ItemId>> {
+        self.inconsistent_items.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Refuses a read of a history, or of a part of one, that no longer exists.

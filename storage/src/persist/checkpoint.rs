@@ -15,7 +15,7 @@ use serde::Serialize;
 pub(crate) use self::load::*;
 use self::rewrite::Rewrite;
 pub use self::{dirty::DirtyPages, load::load};
-use super::{PAGE_KINDS, encode_page, page_of};
+use super::{PAGE_KINDS, encode_page, ids_of, page_of};
 use crate::{
     Error, Result,
     disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
@@ -48,6 +48,7 @@ pub fn write(
     packed: Packed,
     throttle: &mut dyn FnMut(),
 ) -> Result<Packed> {
+    check_items(history, state, dirty);
     let (engine, index) = (&**history.engine(), history.index());
     let retained = history.prune(FirstChunks {
         changes: state.changes.first_chunk(),
@@ -119,6 +120,16 @@ pub fn write(
     index.extend(new_summaries);
     history.end_rewrite(is_left);
     Ok(Packed { archived_below, ..all_packed(state) })
+}
+
+/// A wrong rule is equally wrong on all replicas, so their hashes agree. The finding is only noted,
+/// because a failure would stop every member.
+fn check_items(history: &History, state: &State, dirty: &DirtyPages) {
+    let items = dirty.items.iter().flat_map(|page| state.catalog.items().range(ids_of(*page)));
+    let found: Vec<_> = items.filter(|(_, it)| !it.is_consistent()).map(|(id, _)| *id).collect();
+    let mut known = history.inconsistent_items();
+    known.retain(|id| !dirty.items.contains(&page_of(*id)));
+    known.extend(found);
 }
 
 pub(crate) fn all_packed(state: &State) -> Packed {
@@ -235,4 +246,22 @@ fn cold_below(state: &State) -> OrderId {
     let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;
     let end = *state.orders.ids_of_chunk(chunk).start();
     state.orders.amendments().closed_below(end).nth(COOLED_MAX).map_or(end, |row| row.order)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{disk::MemoryEngine, model::Item};
+
+    #[test]
+    fn checkpoint_notes_inconsistent_item_until_mended() {
+        let history = History::new(Arc::new(MemoryEngine::default()));
+        let mut state = State::default();
+        for (id, received, expected) in [(7, 1, Some(7)), (90_000, 2, Some(7)), (7, 2, None)] {
+            state.catalog.update(&Arc::new(Item { id, stock: 2, received, ..Item::default() }), 1);
+            let dirty = DirtyPages { items: [page_of(id)].into(), ..DirtyPages::default() };
+            write(&history, &state, &dirty, all_packed(&state), &mut || ()).unwrap();
+            assert_eq!(history.inconsistent_item(), expected);
+        }
+    }
 }

@@ -319,6 +319,7 @@ async fn report<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option
         let node = next_tick(weak).await?;
         node.report_snapshot();
         node.report_transfers();
+        node.report_items();
         if let Some(damage) = node.history_damage() {
             node.report_history(&damage);
         }
@@ -329,6 +330,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The first damage that a read has found in the state database.
     pub(in crate::node) fn history_damage(&self) -> Option<String> {
         self.read_views.head().ok()?.history.damage().map(str::to_owned)
+    }
+
+    fn report_items(&self) {
+        let view = self.read_views.head().ok();
+        if let Some(item) = view.and_then(|view| view.history.inconsistent_item()) {
+            self.warnings.note(format!(
+                "the units of item {item} do not add up, so its offer may be wrong. Run `pygmy \
+                 verify`, which checks all items, and report its output as a bug"
+            ));
+        }
     }
 
     fn report_snapshot(&self) {
