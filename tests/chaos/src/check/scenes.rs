@@ -30,6 +30,7 @@ fn rule(plot: Plot) -> (&'static str, fn(&Scene) -> Expected) {
         Plot::LedgerSpan => ("an export during the load has the rows of its span", ledger_span),
         Plot::LateFacts => ("repeated and late facts are booked once, at their time", late_facts),
         Plot::Locations => ("locations add up, and only units that the pool lacks wait", locations),
+        Plot::ChannelOrder => ("a channel order has the units of its newest report", channel_order),
     }
 }
 
@@ -203,4 +204,14 @@ fn locations(&Scene { units, .. }: &Scene) -> Expected {
     });
     let ledger = vec![5, -2, 2, -units - 2, -6, 3];
     Expected { replies, ledger, journal: vec![1000 * (units + 2), 6000] }
+}
+
+fn channel_order(&Scene { units, .. }: &Scene) -> Expected {
+    let replies = json!({
+        "rival": [{"code": "out_of_stock"}],
+        "overtaken": [{"revision": 2}],
+        "old report": [{"revision": 3}],
+        "item": [{"available": 1, "locations": [{"on_hand": units - 2}, {"on_hand": 1}]}],
+    });
+    Expected { replies, ledger: vec![-units, -2, 2, 1], journal: Vec::new() }
 }

@@ -31,6 +31,8 @@ pub enum Plot {
     LateFacts,
     /// Goods are moved, kept back, sold and counted at three locations, and one joins the pool.
     Locations,
+    /// An order of another system is held, and reported twice and out of sequence.
+    ChannelOrder,
 }
 
 impl Plot {
@@ -41,13 +43,13 @@ impl Plot {
             .chain(commits.then_some(Self::Unshipping))
             .chain([Self::LateFacts])
             .chain(commits.then_some(Self::Locations))
+            .chain(commits.then_some(Self::ChannelOrder))
     }
 
     /// The feature level that it needs.
     pub fn level(self) -> u64 {
         match self {
-            Self::Locations => 15,
-            Self::LateFacts => 15,
+            Self::LateFacts | Self::Locations | Self::ChannelOrder => 15,
             _ => 14,
         }
     }

@@ -54,6 +54,7 @@ async fn play(stage: &Stage, scene: &Scene, first: &Scene) -> Option<Value> {
         Plot::OwnNames => own_names(stage, item, first.item).await,
         Plot::Unshipping => unshipping(stage, item, units).await,
         Plot::Locations => locations(stage, item, units).await,
+        Plot::ChannelOrder => channel_order(stage, item, units, first).await,
         Plot::LedgerSpan => ledger_span(stage, item, created["created_at"].as_str()?).await,
         Plot::LateFacts => {
             late_facts(stage, scene, created["created_at"].as_str()?, first.item).await
@@ -208,7 +209,7 @@ async fn late_facts(
     stage.get("report", &format!("sales?channel={till}&from={sold_at}")).await
 }
 
-/// Only this plot uses the locations, and its scenes do not overlap.
+/// Only this plot uses these locations, and its scenes do not overlap.
 async fn locations(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
     set_pooled(stage, "town", true).await?;
     set_pooled(stage, "van", false).await?;
@@ -236,6 +237,33 @@ async fn locations(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
     stage.get("order", &order).await?;
     stage.post("ship", &format!("{order}/ship"), &json!({})).await?;
     stage.get("item", &path).await
+}
+
+/// The port ships two units before their transfer is entered, and one comes back. It also repeats
+/// the last report of the `first` scene, which an earlier version may have booked.
+async fn channel_order(stage: &Stage, item: ItemId, units: i64, first: &Scene) -> Option<Value> {
+    set_pooled(stage, "port", true).await?;
+    let report = async |step: &'static str, (item, units): (ItemId, i64), revision: usize| {
+        let (shipped, restocked) = [(0, 0), (2, 0), (2, 1)][revision - 1];
+        let body = json!({"revision": revision, "lines": [{
+            "sku": format!("S{item}"), "quantity": units, "shipped": shipped,
+            "restocked": restocked, "location": "port",
+        }]});
+        stage.write(step, Method::PUT, &format!("channel-orders/web{item}"), &body).await
+    };
+    let (own, cart) =
+        ((item, units), json!({"lines": [{"sku": format!("S{item}"), "quantity": units}]}));
+    stage.write("hold", Method::PUT, &format!("channel-orders/web{item}/hold"), &cart).await?;
+    stage.post("rival", "orders", &with_line(item, 1, json!({}))).await?;
+    let sent = tokio::join!(report("race", own, 2), report("race", own, 2));
+    sent.0.and(sent.1)?;
+    report("overtaken", own, 1).await?;
+    let transfer =
+        json!({"from": "main", "to": "port", "reference": "late", "already_moved": true});
+    stage.upload("transfer", "transfers", &with_line(item, 2, transfer)).await?;
+    report("return", own, 3).await?;
+    report("old report", (first.item, first.units), 3).await?;
+    stage.get("item", &format!("items/{item}")).await
 }
 
 /// Returns when the change has reached all items.

@@ -22,7 +22,7 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(100);
 
 /// The feature level in a member's reply. The first release does not report it and has level 1.
-async fn level(fleet: &Fleet<'_>, member: usize) -> Result<u64> {
+pub(super) async fn level(fleet: &Fleet<'_>, member: usize) -> Result<u64> {
     Ok(fleet.get(member, "/v1/cluster").await?["level"].as_u64().unwrap_or(1))
 }
 

@@ -19,7 +19,7 @@ use crate::{
     check::{Check, carts, check, interface, scenes},
     cluster::{Cluster, ClusterSpec, Facade, Storage},
     collect, gaps,
-    history::{Clock, History},
+    history::{Clock, History, Plot},
     load::{Load, LoadSpec},
     protocol::Kind,
     run::{confirmed_writes, finish, from_list, missing_outcomes},
@@ -123,6 +123,13 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         facade.await_serving(FACADE_TIMEOUT).await?;
     }
     let items = collect::load_items(cluster, ITEMS, STOCK).await?;
+    let fleet = Fleet::new(cluster, &facades, &spec.old, &spec.new, clock);
+    // Locations and channel orders then go through the whole upgrade.
+    let commits = feature_level::level(&fleet, 0).await? >= Plot::Locations.level();
+    if commits {
+        collect::commit_until_shipped(cluster).await?;
+        println!("commit_until_shipped is on, with locations and channel orders");
+    }
     let has_carts = collect::load_cart_item(cluster).await?;
     let targets = facades.iter().map(Facade::address).collect();
     let mut load = Load::start(&targets, spec.load, &items, clock);
@@ -130,15 +137,15 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         load.add_shoppers(&targets, spec.load.seed);
     }
     // The old facade may lack their routes.
-    load.add_scenes(&[facades[1].address()].into(), false, spec.load.seed);
+    load.add_scenes(&[facades[1].address()].into(), commits, spec.load.seed);
 
-    let fleet = Fleet::new(cluster, &facades, &spec.old, &spec.new, clock);
     let steps = steps::run(&fleet, spec.calm).await;
     let load_end = clock.now();
     let (records, shared) = load.stop().await?;
     let failed = shared.failed.take();
     let mut history = History {
         through_facades: true,
+        commits,
         started_ms: Some(clock.started_ms()),
         items,
         attempts: records.attempts,
