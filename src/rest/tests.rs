@@ -22,6 +22,7 @@ mod exports;
 mod facts;
 mod feeds;
 mod files;
+mod former_skus;
 mod idempotency;
 mod import_existing;
 mod import_preview;

@@ -93,7 +93,7 @@ fn report(
         if is_repeated && fingerprint != last.fingerprint {
             return Err(Rejection::RevisionConflict { revision });
         }
-        if !(is_repeated && last.unknown_skus().any(|sku| state.item_with_sku(sku).is_some())) {
+        if !(is_repeated && last.unknown_skus().any(|sku| state.item_of_fact(sku).is_some())) {
             return Ok(Outcome::Amended(order.id));
         }
     }

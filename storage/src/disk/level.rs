@@ -94,6 +94,8 @@ pub(crate) const SHELF_DEBTS: Level = Level(16);
 pub(crate) const LATE_PARCELS: Level = Level(16);
 /// An item with shelves books an import, and a dated sale without a shipment, like any other.
 pub(crate) const EQUAL_BOOKS: Level = Level(16);
+/// An item remembers its last SKUs, so that a late fact finds it.
+pub(crate) const REMEMBERED_SKUS: Level = Level(16);
 
 // The rules of the crates above this one.
 

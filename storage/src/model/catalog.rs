@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Discrepancies, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves, Source,
-    clamped,
+    Discrepancies, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves,
+    Source, clamped,
 };
 use crate::disk::Since;
 
@@ -104,6 +104,10 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub shelves: Option<Arc<Shelves>>,
+    /// Its codes besides the SKU.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub codes: Option<Arc<ItemCodes>>,
     /// Shelves below zero lower the offer only with this record, which earlier levels never write.
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]

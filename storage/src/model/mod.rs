@@ -16,6 +16,7 @@ mod growth;
 mod idempotency;
 mod ids;
 mod imported;
+mod item_codes;
 mod item_shelves;
 mod line_accounts;
 mod lines;
@@ -67,6 +68,7 @@ pub use self::{
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
+    item_codes::ItemCodes,
     lines::{LineSku, OrderLine},
     locations::{Location, LocationRefusal, Locations, MAIN},
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},

@@ -9,7 +9,10 @@ use super::{
     table::RowLog,
 };
 use crate::{
-    disk::{Level, Since, level::RETIRED_ITEM_IDS},
+    disk::{
+        Level, Since,
+        level::{REMEMBERED_SKUS, RETIRED_ITEM_IDS},
+    },
     model::{
         Item, ItemId, LedgerRow, LogIndex, PriceHistory, PriceSpan, RecordKind, Rejection,
         StateHash, record_hash,
@@ -39,6 +42,8 @@ pub(crate) struct Catalog {
     topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
     /// Derived: the item of each SKU.
     skus: imbl::OrdMap<Arc<str>, ItemId>,
+    /// Derived: the item that remembers each former SKU.
+    former_skus: imbl::OrdMap<Arc<str>, ItemId>,
     /// Derived: the items without stock.
     sold_out: imbl::OrdSet<ItemId>,
     /// Derived: the items that changed recently in more than their stock. The search index catches
@@ -73,6 +78,27 @@ impl State {
     /// The item with a SKU.
     pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
         self.item(*self.catalog.skus.get(sku)?)
+    }
+
+    /// The item that a fact means by a SKU. An offline till does not know that it was renamed.
+    pub(crate) fn item_of_fact(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.item_with_sku(sku).or_else(|| self.item(*self.catalog.former_skus.get(sku)?))
+    }
+
+    /// Makes an item that is about to be stored remember the SKU that it loses. Its new SKU no
+    /// longer leads to an earlier owner, whose version stays, because no reader sees a change.
+    pub(crate) fn hand_over_skus(&mut self, item: &mut Item, lost: Option<&str>) {
+        if let Some(sku) = item.sku.clone()
+            && let Some(owner) = self.catalog.former_skus.get(&sku).and_then(|id| self.item(*id))
+        {
+            let mut owner = Item::clone(owner);
+            owner.forget_sku(&sku);
+            self.catalog.put(Arc::new(owner));
+            item.forget_sku(&sku);
+        }
+        if let Some(sku) = lost.filter(|_| self.level() >= REMEMBERED_SKUS) {
+            item.remember_sku(sku);
+        }
     }
 
     /// The number of items.
@@ -200,6 +226,11 @@ impl Catalog {
                 self.skus.insert(sku.clone(), id);
             }
         }
+        let former_skus = before.as_deref().map_or(&[][..], Item::former_skus);
+        if former_skus != item.former_skus() {
+            self.remove_former_skus(former_skus);
+            self.former_skus.extend(item.former_skus().iter().map(|sku| (Arc::clone(sku), id)));
+        }
         let sold_out = item.is_sold_out();
         if before.as_ref().is_none_or(|b| b.is_sold_out() != sold_out) {
             match sold_out {
@@ -235,11 +266,18 @@ impl Catalog {
         if let Some(sku) = &before.sku {
             self.skus.remove(sku);
         }
+        self.remove_former_skus(before.former_skus());
         self.changed_items.push(id);
         self.sold_out.remove(&id);
         self.stocked.update(Some(&before), None);
         if let Some(prices) = self.prices.remove(&id) {
             self.prices_sum -= prices.hash(id);
+        }
+    }
+
+    fn remove_former_skus(&mut self, skus: &[Arc<str>]) {
+        for sku in skus {
+            self.former_skus.remove(sku);
         }
     }
 
@@ -343,6 +381,14 @@ impl Catalog {
         }
         findings.expect(count == self.skus.len(), || {
             format!("{count} items have a SKU, {} are listed", self.skus.len())
+        });
+        let mut former = Vec::new();
+        for (id, item) in self.items.iter() {
+            former.extend(item.former_skus().iter().map(|sku| (sku, id)));
+        }
+        former.sort_unstable();
+        findings.expect(former.into_iter().eq(&self.former_skus), || {
+            "the list of former SKUs does not match the items".to_owned()
         });
         findings.into_check("SKUs: unique", format!("{count} items"))
     }

@@ -85,6 +85,7 @@ fn replace(
     }
     let renamed = before.filter(|before| before.sku != item.sku);
     let former_sku = renamed.and_then(|before| before.sku.as_deref());
+    state.hand_over_skus(&mut item, former_sku);
     let item = update_renamed_item(state, item, event, former_sku);
     if before.is_none() {
         skip_used_ids(state);

@@ -165,7 +165,7 @@ fn resolve(
             true => UnknownUnits { units, baseline: units },
             false => last.unknown.get(sku).copied().unwrap_or_default(),
         };
-        let Some(item) = items.find(sku) else {
+        let Some(item) = items.find(sku).or_else(|| state.item_of_fact(sku)) else {
             report.unknown.insert(sku.into(), UnknownUnits { units, ..earlier });
             continue;
         };

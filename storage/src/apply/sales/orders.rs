@@ -296,7 +296,7 @@ fn merge_lines(
     for (line, requested) in (0u32..).zip(lines) {
         // Each line has its own amounts, also a refused one.
         let charge = charges.next().copied().unwrap_or_default();
-        let Some(item) = find_item(state, line, requested)? else {
+        let Some(item) = find_item(state, line, requested, buyer.recorded.is_some())? else {
             refused.add(state, RefusedLine::UnknownItem { line, item: requested.item })?;
             continue;
         };
@@ -326,7 +326,10 @@ fn merge_lines(
                     Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
                     None => sellable(item),
                 };
-                let sku = item.sku.as_ref().filter(|_| state.level() >= LINE_SKUS);
+                // The till will use the same SKU for a return or a repetition.
+                let former =
+                    item.former_skus().iter().find(|sku| requested.sku.as_deref() == Some(sku));
+                let sku = former.or(item.sku.as_ref()).filter(|_| state.level() >= LINE_SKUS);
                 let sum = OrderLine {
                     item: item.id,
                     title: item.title.clone(),
@@ -360,9 +363,10 @@ fn find_item<'a>(
     state: &'a State,
     line: u32,
     requested: &PlaceOrderLine,
+    is_fact: bool,
 ) -> Result<Option<&'a Arc<Item>>, Rejection> {
     let Some(sku) = &requested.sku else { return Ok(state.item(requested.item)) };
-    match state.catalog.skus().get(sku.as_str()).and_then(|id| state.item(*id)) {
+    match if is_fact { state.item_of_fact(sku) } else { state.item_with_sku(sku) } {
         Some(item) => Ok(Some(item)),
         None => Err(Rejection::UnknownSku { line, sku: sku.as_str().into() }),
     }
