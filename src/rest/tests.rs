@@ -44,6 +44,7 @@ mod reads;
 mod refunds;
 mod refusals;
 mod reorder;
+mod repetitions;
 mod reservations;
 mod retries;
 mod sales;

@@ -59,6 +59,11 @@ async function lastMovements(item) {
   return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
 }
 
+const USED_NOTE = {
+  reference_taken: "This delivery note is booked already for this item.",
+  reference_reused: "This delivery note has booked another quantity of this item.",
+};
+
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
 async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
@@ -79,9 +84,7 @@ async function deliveryForm({ id }, place) {
       return prepare("POST", `${path}/stock`, body);
     },
     explain: ({ code }) =>
-      code === "reference_taken" &&
-      "This delivery note is booked already for this item. " +
-        "A further pallet needs its own reference.",
+      code in USED_NOTE && `${USED_NOTE[code]} A further pallet needs its own reference.`,
     done: onHand,
   };
 }
@@ -133,6 +136,9 @@ async function writeOffForm(item, change, place) {
   }
   function explain({ code, available }) {
     if (code === "reference_taken") return "This reference is written off already for this item.";
+    if (code === "reference_reused") {
+      return "This reference has written off another quantity. A further loss needs its own.";
+    }
     if (code !== "out_of_stock") return null;
     const most = number(at ? onHandAt(item, place) : available);
     return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;

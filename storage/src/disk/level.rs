@@ -96,6 +96,8 @@ pub(crate) const LATE_PARCELS: Level = Level(16);
 pub(crate) const EQUAL_BOOKS: Level = Level(16);
 /// An item remembers its last SKUs, so that a late fact finds it.
 pub(crate) const REMEMBERED_SKUS: Level = Level(16);
+/// A unique reference is a repetition only if its fact has the same units.
+pub(crate) const COMPARED_REPETITIONS: Level = Level(16);
 
 // The rules of the crates above this one.
 

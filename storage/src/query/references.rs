@@ -32,11 +32,21 @@ impl View {
         let searched =
             ReferenceSearch { rows: self.state.order_count(), ..ReferenceSearch::default() };
         let mut searches = vec![searched; commands.len()];
+        let mut namesakes = Vec::new();
         self.find_references(&wanted, (0, &|_| true), &mut |at, order| {
             if self.state.is_same_sale(&commands[at], author, order) {
-                searches[at].offer(order, author);
+                searches[at].offer(order, author, self.state.repeats_sale(&commands[at], order));
+                namesakes.extend(searches[at].is_reused.then_some((at, order.id)));
             }
         })?;
+        for (at, id) in namesakes {
+            if searches[at].is_reused
+                && let Some(row) = self.full_order(id)?
+            {
+                let is_repeated = self.state.repeats_changed_sale(&commands[at], &row);
+                searches[at].offer(&row.order, author, is_repeated);
+            }
+        }
         for (command, found) in commands.iter_mut().zip(searches) {
             match command.reference_search() {
                 Some(search) => *search = found,

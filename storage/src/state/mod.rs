@@ -19,6 +19,7 @@ mod id_runs;
 mod keys;
 mod meta;
 mod orders;
+mod repetition;
 mod source;
 mod stocked;
 mod table;

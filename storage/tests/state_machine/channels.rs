@@ -141,6 +141,14 @@ fn reference_is_found_before_and_after_search() {
 }
 
 #[test]
+fn racing_sale_with_other_units_is_no_repetition() {
+    let (mut m, mut raced) = (stocked(5), till("a", 2));
+    m.view().search_reference(&mut raced).unwrap();
+    m.run(till("a", 1));
+    assert_eq!(m.run(raced), Outcome::Rejected(Rejection::ReferenceReused(())));
+}
+
+#[test]
 fn search_for_thousand_references_reads_no_chunk() {
     let mut m = stocked(0);
     (0..12_000).for_each(|number| {

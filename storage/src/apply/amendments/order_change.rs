@@ -35,7 +35,8 @@ pub(crate) fn change_order(
 
     let current = amendment.index.max(unamended);
     if request.is_unique && is_booked(request, &amendment) {
-        return Err(Rejection::AlreadyBooked(()));
+        let is_repetition = state.repeats_change(request, sale.order.as_deref(), &amendment);
+        return Err(state.used_reference(is_repetition));
     }
     if let Some(sold) = &sale.order {
         facts::check_time_after(state, request.happened_ms, sold)?;

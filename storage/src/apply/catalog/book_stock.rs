@@ -32,8 +32,8 @@ pub(crate) fn one(
     let mut item = Arc::unwrap_or_clone(existing(state, id)?);
     let at = state.source().spot();
     let past = past_of((&item, &at), &request.fact, search)?;
-    if past.booked.is_some() {
-        return Err(Rejection::AlreadyBooked(()));
+    if let Some(booked) = past.booked {
+        return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
     let movement = plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;

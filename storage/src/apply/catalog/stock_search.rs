@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::{
     Result,
+    disk::level::COMPARED_REPETITIONS,
     model::{
         BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
         StockChange, StockReason, StockSearch, reference_keys,
@@ -24,6 +25,8 @@ pub(crate) struct Question<'a> {
     to: Option<&'a str>,
     /// The reason and the reference, if they are to be unique.
     unique: Option<(StockReason, &'a str)>,
+    /// The change, if it is the only one.
+    single: Option<StockChange>,
     /// The time of a count that has one.
     pub(crate) count_ms: Option<LogTimeMs>,
 }
@@ -56,6 +59,10 @@ impl<'a> Question<'a> {
         };
         let counts = lines.iter().any(|(_, change)| matches!(change, StockChange::Set(_)));
         Some(Self {
+            single: match lines[..] {
+                [(_, change)] if state.level() >= COMPARED_REPETITIONS => Some(change),
+                _ => None,
+            },
             lines: lines.into_iter().map(|(line, _)| line).collect(),
             to: match command {
                 Command::BookStock(BookStock { booking: Booking::Transfer { to, .. }, .. }) => {
@@ -116,6 +123,11 @@ impl<'a> Question<'a> {
             && self.to == row.other_location.as_deref().filter(|_| row.delta < 0)
             && self.unique == row.reference.as_deref().map(|text| (row.reason, text))
         {
+            past.is_repeated |= self.single.is_some_and(|change| match change {
+                StockChange::Delta(units) => units == row.delta,
+                // The row of an old count has only its difference.
+                StockChange::Set(units) => row.counted.is_none_or(|counted| counted == units),
+            });
             past.delivered_ms = (!row.is_count()).then(|| row.source.time(row.at_ms));
             past.booked = Some(match (row.counted, past.booked) {
                 (Some(units), _) => StockChange::Set(units),

@@ -30,6 +30,7 @@ pub(crate) struct Fetched {
 #[inline]
 pub(crate) fn check_reference(fetched: Option<&Fetched>) -> Result<(), Rejection> {
     match fetched.map(|fetched| fetched.namesake) {
+        Some(ReferenceSearch { is_reused: true, .. }) => Err(Rejection::ReferenceReused(())),
         Some(ReferenceSearch { is_hidden: true, .. }) => Err(Rejection::AlreadyBooked(())),
         Some(ReferenceSearch { found: Some(order), .. }) => {
             Err(Rejection::ReferenceTaken { order })

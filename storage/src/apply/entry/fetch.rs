@@ -68,12 +68,12 @@ fn continue_search(
     reference: &str,
     mut search: ReferenceSearch,
 ) -> Result<ReferenceSearch> {
-    if search.found.is_none() {
+    if search.found.is_none() || search.is_reused {
         state.walk_orders(state.history().as_deref(), (search.rows, &|_| true), &mut |order| {
             if order.reference.as_deref() == Some(reference)
                 && state.is_same_sale(command, author, order)
             {
-                search.offer(order, author);
+                search.offer(order, author, state.repeats_sale(command, order));
             }
             Ok(())
         })?;

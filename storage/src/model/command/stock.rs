@@ -114,6 +114,9 @@ pub(crate) struct StockPast {
     pub(crate) shelf: Option<i128>,
     /// The time of that change, if it is no count.
     pub(crate) delivered_ms: Option<LogTimeMs>,
+    /// Whether a single change repeats one of the rows that `booked` adds up.
+    #[serde(with = "Since::<16>")]
+    pub(crate) is_repeated: bool,
 }
 
 /// The outcome of a [`BookStock`].

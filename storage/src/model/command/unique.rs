@@ -20,12 +20,16 @@ pub struct ReferenceSearch {
     /// Whether the author may not see that order.
     #[serde(with = "Since::<15>")]
     pub(crate) is_hidden: bool,
+    /// Whether the command repeats none of the orders that have the reference.
+    #[serde(with = "Since::<16>")]
+    pub(crate) is_reused: bool,
 }
 
 impl ReferenceSearch {
-    /// Keeps the first order that is the same sale. A channel order has precedence.
-    pub(crate) fn offer(&mut self, order: &Order, author: &Author) {
-        if self.found.is_none() || order.is_stock_only {
+    /// Keeps the first order that the command repeats. A channel order has precedence.
+    pub(crate) fn offer(&mut self, order: &Order, author: &Author, is_repeated: bool) {
+        if self.found.is_none() || is_repeated && (self.is_reused || order.is_stock_only) {
+            self.is_reused = !is_repeated;
             (self.found, self.is_hidden) =
                 (Some(order.id), !author.sees(order.source.channel.as_deref()));
         }

@@ -50,11 +50,16 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
         return Ok(CommandOutput::json(&reply, exit));
     }
     let problems = reply.results.iter().filter_map(|one| one.problem.as_ref());
-    let booked = problems.filter(|problem| problem.code == "reference_taken").count();
+    let [booked, reused] = ["reference_taken", "reference_reused"]
+        .map(|code| problems.clone().filter(|problem| problem.code == code).count());
     let note = (placed < total).then(|| match args.atomic {
         true => {
             "No new order was placed, because an atomic batch places all orders or none.".to_owned()
         }
+        false if reused > 0 => format!(
+            "{placed} of {total} orders were placed, and {booked} were booked before. Not booked, \
+             because another sale has the reference: {reused}. Give these sales new references."
+        ),
         false if booked > 0 => {
             format!("{placed} of {total} orders were placed, and {booked} were booked before.")
         }
