@@ -468,3 +468,15 @@ async fn deleted_item_keeps_ledger_of_main() {
         }
     }
 }
+
+#[tokio::test]
+async fn count_outlives_location_of_its_lines() {
+    let store = lamps().await;
+    let lines = [json!({ "item": 1, "quantity": 0, "location": "town" })];
+    let count = |reference| post("/v1/counts", &json!({ "reference": reference, "lines": lines }));
+    ok(&store, count("r").key("first")).await;
+    assert_eq!(store.send(request("DELETE", "/v1/locations/town")).await.status, 204);
+    assert_eq!(ok(&store, count("r").key("first")).await["lines"][0]["difference"], -3);
+    assert_eq!(ok(&store, count("r")).await["lines"][0]["status"], "already_booked");
+    assert!(refused(&store, count("new"), Code::Invalid).await.contains("which is no location"));
+}

@@ -98,6 +98,8 @@ pub(crate) const EQUAL_BOOKS: Level = Level(16);
 pub(crate) const REMEMBERED_SKUS: Level = Level(16);
 /// A unique reference is a repetition only if its fact has the same units.
 pub(crate) const COMPARED_REPETITIONS: Level = Level(16);
+/// A booked line of a delivery or a count is recognized, even if its location was removed.
+pub(crate) const REPEATED_LINES: Level = Level(16);
 
 // The rules of the crates above this one.
 

@@ -7,7 +7,7 @@ use std::{sync::Arc, time::Instant};
 
 use axum::{
     extract::{Request, State},
-    response::Response,
+    response::{IntoResponse, Response},
 };
 use pygmy_client::api::{self, WriteOutcome};
 use pygmy_http::{
@@ -17,7 +17,7 @@ use pygmy_http::{
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     disk::level::FACTS,
-    model::{Author, Command, Outcome},
+    model::{Author, Command, Outcome, Rejection},
     query::View,
 };
 use pygmy_table::stock::Purpose;
@@ -157,21 +157,30 @@ async fn book(
     api.require_level(FACTS, Some(&before.view)).map_err(not_applied)?;
     let author = api.author(&parts.headers).map_err(not_applied)?;
     let (view, own) = (Arc::clone(&before.view), author.location.clone());
-    let sheet = compute(move || sheet.resolve(&view, own)).await.flatten().map_err(not_applied)?;
+    let resolve = move || (sheet.unknown_location(&view), sheet.resolve(&view, own));
+    let (mut unknown, sheet) = compute(resolve).await.map_err(not_applied)?;
+    let mut explained = |error| not_applied(unknown.take().unwrap_or(error));
+    let sheet = sheet.map_err(&mut explained)?;
     if dry_run {
         let view = Arc::clone(&before.view);
         return Ok(before.with_headers(
             read_blocking(move || preview(&view, sheet, &author))
                 .await
-                .flatten()
-                .map_err(not_applied)?,
+                .map_err(not_applied)?
+                .map_err(explained)?,
         ));
     }
     let command = Command::BookStock(sheet.request.clone());
     let claim = api.claim(&parts.headers, &command).map_err(not_applied)?;
     let reply = api.write_within(&parts.headers, claim, command, remaining(deadline)).await?;
     let Outcome::StockBooked(booked) = reply.applied.outcome.clone() else {
-        return Ok(errors::refused_item(&reply));
+        return Ok(match (&reply.applied.outcome, unknown) {
+            (Outcome::Rejected(Rejection::Location(_)), Some(error)) => {
+                let error = problem::recorded(not_applied(error), true);
+                with_write_headers(&reply, error.into_response())
+            }
+            _ => errors::refused_item(&reply),
+        });
     };
     // The log has decided. After an error, only the reply is lost.
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);

@@ -23,6 +23,7 @@ use crate::{
     blocking::compute,
     body,
     extract::{Params, check_content_type, parse_json},
+    facts::is_name,
     handlers::import::{TABLES, decimal, encoding, refused},
     node_api::Api,
     validation::Validator,
@@ -173,6 +174,16 @@ impl Sheet {
         validator.finish().map(|()| happened_ms)
     }
 
+    /// The error for the first line at an unknown location. It explains any refusal of the sheet.
+    pub(super) fn unknown_location(&self, view: &View) -> Option<ApiError> {
+        let known = view.state.locations().by_label();
+        let is_unknown = |label: &str| !known.contains_key(&label.trim().to_ascii_lowercase());
+        let mut lines = self.body.lines.iter().enumerate();
+        let (at, line) =
+            lines.find(|(_, line)| line.location.as_deref().is_some_and(is_unknown))?;
+        Some(no_location(at, line).columns(self.report.columns.clone()))
+    }
+
     /// The location of each line, if any line names one. `usual` is for the others.
     fn locations(&self, view: &View, usual: Option<&Arc<str>>) -> Result<Vec<Arc<str>>, ApiError> {
         if self.body.lines.iter().all(|line| line.location.is_none()) {
@@ -180,9 +191,14 @@ impl Sheet {
         }
         let known = view.state.locations().by_label();
         let found = self.body.lines.iter().enumerate().map(|(at, line)| {
-            let find = |label: &String| known.get(&label.trim().to_ascii_lowercase()).copied();
+            // A repetition may name a location that was removed since, so `apply` decides.
+            let find = |label: &str| {
+                let found = known.get(&label.to_ascii_lowercase()).copied().cloned();
+                found.or_else(|| is_name(label).then(|| label.into()))
+            };
             let unknown = || no_location(at, line).columns(self.report.columns.clone());
-            line.location.as_ref().map_or(usual, find).cloned().ok_or_else(unknown)
+            let label = line.location.as_deref().map(str::trim);
+            label.map_or_else(|| usual.cloned(), find).ok_or_else(unknown)
         });
         let found: Vec<_> = found.collect::<Result<_, _>>()?;
         let Booking::Transfer { to, .. } = &self.booking else { return Ok(found) };

@@ -14,7 +14,7 @@ use crate::{
         },
         stock::{self, Kind, Movement, Shortage, update_copy, update_item},
     },
-    disk::level::SHORT_COUNTS,
+    disk::level::{REPEATED_LINES, SHORT_COUNTS},
     model::{
         BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
         ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot, StockBooked, StockChange,
@@ -51,6 +51,10 @@ pub(crate) fn many(
     // Each item is stored once, so that its orders see only the sum of its lines.
     let mut planned: BTreeMap<ItemId, (u64, Vec<_>)> = BTreeMap::new();
     for ((id, location), &change) in &request.lines {
+        let past = || search?.shelves.get(&(*id, location.clone()?));
+        if state.level() >= REPEATED_LINES && past().is_some_and(|it| it.booked == Some(change)) {
+            continue;
+        }
         let location = location.as_ref().map(|name| state.locations().find(name)).transpose()?;
         let (item, location) = (existing(state, *id)?, location.cloned());
         let at = state.source().spot().at(location.as_ref());
