@@ -204,7 +204,6 @@ fn detail(rejection: &Rejection) -> String {
             " This request was not booked. Send it with a reference of its own, such as one that \
              begins with the name of its till or shop."
         }
-        Rejection::OtherChannel(()) => " Begin each reference with the name of its shop.",
         Rejection::WrongState(WrongState::StockOnly(())) => {
             " Change the order there, or report it to /v1/channel-orders/{reference}."
         }

@@ -46,9 +46,18 @@ impl Validator {
 
     /// Reads the `happened_at` of the object at `place`. `apply` compares it with log time.
     pub(super) fn happened_ms(&mut self, text: Option<&str>, place: &str) -> Option<LogTimeMs> {
+        self.time_ms(text, place, "happened_at")
+    }
+
+    pub(super) fn time_ms(
+        &mut self,
+        text: Option<&str>,
+        place: &str,
+        field: &str,
+    ) -> Option<LogTimeMs> {
         let time = text?.parse::<jiff::Timestamp>().ok();
         let detail = "must be a time with its offset, like 2026-12-18T09:30:00+01:00";
-        self.check(time.is_some(), format_args!("{place}/happened_at"), detail);
+        self.check(time.is_some(), format_args!("{place}/{field}"), detail);
         Some(time?.as_millisecond().try_into().unwrap_or(0))
     }
 }

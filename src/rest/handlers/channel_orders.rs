@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Instant};
 
-use axum::{extract::State, response::Response};
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
     self, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
@@ -10,9 +13,12 @@ use pygmy_client::api::{
 };
 use pygmy_http::{
     endpoints::paths,
-    problem::{ApiError, Code},
+    problem::{self, AddedCode, ApiError, Code},
 };
-use pygmy_storage::model::{ChannelCall, ChannelOrder, Command, FullOrder, Outcome, ReportedUnits};
+use pygmy_raft::proposal::Reply;
+use pygmy_storage::model::{
+    ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits,
+};
 
 use super::{amendments::changed_order, orders::check_customer_and_reference};
 use crate::{
@@ -55,13 +61,14 @@ pub(super) async fn hold(
     body: Result<Json<api::ChannelHold>, ApiError>,
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_hold(&reference, body?.0)))?;
+    let has_created_at = request.created_ms.is_some();
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
     shown.reference = reference;
     shown.reservation = match &reply.applied.outcome {
         Outcome::Reservation(hold) => Some(render::reservation(hold)),
         Outcome::NothingHeld(()) => None,
-        _ => return Ok(errors::refused(&reply)),
+        _ => return Ok(refused(&reply, has_created_at)),
     };
     Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
 }
@@ -96,8 +103,11 @@ pub(super) async fn report(
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_report(&reference, body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
+    let has_created_at = request.created_ms.is_some();
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
-    let Outcome::Amended(id) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
+    let Outcome::Amended(id) = reply.applied.outcome else {
+        return Ok(refused(&reply, has_created_at));
+    };
     let row = changed_order(&api, &reply, id, deadline).await?;
     Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown(&row, reference))))
 }
@@ -136,11 +146,35 @@ pub(super) async fn get(
     })
 }
 
+/// A call that meets a foreign reference is never a repetition. Released programs expect
+/// `reference_taken` for it, and send no `created_at`.
+fn refused(reply: &Reply, has_created_at: bool) -> Response {
+    let owner = match &reply.applied.outcome {
+        Outcome::Rejected(Rejection::ReferenceTaken { order }) => {
+            &format!("Order {order}, which is no channel order,")
+        }
+        Outcome::Rejected(Rejection::AlreadyBooked(()) | Rejection::OtherChannel(())) => {
+            "Another channel"
+        }
+        Outcome::Rejected(Rejection::ReferenceReused(())) => "An order with another `created_at`",
+        _ => return errors::refused(reply),
+    };
+    let detail = format!(
+        "{owner} uses this reference. Nothing was changed. Give this order a reference of its own, \
+         which begins with the name of its till or shop."
+    );
+    let code =
+        if has_created_at { AddedCode::REFERENCE_REUSED } else { AddedCode::REFERENCE_TAKEN };
+    let error = problem::recorded(not_applied(problem::added(code, detail)), true);
+    with_write_headers(reply, error.into_response())
+}
+
 fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
     let mut shown = api::ChannelOrder::default();
     (shown.reference, shown.order) = (reference, row.order.id);
     if let Some(report) = row.amendment.as_ref().and_then(|amendment| amendment.report()) {
         shown.revision = report.revision;
+        shown.created_at = report.created_ms.map(render::time);
         shown.unknown_skus = report.unknown_skus().map(str::to_owned).collect();
         for (booked, progress) in report.lines.iter().zip(row.progress()) {
             let (mut line, units) = (api::ChannelOrderLine::default(), booked.units);
@@ -191,10 +225,11 @@ fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiE
     let mut validator = check(reference, body.customer.as_deref(), lines)?;
     let ttl_ms = body.ttl_seconds.unwrap_or(RESERVATION_TTL_SECONDS_DEFAULT).saturating_mul(1000);
     validator.check(ttl_ms > 0, "/ttl_seconds", "must be at least 1");
+    let created_ms = validator.time_ms(body.created_at.as_deref(), "", "created_at");
     validator.finish()?;
     let lines = body.lines.into_iter().map(|line| (line.sku, line.quantity)).collect();
     let mut request = ChannelOrder::new(reference.to_owned(), ChannelCall::Hold { lines, ttl_ms });
-    request.customer = body.customer;
+    (request.customer, request.created_ms) = (body.customer, created_ms);
     Ok(request)
 }
 
@@ -218,17 +253,27 @@ fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, 
         );
     }
     validator.check_location(body.location.as_deref(), "");
+    let mut dated = Vec::new();
     for (n, line) in body.lines.iter().enumerate().take(LINES_MAX) {
+        if let Some(text) = &line.happened_at {
+            let at_ms = validator.happened_ms(Some(text), &format!("/lines/{n}"));
+            dated.extend(at_ms.map(|at_ms| (line, at_ms)));
+        }
         if let Some(name) = &line.location {
             validator.check_location(Some(name), &format!("/lines/{n}"));
         }
     }
     let happened_ms = validator.happened_ms(body.happened_at.as_deref(), "");
+    let created_ms = validator.time_ms(body.created_at.as_deref(), "", "created_at");
     validator.finish()?;
     let call = ChannelCall::Report { revision: body.revision, lines, is_baseline: body.baseline };
     let mut request = ChannelOrder::new(reference.to_owned(), call);
     (request.customer, request.happened_ms) = (body.customer, happened_ms);
-    request.location = body.location;
+    (request.location, request.created_ms) = (body.location, created_ms);
+    for (line, at_ms) in dated {
+        let units = ReportedUnits::new(line.quantity, line.shipped, line.restocked);
+        request.add_dated(&line.sku, line.location.as_deref(), at_ms, units);
+    }
     for line in body.lines {
         let Some(name) = line.location else { continue };
         // The limits of lines and units keep each sum within 32 bits.

@@ -198,3 +198,49 @@ async fn ledger_without_sales_omits_channel_orders() {
     let path = "/v1/items/1/ledger?sales=false&limit=1";
     assert_eq!(rows(&store, path, "reason delta").await, ["count -1"]);
 }
+
+#[tokio::test]
+async fn foreign_reference_is_never_called_booked() {
+    let store = clothes().await;
+    let north = token(&store, "north", "channel", Some("north")).await;
+    let town = token(&store, "town", "channel", Some("town")).await;
+    ok(&store, north(report(1, [1, 0, 0]))).await;
+    ok(&store, town(post("/v1/orders", &of(1, json!({ "reference": "web" }))))).await;
+    for path in [PATH, "/v1/channel-orders/web"] {
+        for (at, code) in [(None, "reference_taken"), (Some(minutes_ago(1)), "reference_reused")] {
+            let mut body = state(2, "L", [1, 1, 0]);
+            body["created_at"] = at.into();
+            let reply = store.send(town(put(path, &body))).await;
+            assert_eq!(reply.json()["code"], code);
+            assert!(!reply.text().contains("booked"), "{}", reply.text());
+        }
+    }
+}
+
+#[tokio::test]
+async fn second_till_cannot_undo_receipt() {
+    let (store, [first, second]) = (clothes().await, [20, 10].map(minutes_ago));
+    let receipt = |revision, sku, created_at: &str| {
+        let mut body = state(revision, sku, [2, 2, 0]);
+        body["created_at"] = created_at.into();
+        put(PATH, &body)
+    };
+    assert_eq!(ok(&store, receipt(2, "M", &first)).await["created_at"], first);
+    let cart = json!({ "lines": some("M", 1), "created_at": second });
+    let reports = [1, 2, 3].map(|revision| receipt(revision, "L", &second));
+    for other in reports.into_iter().chain([put(&format!("{PATH}/hold"), &cart)]) {
+        assert_eq!(store.send(other).await.json()["code"], "reference_reused");
+    }
+    assert_eq!([units(&store, 1).await, units(&store, 2).await], [[8, 0, 0, 8], [10, 0, 0, 10]]);
+    assert_eq!(ok(&store, report(3, [2, 2, 1])).await["created_at"], first);
+    let conflict = store.send(report(3, [1, 1, 0])).await;
+    assert!(conflict.text().contains("a reference of its own"), "{}", conflict.text());
+}
+
+#[tokio::test]
+async fn wrong_times_name_their_fields() {
+    let mut body = state(1, "M", [1, 1, 0]);
+    (body["created_at"], body["lines"][0]["happened_at"]) = ("today".into(), "9:30".into());
+    let refused = clothes().await.send(put(PATH, &body)).await.json();
+    assert_eq!(table(&refused["errors"], "pointer"), ["/lines/0/happened_at", "/created_at"]);
+}

@@ -118,7 +118,10 @@ class RevisionConflict(Refused):
 
 
 class ReferenceTaken(Refused):
-    """This unique reference is booked already. For a sale, the problem has its `order`."""
+    """This unique reference is booked already. For a sale, the problem has its `order`.
+
+    For a channel order, another order has the reference, and the call is not booked.
+    """
 
 
 class ReferenceReused(Refused):
