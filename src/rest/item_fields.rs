@@ -4,7 +4,10 @@
 use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
-    disk::{Level, level::STOCK_AND_MONEY},
+    disk::{
+        Level,
+        level::{SHOWN_UNBOOKED, STOCK_AND_MONEY},
+    },
     model::{
         AbsentFields, Command, CreateItem, Item, ItemFlags, MAIN, PatchItem, Precondition, PutItem,
         PutItemsRow, Shelf,
@@ -86,6 +89,9 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.customer_limit = item.customer_limit;
     details.requires_shipping = item.requires_shipping;
     details.reorder_point = item.reorder_point;
+    if level >= SHOWN_UNBOOKED {
+        (details.unbooked, details.withheld) = (item.below_zero(), item.withheld());
+    }
     let is_unusual = |one: &Shelf| one.safety > 0 || one.units != 0 && one.location != *MAIN;
     if item.stored_shelves().iter().any(is_unusual) {
         details.locations = item.used_shelves().map(|shelf| location(&shelf)).collect();

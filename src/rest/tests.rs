@@ -50,6 +50,7 @@ mod retries;
 mod sales;
 mod scopes;
 mod search;
+mod shelves;
 mod shipping;
 mod spreadsheets;
 mod stock_sheets;

@@ -24,8 +24,8 @@ pub struct ItemDetails {
     pub stock: u64,
     /// Units held by reservations.
     pub reserved: u64,
-    /// Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but
-    /// at least 0.
+    /// Units on hand that can be sold now. Without `locations`,
+    /// `stock - reserved - committed - withheld`, but at least 0.
     pub available: u64,
     /// Log index of the last change; the item's ETag.
     pub version: u64,

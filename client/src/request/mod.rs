@@ -51,7 +51,8 @@ pub use self::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },
     stock::{
-        AdjustStock, BookStock, ChangeStockOfItem, ChangeStockOfSku, ListLedger, ListLedgerDetails,
+        AdjustStock, BookStock, ChangeStockOfItem, ChangeStockOfSku, DismissWithheld, ListLedger,
+        ListLedgerDetails,
     },
     tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };

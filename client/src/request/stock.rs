@@ -22,6 +22,11 @@ requests! {
         Parts::new(Method::POST, &["items", &id.to_string(), "stock"]).body(change)
     }
 
+    /// Offers the withheld units of an item again.
+    DismissWithheld(id: u64) -> ItemDetails {
+        Parts::new(Method::DELETE, &["items", &id.to_string(), "withheld"])
+    }
+
     /// Reads a page of the changes of an item's stock, including sales, newest first. A page may
     /// have fewer rows than its limit, and still have a next one.
     ListLedger<'a>(id: u64, query: &'a LedgerQuery) -> LedgerPage {

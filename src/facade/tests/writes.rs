@@ -110,6 +110,7 @@ pub(super) const ALL: [Write; 53] = [
         send(net, "PUT", "/v1/items/2", &item(n));
         request("DELETE", "/v1/items/2", &Value::Null)
     },
+    |_, _| request("DELETE", "/v1/items/2/withheld", &Value::Null),
     |_, _| request("POST", "/v1/items/2/stock", &json!({ "delta": 1, "reason": "received" })),
     |net, _| {
         send(net, "PATCH", "/v1/items/2", &json!({ "sku": "shop" }));

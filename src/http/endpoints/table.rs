@@ -66,6 +66,7 @@ table! {
         read(&[Read, Catalog], CATALOG, NO, &[]);
     ITEM_STOCK = "/v1/items/{id}/stock":
         write("POST", &[Stock], InPath, WithKey, &[Versioned]);
+    ITEM_WITHHELD = "/v1/items/{id}/withheld": write("DELETE", &[Stock], InPath, WithKey, &[]);
     SKU = "/v1/skus/{sku}": write("PATCH", &[Stock], Shown, WithKey, &[Versioned]);
     SKU_STOCK = "/v1/skus/{sku}/stock":
         write("POST", &[Stock], Shown, WithKey, &[Versioned]);

@@ -54,9 +54,10 @@ pub(crate) async fn list(
         return cart_reply(&api, freshness, &cart).await;
     }
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
-    let [is_active, is_low] = ["active", "reorder"].map(|name| params.form_flag(name));
+    let [is_active, is_low, is_below_zero] =
+        ["active", "reorder", "below_zero"].map(|name| params.form_flag(name));
     let location = params.form_field("location");
-    let is_narrowed = is_active.or(is_low).is_some() || location.is_some();
+    let is_narrowed = is_active.or(is_low).or(is_below_zero).is_some() || location.is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
@@ -68,6 +69,7 @@ pub(crate) async fn list(
             let holds = |item: &Item| {
                 is_active != Some(item.is_inactive)
                     && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
+                    && is_below_zero != Some(item.below_zero() == 0 && item.withheld() == 0)
                     && location.as_deref().is_none_or(|name| {
                         item.shelf_at(name).is_some_and(|shelf| shelf.is_in_use())
                     })

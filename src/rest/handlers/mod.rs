@@ -111,7 +111,7 @@ handlers! {
     reservations: list, create, get, release, confirm, extend, replace_lines;
     returns: create;
     sales: get;
-    stock: change, change_of_sku, ledger, get_policy, put_policy;
+    stock: change, change_of_sku, dismiss_withheld, ledger, get_policy, put_policy;
     stock_sheets: receive, count, transfer, set_safety;
     tokens: identity, list, create, revoke;
     ui: page, file;

@@ -176,6 +176,35 @@ fn check_change(
     Ok((kind, reason.unwrap_or(StockReason::Correction), fact))
 }
 
+/// `DELETE /v1/items/{id}/withheld`
+#[utoipa::path(
+    delete,
+    path = paths::ITEM_WITHHELD,
+    operation_id = "dismiss_withheld",
+    tag = "items",
+    summary = "Offers the withheld units of an item again",
+    description = "A count of a shelf below zero withholds the units that it lacked, because they \
+        may have come from another shelf. Send this if the other shelves are right.",
+    params(("id" = u64, Path, description = "The item number"), openapi::Write),
+    responses(
+        (status = 200, description = "No units are withheld", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn dismiss_withheld(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    parse_write(|| params.finish())?;
+    let reply = api.write(&headers, Command::DismissWithheld(id)).await?;
+    Ok(changed_reply(&api, (&headers, &reply)))
+}
+
 /// `GET /v1/items/{id}/ledger`
 #[utoipa::path(
     get,

@@ -115,6 +115,11 @@ parameters! {
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
         query("reorder", "Only items at or below their reorder point, or only the others.", flag()),
+        query(
+            "below_zero",
+            "Only items with a shelf below zero or with withheld units, or only the others.",
+            flag(),
+        ),
         query("location", "Only items with units or a safety stock at this location.", text()),
         query("in_stock", "Only items that have available units, or only those without.", flag()),
         query(
