@@ -32,7 +32,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     let mut filter = ItemFilter::from(query);
     (filter.sku, filter.available_below) = (args.sku, args.available_below);
     (filter.active, filter.reorder) = (args.active, args.reorder.then_some(true));
-    filter.location = args.location;
+    (filter.location, filter.below_zero) = (args.location, args.below_zero.then_some(true));
     let client = args.reading.remote.client()?;
     let mut page = client.items_details(&filter).await?;
     if args.reading.json {
@@ -43,6 +43,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
                       `Reorder at`, or run: pygmy patch-item ITEM --reorder-point UNITS";
         (args.reorder && page.items.is_empty()).then(|| advice.to_owned())
     });
+    let note = remedies(&page.items).into_iter().chain(note).reduce(|a, b| format!("{a}\n{b}"));
     if let Some(name) = &filter.location {
         for item in &mut page.items {
             item.locations.retain(|at| at.location.eq_ignore_ascii_case(name));
@@ -67,7 +68,8 @@ pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
         (_, _, None) => CommandOutput::ok(""),
         (true, _, Some(item)) => CommandOutput::json(item, Exit::Ok),
         (false, ..) => {
-            CommandOutput::ok(show::whole_items(&page.items, amounts::decimals(&client).await?))
+            let text = show::whole_items(&page.items, amounts::decimals(&client).await?);
+            CommandOutput { text, note: remedies(&page.items), exit: Exit::Ok }
         }
     };
     names.retain(|name| named_items::number_in(&page, name).is_none());
@@ -226,11 +228,18 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     }
     let write = PendingWrite::new(&args.writing)?;
     let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
+    let name = args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default()));
+    if args.dismiss_withheld {
+        let number = named_items::number(&write.client, &name).await?;
+        let item = write.execute(request::DismissWithheld::new(number)).await;
+        let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
+        return Ok(show_item(&item, decimals, args.writing.reading.json));
+    }
     let mut change = api::ChangeStockBody::default();
     (change.delta, change.set, change.reason) = (args.delta, args.set, args.reason);
     (change.reference, change.unique_reference, change.happened_at, change.location) =
         args.fact.into_fields();
-    let adjust = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
+    let adjust = match name {
         ItemName::Number(number) => request::AdjustStock::of_item(number, &change),
         ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, &change),
     };
@@ -257,6 +266,22 @@ fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput
     if json {
         CommandOutput::json(item, Exit::Ok)
     } else {
-        CommandOutput::ok(show::items(std::slice::from_ref(item), decimals))
+        let items = std::slice::from_ref(item);
+        CommandOutput { text: show::items(items, decimals), note: remedies(items), exit: Exit::Ok }
     }
+}
+
+/// What to do about shelves below zero and withheld units, if these items have any.
+fn remedies(items: &[api::ItemDetails]) -> Option<String> {
+    let unbooked = items.iter().any(|item| item.unbooked > 0).then_some(
+        "Unbooked units have left a shelf whose books lacked them, so fewer are available. Enter \
+         the forgotten transfer or delivery with `pygmy transfer` or `pygmy receive`.",
+    );
+    let withheld = items.iter().any(|item| item.withheld > 0).then_some(
+        "Withheld units are not offered, because a counted shelf may have got them from another \
+         one. Enter that transfer or delivery with its true --happened-at, or count the other \
+         shelves. If those are right, run: pygmy stock ITEM --dismiss-withheld",
+    );
+    let all: Vec<_> = unbooked.into_iter().chain(withheld).collect();
+    (!all.is_empty()).then(|| all.join("\n"))
 }

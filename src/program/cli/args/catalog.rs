@@ -70,6 +70,9 @@ pub(in crate::cli) struct Items {
     /// Only items at or below their reorder point
     #[arg(long)]
     pub(in crate::cli) reorder: bool,
+    /// Only items with a shelf below zero or with withheld units
+    #[arg(long)]
+    pub(in crate::cli) below_zero: bool,
     /// Only items with units or a safety stock at this location
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) location: Option<String>,
@@ -216,7 +219,7 @@ pub(in crate::cli) struct Stock {
     #[arg(
         long,
         allow_negative_numbers = true,
-        required_unless_present = "set",
+        required_unless_present_any = ["set", "dismiss_withheld"],
         conflicts_with = "set"
     )]
     pub(in crate::cli) delta: Option<i64>,
@@ -224,6 +227,10 @@ pub(in crate::cli) struct Stock {
     /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
+    /// Offer the units again that are withheld since the count of a shelf below zero
+    #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version"])]
+    #[arg(conflicts_with_all = ["reference", "happened_at", "location"])]
+    pub(in crate::cli) dismiss_withheld: bool,
     /// Reason of the change; with --set the default is count. A note goes into --reference
     #[arg(long, default_value = "received", value_parser = REASONS)]
     #[arg(default_value_if("set", clap::builder::ArgPredicate::IsPresent, "count"))]

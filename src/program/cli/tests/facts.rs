@@ -140,3 +140,9 @@ async fn empty_reorder_list_explains_reorder_points() {
     assert!(pygmy(&store.url, &["items", "--reorder"]).await.error.contains("--reorder-point"));
     assert_eq!(pygmy(&store.url, &["items"]).await.error, "");
 }
+
+#[tokio::test]
+async fn withheld_units_are_listed_and_dismissed() {
+    assert!(sent("items --below-zero").await.line.contains("below_zero=true"));
+    assert_eq!(sent("stock 5 --dismiss-withheld").await.line, "DELETE /v1/items/5/withheld");
+}

@@ -85,8 +85,12 @@ pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
         ("track stock", &|item| switch(item.track_stock)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
         ("#reorder point", &|item| cell(item.reorder_point)),
+        ("#unbooked", &|item| units(item.unbooked)),
+        ("#withheld", &|item| units(item.withheld)),
         ("on hand at", &|item| {
-            let each = item.locations.iter().map(|at| format!("{}={}", at.location, at.on_hand));
+            let each = item.locations.iter().map(|at| {
+                format!("{}={}", at.location, i128::from(at.on_hand) - i128::from(at.unbooked))
+            });
             each.collect::<Vec<_>>().join(" ")
         }),
     ];
@@ -119,6 +123,8 @@ pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String
         ("metadata", &|item| entries(&item.metadata)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
         ("#reorder point", &|item| cell(item.reorder_point)),
+        ("#unbooked", &|item| units(item.unbooked)),
+        ("#withheld", &|item| units(item.withheld)),
     ];
     let table = table_of(items, always, optional);
     match items.iter().all(|item| item.locations.is_empty()) {
