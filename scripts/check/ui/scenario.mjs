@@ -101,6 +101,7 @@ const STEPS = [
   locations.arrowKeysReachEachLocation,
   locations.refusedShipmentStatesOutcomeOnce,
   locations.shelfNumbersCanBeLeftOut,
+  locations.shelfBelowZeroHasRemedies,
   serving.facadeServesPagesWithoutNodes,
 ];
 

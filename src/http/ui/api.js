@@ -116,6 +116,7 @@ export const hasShipments = async (signal) =>
 
 const CHANNELS_LEVEL = 14;
 const FACTS_LEVEL = 15;
+const WITHHELD_LEVEL = 16;
 let level = 0;
 
 async function hasLevel(wanted, signal) {
@@ -130,6 +131,8 @@ async function hasLevel(wanted, signal) {
 export const hasChannels = (signal) => hasLevel(CHANNELS_LEVEL, signal);
 /** Whether it has deliveries, counts, reorder points and the report of sales. */
 export const hasFacts = (signal) => hasLevel(FACTS_LEVEL, signal);
+/** Whether it lists the items with shelves below zero or with withheld units. */
+export const hasWithheld = (signal) => hasLevel(WITHHELD_LEVEL, signal);
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {

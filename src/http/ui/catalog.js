@@ -14,6 +14,7 @@ const LEVELS = {
   [LOW_STOCK]: `Below ${LOW_STOCK}`,
   1: "Sold out",
   reorder: "To reorder",
+  below_zero: "Below zero",
 };
 
 export function availability({ available, active, track_stock, reorder_point = LOW_STOCK - 1 }) {
@@ -24,7 +25,9 @@ export function availability({ available, active, track_stock, reorder_point = L
 }
 
 const parametersOf = ({ available_below, ...others }) =>
-  available_below === "reorder" ? { ...others, reorder: true } : { ...others, available_below };
+  ["reorder", "below_zero"].includes(available_below)
+    ? { ...others, [available_below]: true }
+    : { ...others, available_below };
 
 /** The chosen topic stays an option without items, or the filter would be invisible. */
 function topicSelect(topics, chosen) {

@@ -1,4 +1,4 @@
-// The stock of an item by location, and the form for a safety stock.
+// The stock of an item by location, its shelves below zero, and the form for a safety stock.
 
 import { prepare, url } from "./api.js";
 import { ask, units } from "./dialog.js";
@@ -21,6 +21,41 @@ function setSafetyStock(item, { location, safety_stock = 0 }) {
       }),
     done: ({ lines }) => `${titleOf(location)} keeps ${count(lines[0].quantity, "unit")} back.`,
   });
+}
+
+function dismissWithheld(item) {
+  ask({
+    action: "Offer again",
+    subject: withSku(item),
+    hint: "Do this only if the other shelves are right, or missing units will be sold.",
+    request: () => prepare("DELETE", `/v1/items/${item.id}/withheld`),
+    done: ({ title, available }) => `“${title}” has ${count(available, "unit")} available.`,
+  });
+}
+
+/** Why the item offers fewer units than its shelves have, and what to do. */
+export function belowZero(item) {
+  const { unbooked, withheld, locations = [] } = item;
+  if (!unbooked && !withheld) return null;
+  const places = locations.filter((shelf) => shelf.unbooked).map((at) => titleOf(at.location));
+  const lacking = [
+    `The books are ${count(unbooked ?? 0, "unit")} below zero`,
+    places.length ? ` at ${places.join(", ")}, so fewer are available. ` : ". ",
+    hasLocations()
+      ? "Enter the forgotten transfer with “Move goods”, or the delivery with “Receive”."
+      : "Enter the forgotten delivery with “Receive”, or use “Count”.",
+  ];
+  const counted = [
+    `The store withholds ${count(withheld ?? 0, "unit")}, because a shelf was below zero before `,
+    "its count, and may have got goods from another shelf. Enter that transfer or delivery with ",
+    "its true time, or count the other shelves.",
+  ];
+  return card(
+    "Below zero",
+    unbooked && h("p.note.warn", lacking),
+    withheld && h("p.note.warn", counted),
+    withheld && can("stock") && h("div.row", button("Offer again", () => dismissWithheld(item))),
+  );
 }
 
 const moveFrom = (shelf) => (location.hash = url("/move", { location: shelf.location }));

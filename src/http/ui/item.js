@@ -18,7 +18,7 @@ import {
 } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
 import { itemActions, newerFields } from "./item-actions.js";
-import { stockByLocation } from "./item-locations.js";
+import { belowZero, stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
 import { shelfOf, titleOf } from "./locations.js";
 import { reservationsOf, reserve } from "./reservations.js";
@@ -33,8 +33,8 @@ const BALANCE = "On hand − committed";
 
 /** The sum of the ledger of the item, or of one of its shelves. */
 function balanceOf(item, location) {
-  if (!item.locations) return item.available + item.reserved - (item.backordered ?? 0);
-  if (!location) return item.stock - (item.committed ?? 0);
+  if (!("committed" in item)) return item.available + item.reserved - (item.backordered ?? 0);
+  if (!location || !item.locations) return item.stock - item.committed;
   const { on_hand, unbooked = 0 } = shelfOf(item, location);
   return on_hand - unbooked;
 }
@@ -138,6 +138,7 @@ export function page(context) {
         Backordered: item.backordered,
         "Reorder point": item.reorder_point,
       }),
+      belowZero(item),
       can("stock") && h("div.row", stockActions(item, currency, location)),
       stockByLocation(item),
       h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),

@@ -213,6 +213,10 @@ const name = (item) => [
 const state = (item) => [
   availability(item),
   item.backordered && [" ", badge(`${number(item.backordered)} back-ordered`, "warn")],
+  item.unbooked && [" ", badge(`${number(item.unbooked)} below zero`, "warn")],
+  item.withheld && [" ", badge(`${number(item.withheld)} withheld`, "warn")],
+  (item.unbooked || item.withheld) &&
+    h("p", link(`/items/${item.id}`, "Enter the missing transfer or delivery")),
   "reorder_point" in item && h("p.muted", `Reorder point ${number(item.reorder_point)}`),
 ];
 

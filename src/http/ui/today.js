@@ -1,6 +1,6 @@
 // Today's work at a glance: how many orders and items need a clerk, with links to their lists.
 
-import { hasFacts, list } from "./api.js";
+import { hasFacts, hasWithheld, list } from "./api.js";
 import { h, patch, stats } from "./dom.js";
 import { count } from "./format.js";
 import { poll } from "./live.js";
@@ -12,6 +12,7 @@ const WORK = [
   ["To ship", "order", { fulfillment: "ready" }, "#/orders?state=ready"],
   ["Waiting for stock", "order", { fulfillment: "waiting" }, "#/orders?state=waiting"],
   ["To reorder", "item", { reorder: true }, "#/stock?available_below=reorder"],
+  ["Below zero", "item", { below_zero: true }, "#/stock?available_below=below_zero"],
 ];
 
 export function today(page) {
@@ -20,6 +21,7 @@ export function today(page) {
   poll(page, POLL_MS, async (signal) => {
     async function tile([name, noun, filter, href]) {
       if (filter.reorder && !(await hasFacts(signal))) return [name, null];
+      if (filter.below_zero && !(await hasWithheld(signal))) return [name, null];
       const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
       const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
       return [name, h("a", { href, "aria-label": `${name}: ${text}` }, text)];

@@ -187,3 +187,20 @@ export async function shelfNumbersCanBeLeftOut() {
   await settle(page, "This is a preview");
   await book("from main to van");
 }
+
+export async function shelfBelowZeroHasRemedies() {
+  const item = { title: "Wall lamp", topic: "Lamps", price_cents: 900, stock: 5 };
+  await api("PUT", "/v1/items/40002", item);
+  const sale = { already_sold: true, handed_over: true, location: "town" };
+  await api("POST", "/v1/orders", { ...sale, lines: [{ item: 40002, quantity: 2 }] });
+  await open(page, "/");
+  await page.getByRole("link", { name: /^Below zero: [1-9]/ }).click();
+  await see(page, "tbody tr", /Wall lamp.*3 available.*2 below zero/);
+  await page.getByRole("link", { name: "Wall lamp" }).click();
+  await see(page, ".note.warn", /2 units below zero at High Street.*Move goods/);
+  await api("POST", "/v1/items/40002/stock", { set: 0, reason: "count", location: "town" });
+  await see(page, ".note.warn", "withholds 2 units");
+  await see(page, "tr:first-child [data-title='On hand − committed']", /^5$/);
+  await audit(page);
+  await act(page, "Offer again", {}, "5 units available");
+}
