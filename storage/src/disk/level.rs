@@ -93,7 +93,8 @@ pub(crate) const SHELF_DEBTS: Level = Level(16);
 /// A parcel that has left is booked although its units were cancelled.
 pub(crate) const LATE_PARCELS: Level = Level(16);
 /// An item with shelves books an import, and a dated sale without a shipment, like any other.
-pub(crate) const EQUAL_BOOKS: Level = Level(16);
+#[doc(hidden)]
+pub const EQUAL_BOOKS: Level = Level(16);
 /// An item remembers its last SKUs, so that a late fact finds it.
 pub(crate) const REMEMBERED_SKUS: Level = Level(16);
 /// A unique reference is a repetition only if its fact has the same units.

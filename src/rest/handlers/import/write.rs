@@ -458,7 +458,9 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
         {
             Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
-        Some(_) | None => Prediction::Stored(item, differences(row, item, stock)),
+        Some(_) | None => {
+            Prediction::Stored(item, differences(row, item, stock.zip(Some(view.state.level()))))
+        }
     }
 }
 
