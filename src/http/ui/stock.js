@@ -18,13 +18,18 @@ import {
 import { can } from "./token.js";
 import { notify } from "./write.js";
 
-function describeStock({ stock, reserved, committed = 0, available, backordered }) {
+/** Unbooked and withheld units count as back-ordered, but no customer waits for them. */
+const awaited = ({ backordered = 0, unbooked = 0, withheld = 0 }) =>
+  Math.max(0, backordered - unbooked - withheld);
+
+function describeStock(item) {
+  const { stock, reserved, committed = 0, available } = item;
   const parts = [
     `${number(stock)} on hand`,
     `${number(committed)} committed`,
     reserved && `${number(reserved)} reserved`,
     `${number(available)} available`,
-    backordered && `customers wait for ${number(backordered)}`,
+    awaited(item) && `customers wait for ${number(awaited(item))}`,
   ];
   return parts.filter(Boolean).join(", ");
 }
@@ -34,9 +39,9 @@ const locationField = (item, chosen) =>
   locationSelect("Location", chosen || ownLocation(), {
     textOf: (name) => `${titleOf(name)} (${number(onHandAt(item, name))} on hand)`,
   });
-const onHand = ({ title, stock, backordered }) =>
+const onHand = ({ title, stock, ...item }) =>
   `“${title}” has ${count(stock, "unit")} on hand${hasLocations() ? " in all locations" : ""}.` +
-  (backordered ? ` Customers wait for ${number(backordered)}.` : "");
+  (awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : "");
 /** The moment at which a form has read its item, or false if the store takes no times. */
 async function openedAt(item) {
   const at = new Date(readAt(item)).toISOString();
@@ -212,7 +217,7 @@ const name = (item) => [
 ];
 const state = (item) => [
   availability(item),
-  item.backordered && [" ", badge(`${number(item.backordered)} back-ordered`, "warn")],
+  awaited(item) && [" ", badge(`${number(awaited(item))} back-ordered`, "warn")],
   item.unbooked && [" ", badge(`${number(item.unbooked)} below zero`, "warn")],
   item.withheld && [" ", badge(`${number(item.withheld)} withheld`, "warn")],
   (item.unbooked || item.withheld) &&
