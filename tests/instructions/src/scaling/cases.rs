@@ -210,6 +210,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ],
         // The first announcement of a jump changes each held reservation.
         SkipTime => [accepted("repeated", C::SkipTime(NOW_MS))],
+        DismissWithheld => [
+            accepted("none withheld", C::DismissWithheld(OPEN)),
+            refused("unknown item", C::DismissWithheld(UNKNOWN)),
+        ],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
