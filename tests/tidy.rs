@@ -276,6 +276,39 @@ fn parts_have_private_fields() {
     }
 }
 
+/// The lines that write a counter of an item, or know its shelves, its counts or its ledger.
+fn stock_writes(text: &str) -> Vec<usize> {
+    let known = "push_ledger( update_counts( item.shelves shelves_mut( needs_shelves( counted_ms \
+        counted_at( is_counted_since( .discrepancies";
+    let counters = "stock reserved received sold written_off owed allocated waiting unbooked";
+    let counters = counters
+        .split(' ')
+        .flat_map(|name| ["=", "+=", "-="].map(|sign| format!("item.{name} {sign} ")));
+    let methods = include_str!("../storage/src/model/catalog.rs").lines();
+    let methods = methods.filter_map(|line| line.split_once("(&mut self")?.0.rsplit(' ').next());
+    let all = known.split(' ').map(str::to_owned).chain(counters);
+    let all: Vec<_> = all.chain(methods.map(|name| format!("item.{name}("))).collect();
+    let found = code(text).filter(|(_, line)| all.iter().any(|one| line.contains(one)));
+    found.map(|(number, _)| number).collect()
+}
+
+#[test]
+fn one_module_moves_the_stock() {
+    assert_eq!(stock_writes("item.sold += 1;\nitem.sold == 1;\nback.item.gain(2);"), [1, 3]);
+    let (mut outside, mut inside) = (Vec::new(), Vec::new());
+    for (file, text) in sources().iter().filter(|(file, _)| file.starts_with("storage/src/apply/"))
+    {
+        if file.contains("/stock/") {
+            let found = code(text).filter(|(_, line)| line.contains(".source()."));
+            inside.extend(found.map(|(number, _)| format!("{file}:{number}")));
+        } else {
+            outside.extend(stock_writes(text).iter().map(|number| format!("{file}:{number}")));
+        }
+    }
+    expect_none(&outside, "give a Movement to storage/src/apply/stock");
+    expect_none(&inside, "take place and time from the Movement, and not from the entry");
+}
+
 #[test]
 fn rules_of_feature_levels_have_names() {
     let mut found = Vec::new();
