@@ -37,11 +37,7 @@ pub(super) fn note_count(
 pub(super) fn note_late(state: &State, item: &mut Item, at: &Spot, (moved, is_sale): (i64, bool)) {
     let Some(shelf) = item.shelf_at(at.shelf()) else { return };
     let Some(known) = record(state, item) else { return };
-    let believed = match state.locations().are_several() {
-        true if is_sale => shelf.on_hand(),
-        true => 0,
-        false => u64::MAX,
-    };
+    let believed = if is_sale { shelf.on_hand() } else { 0 };
     if moved > 0 {
         known.add_loss(moved.unsigned_abs());
     } else if known.add_departure(moved.unsigned_abs(), believed) {
@@ -72,7 +68,9 @@ pub(super) fn finish(state: &State, item: &mut Item) {
     }
     let Some(mut known) = item.discrepancies.take() else { return };
     let is_doubtful = |shelf: &Shelf| shelf.units > 0 && shelf.counted_ms < known.emptied_ms;
-    let most = if item.stored_shelves().iter().any(is_doubtful) { item.on_hand() } else { 0 };
+    let has_doubt =
+        state.locations().were_several() && item.stored_shelves().iter().any(is_doubtful);
+    let most = if has_doubt { item.on_hand() } else { 0 };
     let (below_zero, changed) = (item.below_zero() - item.unbooked, Arc::make_mut(&mut known));
     changed.limit_withheld(most);
     changed.limit_covering(below_zero);
