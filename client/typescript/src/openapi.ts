@@ -437,6 +437,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/items/{id}/withheld": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Offers the withheld units of an item again */
+        delete: operations["dismiss_withheld"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/journal": {
         parameters: {
             query?: never;
@@ -1187,6 +1204,11 @@ export interface components {
         };
         /** @description `PUT /v1/channel-orders/{reference}/hold`. */
         ChannelHold: {
+            /**
+             * Format: date-time
+             * @description When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`.
+             */
+            created_at?: string | null;
             /** @description The customer, for the limits of items. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /** @description All units that the order is to have, including reported ones. Empty to release the hold. */
@@ -1215,6 +1237,11 @@ export interface components {
         };
         /** @description A channel order, as its newest report has left it. */
         ChannelOrder: {
+            /**
+             * Format: date-time
+             * @description The reported `created_at`, RFC 3339 UTC. Missing if no report has had one.
+             */
+            created_at?: string | null;
             /** @description One line for each booked item. That of a removed item has 0 units. */
             lines: components["schemas"]["ChannelOrderLine"][];
             /**
@@ -1266,6 +1293,11 @@ export interface components {
         ChannelReport: {
             /** @description `true`: if this is the first report, its shipped and restocked units move no stock. */
             baseline?: boolean;
+            /**
+             * Format: date-time
+             * @description When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`.
+             */
+            created_at?: string | null;
             /** @description The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1285,6 +1317,11 @@ export interface components {
         };
         /** @description The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`. */
         ChannelReportLine: {
+            /**
+             * Format: date-time
+             * @description When all shipped and restocked units of this line have moved, RFC 3339 with an offset.
+             */
+            happened_at?: string | null;
             /** @description Where all shipped and restocked units of this line have moved. */
             location?: string | null;
             /**
@@ -1788,7 +1825,7 @@ export interface components {
             active?: boolean | null;
             /**
              * Format: int64
-             * @description Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but at least 0.
+             * @description Units on hand that can be sold now. Without `locations`, `stock - reserved - committed - withheld`, but at least 0.
              */
             available: number;
             /**
@@ -1861,6 +1898,11 @@ export interface components {
             /** @description `false` if orders take no units of it, as for postage and downloads. Missing otherwise. */
             track_stock?: boolean | null;
             /**
+             * Format: int64
+             * @description The units by which its shelves are below zero. They lower `available`. Missing if there are none.
+             */
+            unbooked?: number;
+            /**
              * Format: date-time
              * @description When the item last changed: log time, RFC 3339 UTC.
              */
@@ -1870,6 +1912,11 @@ export interface components {
              * @description Log index of the last change; the item's ETag.
              */
             version: number;
+            /**
+             * Format: int64
+             * @description Units that a shelf lacked before its count, and that may be missing on another shelf. They lower `available`. Missing if there are none.
+             */
+            withheld?: number;
         };
         /** @description The units of an item at a location. */
         ItemLocation: {
@@ -3403,7 +3450,7 @@ export interface components {
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];
@@ -4877,6 +4924,8 @@ export interface operations {
                 q?: string;
                 /** @description Only items at or below their reorder point, or only the others. */
                 reorder?: boolean;
+                /** @description Only items with a shelf below zero or with withheld units, or only the others. */
+                below_zero?: boolean;
                 /** @description Only items with units or a safety stock at this location. */
                 location?: string;
                 /** @description Only items that have available units, or only those without. */
@@ -5162,6 +5211,32 @@ export interface operations {
         };
         responses: {
             /** @description Changed */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Item"];
+                };
+            };
+        };
+    };
+    dismiss_withheld: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The item number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No units are withheld */
             200: {
                 headers: {
                     [name: string]: unknown;

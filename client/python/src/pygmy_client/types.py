@@ -111,6 +111,8 @@ class ChannelOrderLine(TypedDict):
 class ChannelReportLine(TypedDict):
     """The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`."""
 
+    happened_at: NotRequired[str | None]
+    """When all shipped and restocked units of this line have moved, RFC 3339 with an offset."""
     location: NotRequired[str | None]
     """Where all shipped and restocked units of this line have moved."""
     quantity: int
@@ -1449,6 +1451,7 @@ class ListItemsParametersQuery(TypedDict):
     q: NotRequired[str]
     """At most 200 bytes in UTF-8."""
     reorder: NotRequired[bool]
+    below_zero: NotRequired[bool]
     location: NotRequired[str]
     in_stock: NotRequired[bool]
     available_below: NotRequired[int]
@@ -1699,6 +1702,8 @@ class CancelOrder(TypedDict):
 class ChannelHold(TypedDict):
     """`PUT /v1/channel-orders/{reference}/hold`."""
 
+    created_at: NotRequired[str | None]
+    """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
     customer: NotRequired[str | None]
     """The customer, for the limits of items. At most 200 bytes in UTF-8."""
     lines: list[ChannelHoldLine]
@@ -1718,6 +1723,8 @@ class ChannelHoldResult(TypedDict):
 class ChannelOrder(TypedDict):
     """A channel order, as its newest report has left it."""
 
+    created_at: NotRequired[str | None]
+    """The reported `created_at`, RFC 3339 UTC. Missing if no report has had one."""
     lines: list[ChannelOrderLine]
     """One line for each booked item. That of a removed item has 0 units."""
     order: int
@@ -1735,6 +1742,8 @@ class ChannelReport(TypedDict):
 
     baseline: NotRequired[bool]
     """`true`: if this is the first report, its shipped and restocked units move no stock."""
+    created_at: NotRequired[str | None]
+    """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
     customer: NotRequired[str | None]
     """The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8."""
     happened_at: NotRequired[str | None]
@@ -1918,7 +1927,7 @@ class Item(TypedDict):
     active: NotRequired[bool | None]
     """`false` if the item is not for sale. Missing otherwise."""
     available: int
-    """Units on hand that can be sold now. Without `locations`, `stock - reserved - committed`, but at least 0."""
+    """Units on hand that can be sold now. Without `locations`, `stock - reserved - committed - withheld`, but at least 0."""
     backorder_limit: NotRequired[int]
     """Units that may be sold beyond the stock. Missing if there are none."""
     backordered: NotRequired[int]
@@ -1955,10 +1964,14 @@ class Item(TypedDict):
     """The topic it is listed under."""
     track_stock: NotRequired[bool | None]
     """`false` if orders take no units of it, as for postage and downloads. Missing otherwise."""
+    unbooked: NotRequired[int]
+    """The units by which its shelves are below zero. They lower `available`. Missing if there are none."""
     updated_at: str
     """When the item last changed: log time, RFC 3339 UTC."""
     version: int
     """Log index of the last change; the item's ETag."""
+    withheld: NotRequired[int]
+    """Units that a shelf lacked before its count, and that may be missing on another shelf. They lower `available`. Missing if there are none."""
 
 
 class ItemPage(TypedDict):
@@ -2481,7 +2494,7 @@ class Problem(TypedDict):
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]
