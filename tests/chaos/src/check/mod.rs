@@ -30,8 +30,10 @@ mod stock_balance;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 pub(crate) use self::{carts::check as carts, scenes::check as scenes};
-use crate::history::{History, Lines};
+use crate::history::{History, Lines, Plot};
 
 /// The most examples of one check's violations. Further ones are only counted.
 const EXAMPLES_MAX: usize = 5;
@@ -96,6 +98,11 @@ pub fn check(history: &History) -> Vec<Check> {
     let is_usual = |lines: Lines| !lines.are_of_cart() && !lines.are_of_scene();
     let bought: Vec<_> = orders.iter().filter(|one| is_usual(one.lines)).copied().collect();
     let reserved: Vec<_> = reservations.iter().filter(|one| is_usual(one.lines)).copied().collect();
+    // A channel order takes the units of its holds, but names none of them.
+    let reported = history.scenes.iter().filter(|scene| scene.plot == Plot::ChannelOrder);
+    let reported: BTreeSet<_> = reported.map(|scene| scene.item).collect();
+    let mut ordinary = reservations.to_vec();
+    ordinary.retain(|one| !one.lines.as_slice().iter().any(|line| reported.contains(&line.item)));
     let (once, contents) = orders::check(&purchases, &bought, &reserved, &history.items);
     vec![
         orders::confirmed_exist(&purchases, orders, reservations),
@@ -109,7 +116,7 @@ pub fn check(history: &History) -> Vec<Check> {
         journal::check(history, &actions, orders, &cancelled_at),
         reservations::ended_as_confirmed(&actions, &reserved, &ended_at),
         follow_ups::missing(&history.follow_ups, orders, reservations),
-        reservations::became_orders(reservations, orders),
+        reservations::became_orders(&ordinary, orders),
         reservations::expire_on_time(&ending_once),
         reservations::log_time(history, reservations),
         ends_complete,
