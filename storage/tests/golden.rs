@@ -61,6 +61,13 @@ fn item_with_sku() -> Item {
 }
 
 #[test]
+fn former_sku_has_golden_bytes() {
+    let codes = Some(codec::decode(b"\x01\x01S", "one former SKU").unwrap());
+    let golden = "100101540158020300050101060507fb2c010000000000000000000000000000000101015300";
+    check_sealed(&Item { codes, ..item() }, golden);
+}
+
+#[test]
 fn items_ledger_rows_and_orders_have_golden_bytes() {
     check(&item(), "0101540158020300050101060507fb2c01");
     check_sealed(&item(), "010101540158020300050101060507fb2c01");
