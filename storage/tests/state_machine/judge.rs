@@ -36,6 +36,7 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
 }
 
 /// The verdict on the shortest wrong story, if there is one.
+#[expect(clippy::disallowed_methods, reason = "the variable reaches no command")]
 fn wrong_story(level: Level, late: Late, allows: fn(&Act) -> bool) -> Option<String> {
     let cases = std::env::var("PYGMY_STORIES").map_or(500, |text| text.parse().unwrap());
     let config = Config { cases, failure_persistence: None, ..Config::default() };
