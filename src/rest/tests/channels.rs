@@ -82,15 +82,15 @@ async fn late_payment_is_sold_once_or_refunded() {
 #[tokio::test]
 async fn unique_reference_is_booked_once() {
     let store = Store::start().await;
-    ok(&store, post("/v1/reservations", &sale(1, json!({})))).await;
-    let place = || post("/v1/orders", &sale(8, unique("a")));
+    ok(&store, post("/v1/reservations", &sale(4, json!({})))).await;
+    let place = || post("/v1/orders", &sale(4, unique("a")));
     let order = ok(&store, place().key("k")).await;
     assert_eq!(ok(&store, place().key("k")).await, order);
     for again in [place(), post("/v1/reservations/1/confirm", &unique("a"))] {
         let refused = store.send(again).await.json();
         assert_eq!((&refused["code"], &refused["order"]), (&json!("reference_taken"), &order));
     }
-    let orders = ["a", "b", "b"].map(|reference| sale(1, unique(reference)));
+    let orders = [("a", 4), ("b", 1), ("b", 1)].map(|(name, units)| sale(units, unique(name)));
     let batch = |atomic| post("/v1/orders/batch", &json!({ "atomic": atomic, "orders": orders }));
     store.send(batch(true)).await.problem(Code::Invalid, NOT_APPLIED);
     for _ in 0..2 {

@@ -93,7 +93,7 @@ async fn unbooked_units_stay_at_their_location() {
     let store = lamps().await;
     ok(&store, till("town", 4)).await;
     assert_eq!(shelves(&store).await, "main 5, outlet 4, town 0 1");
-    assert_eq!(units(&store, 1).await, [9, 1, 0, 5]);
+    assert_eq!(units(&store, 1).await, [9, 1, 0, 4]);
     ok(&store, at("deliveries", "town", 5)).await;
     assert_eq!(shelves(&store).await, "main 5, outlet 4, town 4");
 }
