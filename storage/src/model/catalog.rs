@@ -434,6 +434,16 @@ impl Item {
         Some(())
     }
 
+    pub(crate) fn former_skus(&self) -> &[Arc<str>] {
+        self.codes.as_deref().map_or(&[], ItemCodes::former_skus)
+    }
+
+    /// An item without codes keeps no record of them.
+    pub(crate) fn change_codes(&mut self, change: impl FnOnce(&mut ItemCodes)) {
+        change(Arc::make_mut(self.codes.get_or_insert_default()));
+        self.codes.take_if(|codes| **codes == ItemCodes::default());
+    }
+
     /// `requires_shipping` as a line has it: only if it differs from being tracked.
     pub(crate) fn unusual_shipping(&self) -> Option<bool> {
         self.requires_shipping.filter(|is_required| *is_required == self.is_untracked)

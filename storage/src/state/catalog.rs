@@ -92,12 +92,12 @@ impl State {
             && let Some(owner) = self.catalog.former_skus.get(&sku).and_then(|id| self.item(*id))
         {
             let mut owner = Item::clone(owner);
-            owner.forget_sku(&sku);
+            owner.change_codes(|codes| codes.forget_sku(&sku));
             self.catalog.put(Arc::new(owner));
-            item.forget_sku(&sku);
+            item.change_codes(|codes| codes.forget_sku(&sku));
         }
         if let Some(sku) = lost.filter(|_| self.level() >= REMEMBERED_SKUS) {
-            item.remember_sku(sku);
+            item.change_codes(|codes| codes.remember_sku(sku));
         }
     }
 
