@@ -93,7 +93,8 @@ async fn repetition_finds_its_namesake() {
 #[tokio::test]
 async fn imported_sale_is_compared_loosely() {
     let store = clothes().await;
-    let order = json!({ "number": "1001", "placed_at": minutes_ago(3000), "lines": [
+    let at = minutes_ago(3000);
+    let order = json!({ "number": "1", "reference": "1001", "placed_at": at, "lines": [
         { "sku": "NEW", "quantity": 2, "unit_price_cents": 5 },
         { "title": "Coat", "quantity": 1, "unit_price_cents": 5 },
     ] });
