@@ -61,8 +61,8 @@ impl TakenBack {
         self.item.write_off_sold(units).ok_or_else(|| self.item.delivered())
     }
 
-    /// Gives shipped units back to their order, and returns how many of them it waits for. If others
-    /// wait, it takes its place in their queue, because the shipment may have taken their units.
+    /// Gives shipped units back to their order, and returns how many of them it waits for. If
+    /// others wait, it joins their queue, because the shipment may have taken their units.
     pub(crate) fn unship(
         &mut self,
         state: &State,
