@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import TypedDict
 
 from connection import store
-from pygmy_client import PygmyError, ReferenceTaken, Refused
+from pygmy_client import PygmyError, ReferenceReused, ReferenceTaken, Refused
 from pygmy_client.types import NewOrderLine, Order, ReturnedLine
 
 COLUMNS = "receipt,time,kind,sku,quantity,unit_price_cents,sale"
@@ -90,6 +90,8 @@ def booked_amounts(receipt: Receipt) -> list[int]:
 def report(receipt: Receipt, handed_over: bool) -> str:
     try:
         book(receipt, handed_over)
+    except ReferenceReused:
+        raise ValueError("its number was booked with other units or another time") from None
     except ReferenceTaken:
         if receipt.cents not in booked_amounts(receipt):
             raise ValueError("its number was booked with another amount") from None
