@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the commands of the tutorial, the concepts and the recipes: documents/manual.py.
+# Runs the commands of the tutorial, the concepts and the recipes: documents/manual.py. Without a
+# page, it also tests the recipes for tills: tills-check.sh.
 #
 #   scripts/check/manual-check.sh [PAGE]...
 #
@@ -11,4 +12,5 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
 program=${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}
-exec python3 -B scripts/check/documents/manual.py "$program" "$@"
+python3 -B scripts/check/documents/manual.py "$program" "$@"
+(($# > 0)) || PYGMY_BIN=$program scripts/check/tills-check.sh

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# Tests the recipes till.php and report_sales.py against three nodes and a facade: tills.py.
+#
+#   scripts/check/tills-check.sh [ARGUMENT OF PYTEST]...
+#
+# Needs python3 3.11 and php. The servers listen on free ports of loopback, store their data in a
+# temporary directory, and stop with this script. PYGMY_BIN names another binary and skips the
+# build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+# shellcheck source=scripts/lib/common.sh
+source scripts/lib/common.sh
+# shellcheck source=scripts/lib/throwaway-cluster.sh
+source scripts/lib/throwaway-cluster.sh
+# shellcheck source=scripts/lib/venv.sh
+source scripts/lib/venv.sh
+
+command -v php >/dev/null || die "php is missing; on Debian: apt-get install php-cli"
+venv clients
+# The default of a node, because the till does not retry.
+REQUEST_MS=5000
+cluster
+export PYGMY_URL=$URL PYGMY_BIN=$BIN PYTHONPATH=$PWD/client/python/src PYTHONDONTWRITEBYTECODE=1
+"$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet scripts/check/tills.py "$@"

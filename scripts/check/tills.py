@@ -1,0 +1,246 @@
+"""Tills that share receipt numbers, lose their files or report late. tills-check.sh runs this.
+
+Each test has its own two items, with 10 units each, and its own number for the receipt 1001.
+"""
+
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import uuid
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from pygmy_client import Client, ReferenceReused
+from pygmy_client.types import ChannelReportLine
+
+RECIPES = Path(__file__).resolve().parents[2] / "examples/recipes"
+URL = os.environ["PYGMY_URL"]
+store = Client(URL)
+
+
+def days_ago(days: int) -> str:
+    return (datetime.now(UTC) - timedelta(days=days)).isoformat(timespec="milliseconds")
+
+
+class Shop:
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.suffix = uuid.uuid4().hex[:8]
+        self.lamp, self.shade = (
+            store.create_item(sku=sku, title=sku, topic="Tills", price_cents=100, stock=10)["id"]
+            for sku in self.own("LAMP SHADE").split()
+        )
+
+    def own(self, text: str) -> str:
+        for name in ("1001", "LAMP", "SHADE"):
+            text = text.replace(name, f"{name}-{self.suffix}")
+        return text
+
+    def available(self) -> list[int]:
+        return [store.get_item(item)["available"] for item in (self.lamp, self.shade)]
+
+
+class Till:
+    def __init__(self, shop: Shop, channel: str = "town") -> None:
+        name = uuid.uuid4().hex
+        self.shop, self.directory = shop, shop.directory / name
+        self.directory.mkdir()
+        self.token = shop.directory / f"{name}.token"
+        words = f"token create {name} --scope channel --channel {channel}".split()
+        self.token.write_bytes(subprocess.check_output([os.environ["PYGMY_BIN"], *words]))
+        self.client = Client(URL, token=self.token.read_text())
+
+    def execute(self, words: list[str | Path], exit_code: int, url: str = URL) -> str:
+        env = {**os.environ, "PYGMY_URL": url, "PYGMY_TOKEN_FILE": str(self.token)}
+        ran = subprocess.run(words, cwd=self.directory, env=env, capture_output=True, text=True)
+        assert ran.returncode == exit_code, ran
+        return ran.stdout + ran.stderr
+
+    def run(self, command: str, exit_code: int = 0, url: str = URL) -> str:
+        php = ["php", "-d", "error_reporting=-1", "-d", "display_errors=1"]
+        words = self.shop.own(command).split()
+        output = self.execute([*php, RECIPES / "till.php", *words], exit_code, url)
+        assert " on line " not in output
+        return output
+
+    def run_offline(self, command: str) -> None:
+        with socket.socket() as deaf:
+            deaf.bind(("127.0.0.1", 0))
+            self.run(command, 3, f"http://127.0.0.1:{deaf.getsockname()[1]}")
+
+    def upload(self, *rows: str, exit_code: int = 0) -> str:
+        header = "receipt,time,kind,sku,quantity,unit_price_cents,sale"
+        (self.directory / "till.csv").write_text(self.shop.own("\n".join([header, *rows])))
+        words = [self.shop.suffix, "till.csv", "--handed-over"]
+        return self.execute([sys.executable, RECIPES / "report_sales.py", *words], exit_code)
+
+    def copy(self) -> "Till":
+        twin = Till(self.shop)
+        shutil.copytree(self.directory, twin.directory, dirs_exist_ok=True)
+        return twin
+
+    def edit_book(self, old: str, new: str) -> None:
+        book = self.directory / "till.jsonl"
+        book.write_text(book.read_text().replace(old, new, 1))
+
+    def sell_as_released(self, sku: str, units: int, revision: int, is_sent: bool) -> None:
+        """Sells receipt 1001 as version 0.6.0 does, in this line of its book."""
+        receipt, sku, at = self.shop.own("1001"), self.shop.own(sku), days_ago(0)
+        lines = [ChannelReportLine(sku=sku, quantity=units, shipped=units, restocked=0)]
+        earlier = json.dumps({"receipt": self.directory.name, "lines": [], "at": at}) + "\n"
+        row = json.dumps({"receipt": receipt, "lines": lines, "at": at}) + "\n"
+        (self.directory / "till.jsonl").write_text(earlier * (revision - 1) + row)
+        (self.directory / "till.sent").write_text(str(revision if is_sent else revision - 1))
+        if is_sent:
+            self.client.report_channel_order(
+                f"till:{receipt}", revision=revision, lines=lines, happened_at=at
+            )
+
+
+@pytest.fixture
+def shop(tmp_path: Path) -> Shop:
+    return Shop(tmp_path)
+
+
+@pytest.mark.parametrize("channel", ["town", "port"])
+@pytest.mark.parametrize("ahead", [0, 1, None])
+def test_two_tills_share_a_number(shop: Shop, channel: str, ahead: int | None) -> None:
+    tills = [Till(shop), Till(shop, channel)]
+    if ahead is not None:
+        tills[ahead].run("sell earlier-1001")
+    tills[0].run("sell 1001 LAMP=2")
+    tills[1].run("sell 1001 SHADE=1")
+    assert shop.available() == [8, 9]
+
+
+@pytest.mark.parametrize("lost", ["till.*", "till.jsonl"])
+def test_reinstalled_till_begins_again(shop: Shop, lost: str) -> None:
+    till = Till(shop)
+    till.run("sell 1001 LAMP=2")
+    for file in till.directory.glob(lost):
+        file.unlink()
+    till.run_offline("sell 1001 LAMP=2")
+    till.run("sync")
+    assert shop.available() == [6, 10]
+
+
+def test_shared_number_holds_no_sold_unit(shop: Shop) -> None:
+    Till(shop).run("sell 1001 LAMP=10")
+    assert "Take no payment" in Till(shop).run("hold 1001 LAMP=1", 1)
+
+
+def test_sale_uses_its_hold(shop: Shop) -> None:
+    till = Till(shop)
+    for command in ("hold 1001 LAMP=1", "hold 1001 LAMP=3", "resend", "sell 1001 LAMP=2"):
+        till.run(command)
+    assert shop.available() == [7, 10]
+    till.run("hold 1001")
+    assert shop.available() == [8, 10]
+
+
+def test_copied_directory_sells_beside_its_source(shop: Shop) -> None:
+    till = Till(shop)
+    till.run_offline("sell earlier-1001 LAMP=1")
+    for one in (till, till.copy()):
+        one.run("sell 1001 SHADE=2")
+        one.run("resend")
+    assert shop.available() == [9, 6]
+
+
+@pytest.mark.parametrize("units", [1, 2])
+def test_restored_directory_overwrites_no_return(shop: Shop, units: int) -> None:
+    till = Till(shop)
+    till.run("sell 1001 LAMP=5")
+    backup = till.copy()
+    till.run("return 1001 LAMP=2")
+    till.run("sell next-1001 SHADE=1")
+    shutil.copytree(backup.directory, till.directory, dirs_exist_ok=True)
+    till.run("sell next-1001 SHADE=3")
+    assert "that till.jsonl lacks" in till.run(f"return 1001 LAMP={units}", 1)
+    assert shop.available() == [7, 6]
+
+
+@pytest.mark.parametrize("is_sent", [True, False])
+def test_released_book_keeps_its_references(shop: Shop, is_sent: bool) -> None:
+    till = Till(shop)
+    till.sell_as_released("LAMP", 3, 2, is_sent)
+    store.change_stock(shop.lamp, set=7, reason="count")
+    till.run("return 1001 LAMP=1")
+    till.run("resend")
+    assert store.get_channel_order(shop.own("till:1001"))["lines"][0]["restocked"] == 1
+    assert shop.available() == [8, 10]
+
+
+@pytest.mark.parametrize(("channel", "line"), [("town", 1), ("town", 2), ("town", 3), ("port", 2)])
+def test_released_books_share_a_number(shop: Shop, channel: str, line: int) -> None:
+    Till(shop).sell_as_released("LAMP", 2, 2, is_sent=True)
+    till = Till(shop, channel)
+    till.sell_as_released("SHADE", 1, line, is_sent=False)
+    assert shop.own("Receipt 1001 is NOT booked") in till.run("sync", 1)
+    till.run("hold 1001 LAMP=1", 1)
+    assert shop.available() == [8, 10]
+    till.edit_book(shop.own('"1001"'), shop.own('"1001", "reference": "till-2:1001"'))
+    till.run("sync")
+    assert shop.available() == [8, 9]
+
+
+def test_refused_report_holds_up_nothing(shop: Shop) -> None:
+    till = Till(shop)
+    till.run_offline("sell 7 LAMP=2")
+    till.edit_book('"at":"20', '"at":"21')
+    assert "Receipt 7 is NOT booked" in till.run("hold 8 SHADE=1")
+    till.run("sell 8 SHADE=1")
+    for _ in range(2):
+        assert "Receipt 7 is NOT booked" in till.run("sync", 1)
+    assert shop.available() == [10, 9]
+    till.edit_book('"at":"21', '"at":"20')
+    assert till.run("sync") == ""
+    assert shop.available() == [8, 9]
+
+
+def test_damaged_book_takes_no_sale(shop: Shop) -> None:
+    till = Till(shop)
+    (till.directory / "till.jsonl").write_text('{"receipt":"7","li')
+    assert "line 1 of till.jsonl" in till.run("sell 1001 LAMP=1", 1)
+
+
+def test_report_has_its_time_of_creation(shop: Shop) -> None:
+    till = Till(shop)
+    till.run("sell 1001 LAMP=1")
+    reference = json.loads((till.directory / "till.jsonl").read_text())["reference"]
+    with pytest.raises(ReferenceReused):
+        till.client.report_channel_order(reference, revision=2, lines=[], created_at=days_ago(1))
+
+
+def test_sale_and_return_surround_a_count(shop: Shop) -> None:
+    """The till takes the report of the sale for sent, as after a restore of the store."""
+    till = Till(shop)
+    till.run_offline("sell 1001 LAMP=2")
+    (till.directory / "till.sent").write_text("1")
+    store.change_stock(shop.lamp, set=8, reason="count")
+    till.run("return 1001 LAMP=1")
+    assert shop.available() == [9, 10]
+
+
+def test_dated_line_may_be_years_old(shop: Shop) -> None:
+    till = Till(shop)
+    till.run_offline("sell 1001 LAMP=2")
+    till.edit_book(json.loads((till.directory / "till.jsonl").read_text())["at"], days_ago(800))
+    store.change_stock(shop.lamp, set=8, reason="count")
+    till.run("return 1001 LAMP=1")
+    assert shop.available() == [9, 10]
+
+
+@pytest.mark.parametrize(("kind", "left"), [("sale", 9), ("return", 11)])
+def test_upload_names_a_reused_number(shop: Shop, kind: str, left: int) -> None:
+    till, then, now = Till(shop), days_ago(30), days_ago(0)
+    first = f"1,{then},{kind},LAMP,1,100,"
+    till.upload(first)
+    for other in (first.replace("LAMP", "SHADE"), first.replace(then, now)):
+        assert ":1: NOT booked" in till.upload(other, f"2,{now},sale,SHADE,3,100,", exit_code=1)
+    assert ":1: was booked before" in till.upload(first)
+    assert shop.available() == [left, 7]
