@@ -2,8 +2,16 @@
 
 import { type Client, isRefused, type Item } from "pygmy-client";
 
+import type { Log } from "./settings.js";
+
 export const MAIN = "main";
 const NO_NOTE = { pygmy_first_stock: null };
+
+async function pooledLocations(client: Client): Promise<string[]> {
+  const pooled = [];
+  for await (const one of client.listLocations()) if (one.pooled) pooled.push(one.name);
+  return pooled;
+}
 
 /** Returns what the option `location` must be, if the shop would book goods at a wrong place. */
 export async function checkLocation(
@@ -15,10 +23,21 @@ export async function checkLocation(
     const own = (await client.request("GET", "/v1/identity", {})).location;
     return own ? `set, because the token books at "${own}"` : undefined;
   }
-  const pooled = [];
-  for await (const one of client.listLocations()) if (one.pooled) pooled.push(one.name);
+  const pooled = await pooledLocations(client);
   if (pooled.includes(location)) return undefined;
   return `a pooled location of the store: ${pooled.join(", ")}`;
+}
+
+/** For a shop without the option `location`, as soon as the store answers after its start. */
+export async function warnOfGuessedShelves(client: Client, log: Log): Promise<void> {
+  const pooled = await pooledLocations(client).catch((error: unknown) => {
+    // An older store has no locations.
+    if (isRefused(error)) return [];
+    throw error;
+  });
+  if (pooled.length < 2) return;
+  const risk = "Pygmy must guess from which shelf each parcel leaves, and can guess wrong";
+  log.warn(`${risk}; set \`location\` to one of ${pooled.join(", ")}`);
 }
 
 /** The units at a location, or without one all units. */
@@ -31,11 +50,11 @@ export function onHandAt(item: Item, location: string | undefined): number {
 /** The available and the held units. It is negative while orders wait. */
 export function unsoldUnits(item: Item): number {
   let units = item.stock - (item.committed ?? 0);
-  // Unbooked units are among the committed ones, but take nothing from other locations.
+  // Unbooked units are among the committed ones, but make no order wait.
   for (const { pooled, on_hand, unbooked = 0 } of item.locations ?? []) {
     units += unbooked - (pooled ? 0 : on_hand);
   }
-  // A safety stock lowers only the available units.
+  // A safety stock and a shelf below zero lower only the available units.
   return Math.min(units, item.available + item.reserved);
 }
 

@@ -1,10 +1,12 @@
 // A shop in a store with several places, with and without the option `location`.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 
 import { ask, eventually } from "../../vendure/scenes/script.js";
 import type { Business } from "./business.js";
 import { Cart } from "./cart.js";
+import { DIR } from "./medusa.js";
 
 export async function ownLocation(business: Business): Promise<void> {
   const { west, store } = business;
@@ -28,8 +30,10 @@ export async function ownLocation(business: Business): Promise<void> {
   await store.setSafetyStocks({ location: "town", ...rye(1) });
   await expect({ main: 2, town: 5, van: 2 }, 6);
   await west.enterStock("rye", 8);
-  // The unbooked unit of the van takes nothing from the pool.
+  // The unbooked unit of the van lowers the offer until its delivery is entered.
   await store.placeOrder({ location: "van", already_sold: true, handed_over: true, ...rye(3) });
+  await expect({ main: 2, town: 7 }, 7);
+  await store.bookDelivery({ location: "van", reference: "late", ...rye(1) });
   await expect({ main: 2, town: 7 }, 8);
   const cart = await Cart.paid(west, { rye: 5 });
   await cart.ship({ rye: 2 });
@@ -37,6 +41,8 @@ export async function ownLocation(business: Business): Promise<void> {
   await expect({ main: 2, town: 6 }, 4);
 
   await west.restart({});
+  const warning = "set `location` to one of main, town";
+  await eventually(() => assert(readFileSync(`${DIR}/west.log`).includes(warning), "no warning"));
   await cart.ship({ rye: 3 });
   await expect({ town: 5 }, 4);
   await assert.rejects(west.enterStock("rye", 3), /Pygmy refuses it/);

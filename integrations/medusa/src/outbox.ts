@@ -6,6 +6,7 @@ import { repeatEdit } from "./edits.js";
 import { refreshLevels } from "./levels.js";
 import { reportOrder } from "./reports.js";
 import { type Follower, followStore } from "./shared/feed.js";
+import { warnOfGuessedShelves } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
 import { isConnected, shop, sql } from "./shop.js";
 
@@ -22,6 +23,7 @@ interface Due {
 
 const follower: Follower = {
   async onCluster(id) {
+    const { client, log, settings } = shop();
     const [restored] = await sql(
       `WITH restored AS (UPDATE pygmy.store SET cluster = ? WHERE cluster <> ? RETURNING 1),
        items AS (UPDATE pygmy.item SET is_created = false FROM restored WHERE is_own RETURNING id),
@@ -33,7 +35,8 @@ const follower: Follower = {
        SELECT FROM restored`,
       id, id,
     );
-    if (restored) shop().log.warn("Pygmy was restored; booking items, edits and orders again");
+    if (restored) log.warn("Pygmy was restored; booking items, edits and orders again");
+    if (!settings.location) await warnOfGuessedShelves(client, log);
   },
   async onItems(items) {
     await sql(

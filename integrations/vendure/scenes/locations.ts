@@ -70,7 +70,10 @@ export async function ownLocation(business: Business): Promise<void> {
   await store.deleteLocation("stall");
   await assert.rejects(east.update("rye", { stockOnHand: 1 }), /not changed.*a pooled location/);
   await assert.rejects(east.offer("whey", 3), /No location is named/);
+  const warning = /can guess wrong; set `location` to one of main, town/;
+  assert.doesNotMatch(east.log(), warning);
   await east.restartWithPlugin();
+  await eventually(() => assert.match(east.log(), warning));
   await east.offer("whey", 3);
   await expect("whey", {}, 3, 3);
 }

@@ -13,6 +13,7 @@ import { Mirror } from "./mirror.js";
 import { Outbox } from "./outbox.js";
 import { checkAccess } from "./shared/access.js";
 import { type Follower, followStore } from "./shared/feed.js";
+import { warnOfGuessedShelves } from "./shared/locations.js";
 import { isSqlite, log, Store } from "./store.js";
 
 /** The feature level that selling needs. */
@@ -51,6 +52,7 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
       onCluster: async (id) => {
         await this.outbox.useCluster(id);
         await this.adoption.catchUp();
+        if (!settings.location) await warnOfGuessedShelves(client, log);
       },
       onItems: async (items) => {
         await this.mirror.copy(await this.contexts.create({ apiType: "admin" }), items);
