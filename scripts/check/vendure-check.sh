@@ -52,6 +52,8 @@ obey() {
 
 scripts/build/vendure.sh scenes
 start_postgres
+# Vendure's times have no zone, so the shops get another one than their database.
+export TZ=Pacific/Chatham
 # The default of a node. The shops keep all CPUs busy.
 REQUEST_MS=5000
 secured_cluster

@@ -16,6 +16,7 @@ import * as office from "./office.js";
 import type { Provider } from "./provider.js";
 import * as recovery from "./recovery.js";
 import { stripe } from "./stripe.js";
+import * as times from "./times.js";
 
 type Scenes = Record<string, (business: Business) => Promise<void>>;
 
@@ -48,6 +49,10 @@ const SCENES: Scenes = {
   "east: the search index and the dashboard follow": catalog.searchIndex,
   "east: twelve checkouts while Pygmy hangs": recovery.hangingStore,
   "east: a start during an outage, and a restore": recovery.restoredStore,
+  "east: parcels and returns around a count": times.ordinaryOrder,
+  "east: an adopted order around a count": times.adoptedOrder,
+  "east: a sale and its parcel, both booked after a count": times.lateSale,
+  "more parcels than a report has lines": times.manyParcels,
   "east: a store with several locations": locations.ownLocation,
   "east: the plugin is removed, and again before a restart": adoption.removal,
   "a rush of 200 customers for 20 units, with the leader killed": faults.rush,

@@ -180,6 +180,12 @@ export class Shop {
     const query = 'SELECT "orderId", attempts, error FROM pygmy_booking WHERE "dueAt" IS NOT NULL';
     return sql(this.name, query);
   }
+
+  async ageHistory(code: string, age: string): Promise<void> {
+    const query = `UPDATE history_entry SET "createdAt" = "createdAt" - interval '${age}'
+      WHERE "orderId" = (SELECT id FROM "order" WHERE code = '${code}')`;
+    await sql(this.name, query);
+  }
 }
 
 async function sql<Row extends object>(database: string, query: string): Promise<Row[]> {

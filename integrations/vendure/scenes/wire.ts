@@ -9,6 +9,13 @@ import { ca, listen } from "./tls.js";
 /** Sees a request such as `POST /v1/orders`. If it returns false, the connection breaks. */
 type Tap = (request: string) => boolean | Promise<boolean>;
 
+/** Two texts of equal length. */
+type Replacement = readonly [string, string];
+
+export const CLOCK_AHEAD: Replacement = ['"happened_at":"20', '"happened_at":"21'];
+/** The store refuses an unknown field, as version 0.6.0 refuses `created_at`. */
+export const OLDER_STORE: Replacement = ['"created_at"', '"unknown_at"'];
+
 export class Wire {
   /** Runs before Pygmy gets a request. */
   before: Tap | undefined;
@@ -18,6 +25,8 @@ export class Wire {
   shortensHolds = false;
   /** Replaces the token of the shop, which saves two restarts. */
   token: string | undefined;
+  /** Changes the body of each request. */
+  replaces: Replacement | undefined;
   url = "";
 
   async open(store: string): Promise<void> {
@@ -28,13 +37,14 @@ export class Wire {
   }
 
   mend(): void {
-    this.before = this.after = this.token = undefined;
+    this.before = this.after = this.token = this.replaces = undefined;
   }
 
   private async pass(store: string, from: IncomingMessage, to: ServerResponse): Promise<void> {
     const { method, url: path, headers } = from;
     if (this.token) headers.authorization = `Bearer ${this.token}`;
     let body = await text(from);
+    if (this.replaces) body = body.replaceAll(...this.replaces);
     if (this.shortensHolds) {
       body = body.replace(/(?<="ttl_seconds":)\d+/, (seconds) => "1".padEnd(seconds.length));
     }

@@ -3,8 +3,10 @@
 import type { Order } from "@vendure/core";
 import type { ChannelOrder } from "pygmy-client";
 
+import type { History } from "./history.js";
 import { isPacked, type Units, unitsIn } from "./lines.js";
-import type { Store } from "./store.js";
+import { datedLines, type LineStory, sendHold, sendReport } from "./shared/times.js";
+import { log, type Store } from "./store.js";
 
 /** The units of an order, by the id of their line. */
 export type Progress = Record<string, { quantity: number; shipped: number; restocked: number }>;
@@ -12,6 +14,8 @@ export type Progress = Record<string, { quantity: number; shipped: number; resto
 export interface Adopted {
   /** The order when the stock was copied; empty if it was placed later. */
   baseline: Progress;
+  /** Noted before the first report, because it must not change with the database's zone. */
+  createdAt?: string | undefined;
 }
 
 export function progressOf({ lines, fulfillments }: Order): Progress {
@@ -28,23 +32,25 @@ export function isOpen(progress: Progress): boolean {
   return Object.values(progress).some(({ quantity, shipped }) => shipped < quantity);
 }
 
-function withSkus({ lines }: Order, progress: Progress) {
-  return lines.flatMap(({ id, productVariant: { sku } }) => {
-    const units = progress[id];
-    return units?.quantity && sku.trim() ? [{ sku, ...units }] : [];
+function withSkus({ lines }: Order, progress: Progress, history?: History): LineStory[] {
+  return lines.flatMap((line) => {
+    const [{ sku }, units] = [line.productVariant, progress[line.id]];
+    const parcels = history?.parcelsOf(line) ?? [];
+    const returns = history?.cancellationsOf(line) ?? [];
+    return units?.quantity && sku.trim() ? [{ sku, ...units, parcels, returns }] : [];
   });
 }
 
-function factsOf({ settings }: Store, { customer }: Order) {
-  return { customer: customer?.emailAddress, location: settings.location };
+function factsOf({ settings }: Store, { customer }: Order, { createdAt }: Adopted) {
+  return { customer: customer?.emailAddress, location: settings.location, created_at: createdAt };
 }
 
 /** Comes before every other call, because a restored store may have lost the baseline. */
-async function sendBaseline(store: Store, order: Order, { baseline }: Adopted): Promise<void> {
-  const lines = withSkus(order, baseline);
+async function sendBaseline(store: Store, order: Order, adopted: Adopted): Promise<void> {
+  const lines = datedLines(withSkus(order, adopted.baseline));
   if (lines.length === 0 || (await store.saleOf(order))) return;
-  const body = { revision: 1, baseline: true, lines, ...factsOf(store, order) };
-  await store.client.reportChannelOrder(store.referenceOf(order), body);
+  const body = { revision: 1, baseline: true, lines, ...factsOf(store, order, adopted) };
+  await sendReport(store.client, log, store.referenceOf(order), body);
 }
 
 /** `changes` is the revision that the order's row had before the order was read. */
@@ -52,13 +58,14 @@ export async function report(
   store: Store,
   order: Order,
   adopted: Adopted,
+  history: History,
   changes: number,
   progress = progressOf(order),
 ): Promise<ChannelOrder> {
   await sendBaseline(store, order, adopted);
-  const facts = factsOf(store, order);
-  const body = { revision: changes + 2, lines: withSkus(order, progress), ...facts };
-  const booked = await store.client.reportChannelOrder(store.referenceOf(order), body);
+  const lines = datedLines(withSkus(order, progress, history));
+  const body = { revision: changes + 2, lines, ...factsOf(store, order, adopted) };
+  const booked = await sendReport(store.client, log, store.referenceOf(order), body);
   // Each retry has a higher revision, so a shop whose database was restored catches up.
   if (booked.revision > body.revision) throw new Error("Pygmy has a newer report of the order");
   return booked;
@@ -73,6 +80,6 @@ export async function holdMore(
 ): Promise<void> {
   await sendBaseline(store, order, adopted);
   const own = withSkus(order, progressOf(order)).map(({ sku, quantity }) => ({ sku, quantity }));
-  const body = { lines: [...own, ...more], ttl_seconds: store.settings.holdSeconds };
-  await store.client.holdChannelOrder(store.referenceOf(order), body);
+  const terms = { ttl_seconds: store.settings.holdSeconds, created_at: adopted.createdAt };
+  await sendHold(store.client, store.referenceOf(order), { lines: [...own, ...more], ...terms });
 }

@@ -7,9 +7,11 @@ import type { Order, OrderLine } from "@vendure/core";
 import type { Order as Sale, WriteOptions } from "pygmy-client";
 
 import type { Addition } from "./addition.js";
+import type { History } from "./history.js";
 import { isPacked, sum, unitsIn } from "./lines.js";
 import { type Part, partsOf, type Receipt } from "./receipt.js";
-import type { Store } from "./store.js";
+import { bookAt, newest } from "./shared/times.js";
+import { log, type Store } from "./store.js";
 
 /** Vendure moves goods and money in separate steps. */
 const GOODS_ONLY = { refund_cents: 0 };
@@ -18,12 +20,15 @@ const UNPAID = ["Cancelled", "Declined", "Error"];
 const sold = (part: Part): number => part.quantity;
 const unshipped = (part: Part): number => part.to_ship ?? 0;
 const kept = (part: Part): number => part.quantity - (part.cancelled ?? 0) - (part.returned ?? 0);
+const gone = (part: Part): number => kept(part) - unshipped(part);
+const toReturn = (line: OrderLine, parts: Part[]): number => sum(parts.map(gone)) - line.quantity;
 
 export class Amendments {
   constructor(
     private readonly store: Store,
     private readonly order: Order,
     private readonly receipt: Receipt,
+    private readonly history: History,
     private sale: Sale,
   ) {}
 
@@ -115,37 +120,64 @@ export class Amendments {
     }
   }
 
+  /** Names only unshipped units, because Pygmy would add cancelled ones to the sale again. */
   private async ship(): Promise<void> {
-    const { location } = this.store.settings;
+    const { client, settings } = this.store;
     for (const fulfillment of this.order.fulfillments.filter(isPacked)) {
       const reference = this.store.nameOf("fulfillment", fulfillment);
       if (this.sale.shipments?.some((booked) => booked.reference === reference)) continue;
       // Vendure also fulfills downloads, which need no shipment in Pygmy.
       const lines = this.select((line) => unitsIn([fulfillment], line), unshipped);
       if (lines.length > 0) {
-        const body = { lines, reference, location, already_shipped: true };
-        this.sale = await this.store.client.ship(this.sale.id, body, this.unchanged);
+        const body = { lines, reference, location: settings.location, already_shipped: true };
+        await this.move(this.history.packedMs(fulfillment), (happened_at) =>
+          client.ship(this.sale.id, { ...body, happened_at }, this.unchanged),
+        );
       }
     }
   }
 
   /** Vendure has one step for both: it cancels unshipped units, and takes back shipped ones. */
   private async cancel(): Promise<void> {
-    const { client, settings } = this.store;
+    const { client } = this.store;
     // A sale without units could not grow again.
     if (this.order.state === "Modifying" && !this.order.lines.some((one) => one.quantity)) return;
-    const gone = (part: Part): number => kept(part) - unshipped(part);
-    const returned = this.select((line, parts) => sum(parts.map(gone)) - line.quantity, gone);
-    if (returned.length > 0) {
-      const body = { ...GOODS_ONLY, lines: returned, restock: true, location: settings.location };
-      this.sale = await client.returnOrder(this.sale.id, body, this.unchanged);
-    }
+    await this.takeBack();
     const lines = this.select((line, parts) => sum(parts.map(kept)) - line.quantity, unshipped);
     if (this.order.state === "Cancelled") {
       this.sale = await client.cancelOrder(this.sale.id, GOODS_ONLY, this.unchanged);
     } else if (lines.length > 0) {
       this.sale = await client.cancelOrder(this.sale.id, { ...GOODS_ONLY, lines }, this.unchanged);
     }
+  }
+
+  /** Books the oldest return first, so the missing ones are the newest after a failure, too. */
+  private async takeBack(): Promise<void> {
+    const { client, settings } = this.store;
+    const missing = partsOf(this.order, this.receipt, this.sale).flatMap(([line, parts]) => {
+      const returns = newest(this.history.cancellationsOf(line), toReturn(line, parts));
+      return returns.map((one) => ({ ...one, line }));
+    });
+    const times = new Set(missing.map(({ atMs }) => atMs).sort((a, b) => a - b));
+    // A shop's own code can take units back without an entry in the history.
+    for (const atMs of [undefined, ...times]) {
+      const later = missing.filter((one) => one.atMs > (atMs ?? 0));
+      const laterUnits = (line: OrderLine): number =>
+        sum(later.map((one) => (one.line === line ? one.units : 0)));
+      const lines = this.select((line, parts) => toReturn(line, parts) - laterUnits(line), gone);
+      if (lines.length === 0) continue;
+      const body = { ...GOODS_ONLY, lines, restock: true, location: settings.location };
+      await this.move(atMs, (happened_at) =>
+        client.returnOrder(this.sale.id, { ...body, happened_at }, this.unchanged),
+      );
+    }
+  }
+
+  private async move(
+    atMs: number | undefined,
+    book: (time: string | undefined) => Promise<Sale>,
+  ): Promise<void> {
+    this.sale = await bookAt(log, this.store.referenceOf(this.order), atMs, book);
   }
 
   /** The lines of a request. Divides the units of each line among its parts that have room. */

@@ -9,10 +9,12 @@ import { isRefused, type Order as Sale, type Reservation } from "pygmy-client";
 import { type Adopted, progressOf, report } from "./adopted.js";
 import { Amendments } from "./amendments.js";
 import { ADOPTED, DORMANT, loadBooking, PygmyBooking } from "./booking.js";
+import { History, readCreatedMs } from "./history.js";
 import { Holds } from "./holds.js";
 import { holdsExactly, isPacked } from "./lines.js";
 import { Policies } from "./policies.js";
 import type { Receipt } from "./receipt.js";
+import { timeOf } from "./shared/times.js";
 import { SoldOut } from "./sold-out.js";
 import { LOG_CONTEXT, Store } from "./store.js";
 
@@ -68,15 +70,19 @@ export class Bookkeeper {
     await table.update({ id: booking.id }, { sale: String(sale.id), soldAt: sale.placed_at });
     // The order is read after the sale, so it is not older than what another process has booked.
     const present = await this.loadWithPayments(booking);
-    await new Amendments(this.store, present.order, present.receipt as Receipt, sale).book();
+    const history = await History.read(table.manager, present.order);
+    const grown = present.receipt as Receipt;
+    await new Amendments(this.store, present.order, grown, history, sale).book();
   }
 
   private async report(booking: PygmyBooking, order: Order, adopted: Adopted): Promise<void> {
     const { id, revision, soldAt } = booking;
     if (soldAt === DORMANT && isDeepStrictEqual(progressOf(order), adopted.baseline)) return;
     const table = this.db.rawConnection.getRepository(PygmyBooking);
-    await table.update({ id }, { soldAt: ADOPTED });
-    const booked = await report(this.store, order, adopted, revision);
+    adopted.createdAt ??= timeOf(await readCreatedMs(table.manager, order));
+    await table.update({ id }, { soldAt: ADOPTED, receipt: adopted });
+    const history = await History.read(table.manager, order);
+    const booked = await report(this.store, order, adopted, history, revision);
     await table.update({ id }, { sale: String(booked.order) });
   }
 
@@ -125,13 +131,15 @@ export class Bookkeeper {
       return { line, unit_price_cents, total_cents, tax_cents };
     });
     try {
-      const hold = await this.holdFor(order, receipt);
+      // Only a sale that has happened takes a parcel from before its booking, as after an outage.
+      const hasParcel = order.fulfillments.some(isPacked);
+      const hold = hasParcel ? undefined : await this.holdFor(order, receipt);
       if (hold && !hold.lines.some(({ short }) => short)) {
         const unchanged = { ifVersion: hold.version };
         return await client.confirm(hold.id, { ...body, lines, after_expiry: true }, unchanged);
       }
       await this.holds.release(order);
-      return await place(false);
+      return await place(hasParcel);
     } catch (error) {
       // Another attempt was faster.
       if (isRefused(error) && error.problem.order) return error.problem.order;

@@ -9,6 +9,7 @@ import { Adoption } from "./adoption.js";
 import { PygmyBooking, withOrders } from "./booking.js";
 import { HOLD_CHECKER } from "./checkout.js";
 import { variantsOf, writeCounters } from "./counters.js";
+import { History } from "./history.js";
 import { FACTS, recall, remember } from "./memory.js";
 import { Outbox } from "./outbox.js";
 import { chunks, itemsBySku } from "./shared/items.js";
@@ -90,7 +91,8 @@ export class Removal {
     if ("baseline" in receipt) {
       const progress = progressOf(order);
       for (const units of Object.values(progress)) units.shipped = units.quantity;
-      await report(this.store, order, receipt, revision, progress);
+      const history = await History.read(this.db.rawConnection.manager, order);
+      await report(this.store, order, receipt, history, revision, progress);
       return;
     }
     const sale = await this.store.saleOf(order);
@@ -98,7 +100,7 @@ export class Removal {
       return quantity ? [{ line, quantity }] : [];
     });
     if (!sale || !lines?.length) return;
-    const { location } = this.store.settings;
-    await this.store.client.ship(sale.id, { lines, location, already_shipped: true });
+    const body = { lines, location: this.store.settings.location, already_shipped: true };
+    await this.store.client.ship(sale.id, body, { ifVersion: sale.version });
   }
 }
