@@ -10,6 +10,7 @@ import * as levels from "./levels.js";
 import * as locations from "./locations.js";
 import * as office from "./office.js";
 import * as operator from "./operator.js";
+import * as times from "./times.js";
 
 const ADOPTION = ["a shop with open and old orders connects", operator.adoption] as const;
 const SCENES = {
@@ -32,6 +33,8 @@ const SCENES = {
   "a rush of 40 customers for 10 units, with the leader killed": faults.killedLeader,
   "a shop killed during a payment": faults.killedShop,
   "an outage": faults.outage,
+  "parcels and returns around a count": times.lateParcels,
+  "an older store, and a clock that is ahead": times.refusedTimes,
   "a restore": faults.restore,
   "the plugin is removed, and added again": operator.removal,
   "a store with several locations": locations.ownLocation,

@@ -7,7 +7,8 @@ import { isRefused, PygmyError } from "pygmy-client";
 import { nameSale, reportOrder } from "./reports.js";
 import { KITS } from "./schema.js";
 import { messageOf } from "./shared/settings.js";
-import { isConnected, referenceOf, refusal, shop, sql } from "./shop.js";
+import { sendHold } from "./shared/times.js";
+import { createdAtOf, isConnected, referenceOf, refusal, shop, sql } from "./shop.js";
 
 /** For customers, who must not see the addresses in an error of the client. */
 const UNAVAILABLE = "The stock cannot be checked right now. Please try again in a moment.";
@@ -88,7 +89,8 @@ export async function release(reference: string): Promise<void> {
 /** Returns the end of the hold. */
 async function hold(reference: string, wanted: Wanted[]): Promise<string | null> {
   const { client, settings } = shop();
-  const { reservation } = await client.holdChannelOrder(reference, {
+  const { reservation } = await sendHold(client, reference, {
+    created_at: await createdAtOf(reference),
     lines: wanted.map(({ sku, quantity }) => ({ sku, quantity })),
     customer: wanted[0]?.customer || undefined,
     ttl_seconds: settings.holdSeconds,

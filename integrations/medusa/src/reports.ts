@@ -5,19 +5,15 @@ import { isRefused } from "pygmy-client";
 import { createItems } from "./catalog.js";
 import { ORDER_PARTS } from "./schema.js";
 import { itemsBySku } from "./shared/items.js";
-import { referenceOf, shop, sql } from "./shop.js";
+import { datedLines, type LineStory, sendReport } from "./shared/times.js";
+import { createdAtOf, referenceOf, shop, sql } from "./shop.js";
 
 /** Pygmy takes no time that is more than a year old. */
 const AGE_MAX_MS = 360 * 86_400_000;
 
-interface Line {
-  sku: string;
-  quantity: number;
-  shipped: number;
-  restocked: number;
-}
+type Line = Omit<LineStory, "parcels" | "returns">;
 
-type Part = Line & Record<"oldShipped" | "oldRestocked", number> & {
+type Part = LineStory & Record<"oldShipped" | "oldRestocked", number> & {
   item: string;
   isBaseline: boolean;
   customer: string | null;
@@ -74,7 +70,7 @@ export async function reportOrder(
   changedAt = new Date(),
   isLast = false,
 ): Promise<string | undefined> {
-  const { client, settings } = shop();
+  const { client, log, settings } = shop();
   await admit(id);
   const [sale] = await sql<{ reference: string; revision: number; changed_at: Date }>(
     // The clock keeps the revisions rising if Medusa's database is restored.
@@ -92,22 +88,27 @@ export async function reportOrder(
   const skus = parts.flatMap(({ sku, shipped }) => (shipped > 0 ? [sku] : []));
   const items = await itemsBySku(client, skus);
   await expectItems(id, skus.filter((sku) => !items.has(sku)));
-  const customer = parts[0]?.customer || undefined;
-  const facts = { customer, location: settings.location, happened_at: timeOf(sale.changed_at) };
+  const facts = {
+    customer: parts[0]?.customer || undefined,
+    // In the lines, a changed option would move the earlier parcels to the new location.
+    location: settings.location,
+    created_at: await createdAtOf(reference),
+    happened_at: timeOf(sale.changed_at),
+  };
   // It goes before each report, because a restore may have lost it a moment ago.
   const baseline = { ...facts, revision: 1, baseline: true, lines: parts.flatMap(baselineOf) };
   if (baseline.lines.length > 0) {
-    await client.reportChannelOrder(reference, baseline).catch((error: unknown) => {
+    await sendReport(client, log, reference, baseline).catch((error: unknown) => {
       if (!isRefused(error, "revision_conflict")) throw error;
     });
   }
   const lines = parts.map(lineOf).filter(({ quantity }) => quantity > 0);
   if (isLast) for (const line of lines) line.shipped = line.quantity;
-  const report = { ...facts, revision, lines };
-  const booked = await client.reportChannelOrder(reference, report).catch((error: unknown) => {
+  const report = { ...facts, revision, lines: datedLines(lines) };
+  const booked = await sendReport(client, log, reference, report).catch((error: unknown) => {
     if (skus.length > 0 || isLast || !isRefused(error, "invalid")) throw error;
     // The location may be gone. A sale needs none, and must be booked before its hold expires.
-    return client.reportChannelOrder(reference, { ...report, location: undefined });
+    return sendReport(client, log, reference, { ...report, location: undefined });
   });
   await expectItems(id, booked.unknown_skus);
   if (lines.every(({ quantity, shipped }) => quantity === shipped)) {
@@ -127,6 +128,18 @@ async function expectItems(order: string, missing: string[]): Promise<void> {
   if (item) throw new Error(`${order} has the SKU ${item.sku}, which Pygmy lacks; create the item`);
 }
 
+/** The confirmed actions of one kind on the part `p`, without those of a cancelled fulfillment. */
+const movements = (action: string): string => `(
+  SELECT coalesce(json_agg(json_build_object(
+    'units', per_unit * (a.details ->> 'quantity')::numeric,
+    'atMs', floor(extract(epoch FROM c.confirmed_at) * 1000))), '[]')
+  FROM order_change_action a JOIN order_change c ON c.id = a.order_change_id
+  WHERE a.order_id = o.id AND a.deleted_at IS NULL AND c.confirmed_at IS NOT NULL
+    AND a.action = '${action}' AND a.details ->> 'reference_id' = p.line_id
+    AND jsonb_typeof(a.details -> 'quantity') IN ('number', 'string') AND NOT EXISTS (
+      SELECT FROM order_change_action WHERE order_id = o.id AND deleted_at IS NULL
+        AND action = 'CANCEL_ITEM_FULFILLMENT' AND reference_id = a.reference_id))`;
+
 /** A deleted order has none. Damaged returns are not among the received units. */
 function readParts(id: string): Promise<Part[]> {
   return sql(
@@ -136,7 +149,8 @@ function readParts(id: string): Promise<Part[]> {
        (per_unit * fulfilled_quantity)::float8 AS shipped,
        (per_unit * return_received_quantity)::float8 AS restocked,
        (per_unit * old_shipped)::float8 AS "oldShipped",
-       (per_unit * least(old_restocked, old_shipped))::float8 AS "oldRestocked"
+       (per_unit * least(old_restocked, old_shipped))::float8 AS "oldRestocked",
+       ${movements("FULFILL_ITEM")} AS parcels, ${movements("RECEIVE_RETURN_ITEM")} AS returns
      FROM ${ORDER_PARTS} JOIN pygmy.item ON item.id = p.item_id
      WHERE o.id = ? ORDER BY p.line_id, p.item_id`,
     id,
@@ -149,10 +163,12 @@ function baselineOf({ sku, isBaseline, oldShipped: shipped, oldRestocked }: Part
 }
 
 /** An item that was shared after the order's first report has missed the baseline. */
-function lineOf(part: Part): Line {
+function lineOf(part: Part): LineStory {
+  const { sku, parcels, returns } = part;
   const since = (units: number, old: number): number =>
     Math.max(part.isBaseline ? units : units - old, 0);
   const shipped = since(part.shipped, part.oldShipped);
   const restocked = Math.min(since(part.restocked, part.oldRestocked), shipped);
-  return { sku: part.sku, quantity: since(part.quantity, part.oldShipped), shipped, restocked };
+  const quantity = since(part.quantity, part.oldShipped);
+  return { sku, quantity, shipped, restocked, parcels, returns };
 }

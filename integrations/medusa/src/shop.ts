@@ -50,6 +50,16 @@ export function referenceOf(id: string): string {
   return `${shop().settings.shop}:${id}`;
 }
 
+/** When the cart or the order that a reference names was created. */
+export async function createdAtOf(reference: string): Promise<string | undefined> {
+  const id = reference.slice(reference.indexOf(":") + 1);
+  const [row] = await sql<{ created_at: Date }>(
+    'SELECT created_at FROM cart WHERE id = ? UNION SELECT created_at FROM "order" WHERE id = ?',
+    id, id,
+  );
+  return row?.created_at.toISOString();
+}
+
 /** An error whose message Medusa passes on to the customer or the clerk. */
 export function refusal(message: string, code?: string): Error {
   return new MedusaError("not_allowed", message, code);
