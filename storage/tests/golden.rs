@@ -6,9 +6,10 @@ use pygmy_storage::{
     disk::{Level, codec},
     model::{
         Amendment, BatchOutcome, BatchRefusal, Cancellation, Change, ChangeAction, ChangeKind,
-        Charged, ChargedLine, Currency, ImportOutcome, ImportRefusal, Item, KeyHash, KeyRecord,
-        LedgerRow, Metadata, Order, OrderCharge, OrderLine, Outcome, PriceHistory, PriceSpan,
-        RefusedLine, Rejection, Reservation, ReservationStatus, Return, StockReason, WrongState,
+        ChannelCall, ChannelOrder, Charged, ChargedLine, Command, Currency, ImportOutcome,
+        ImportRefusal, Item, KeyHash, KeyRecord, LedgerRow, Metadata, Order, OrderCharge,
+        OrderLine, Outcome, PriceHistory, PriceSpan, RefusedLine, Rejection, ReportedUnits,
+        Reservation, ReservationStatus, Return, StockReason, WrongState,
     },
     packed::{Chunk, Summary},
     state::ItemPage,
@@ -65,6 +66,25 @@ fn former_sku_has_golden_bytes() {
     let codes = Some(codec::decode(b"\x01\x01S", "one former SKU").unwrap());
     let golden = "100101540158020300050101060507fb2c010000000000000000000000000000000101015300";
     check_sealed(&Item { codes, ..item() }, golden);
+}
+
+#[test]
+fn withheld_units_have_golden_bytes() {
+    let discrepancies = Some(codec::decode(&[5, 4, 3, 2, 1], "five numbers").unwrap());
+    let item = Item { discrepancies, ..item() };
+    assert_eq!(item.withheld(), 5);
+    let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000010504030201";
+    check_sealed(&item, golden);
+    check_sealed(&Command::DismissWithheld(7), "102907");
+}
+
+#[test]
+fn times_of_channel_orders_have_golden_bytes() {
+    let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
+    call.created_ms = Some(7);
+    call.add_dated("S", Some("t"), 9, ReportedUnits::new(3, 2, 1));
+    check_sealed(&call, "1001720000000001000000000000010701015301010901017402010000");
+    check_sealed(&Rejection::ReferenceReused(()), "1031");
 }
 
 #[test]
