@@ -6,7 +6,7 @@ use std::{num::Wrapping, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{LogIndex, LogTimeMs, location_key};
-use crate::disk::codec;
+use crate::disk::{Since, codec};
 
 /// No kind of record has this number.
 const HASH_SEED: u8 = 20;
@@ -25,12 +25,23 @@ pub struct Shelf {
     pub safety: u32,
     /// The time of its last count; 0 without one.
     pub counted_ms: LogTimeMs,
+    /// The units on which that count and the books have agreed, less the earlier sales that were
+    /// reported since. It ends at 255, so that it takes no further memory.
+    #[serde(with = "Since::<16>")]
+    pub(crate) agreed: Option<u8>,
 }
 
 #[doc(hidden)]
 impl Shelf {
     pub(crate) fn empty(location: &Arc<str>, is_pooled: bool) -> Self {
-        Self { location: Arc::clone(location), is_pooled, units: 0, safety: 0, counted_ms: 0 }
+        Self {
+            location: Arc::clone(location),
+            is_pooled,
+            units: 0,
+            safety: 0,
+            counted_ms: 0,
+            agreed: None,
+        }
     }
 
     pub fn on_hand(&self) -> u64 {
@@ -57,9 +68,9 @@ impl Shelf {
     }
 
     fn hash(&self) -> u128 {
-        let (location, [safety, is_pooled]) =
-            (location_key(&self.location), [self.safety.into(), self.is_pooled.into()]);
-        let words = [self.units, location.into(), self.counted_ms.into(), safety, is_pooled];
+        let (location, safety) = (location_key(&self.location), self.safety.into());
+        let flags = i128::from(self.is_pooled) + self.agreed.map_or(0, |it| 2 + 2 * i128::from(it));
+        let words = [self.units, location.into(), self.counted_ms.into(), safety, flags];
         codec::hash128(HASH_SEED, words.map(i128::to_le_bytes).as_flattened())
     }
 }

@@ -216,7 +216,7 @@ impl Dated for Item {
             *shelves = Arc::new((all, shelves.since).into());
         }
         if let Some(known) = self.discrepancies.as_mut().map(Arc::make_mut) {
-            known.emptied_ms = times.event(known.emptied_ms);
+            known.times_mut().for_each(|ms| *ms = times.event(*ms));
         }
         self.updated_ms = times.event(self.updated_ms);
     }

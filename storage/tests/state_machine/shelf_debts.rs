@@ -152,6 +152,28 @@ fn withheld_units_ignore_sequence_of_reports() {
 }
 
 #[test]
+fn unrelated_events_release_nothing() {
+    // Older losses, and a delivery between the count and the report of an offline till.
+    let mut lamps = Lamps::new();
+    for (time, place, units) in [(1, "main", 4), (1, "town", 2), (11, "town", 0)] {
+        lamps.count(time, place, units);
+    }
+    lamps.deliver(12, "town", 10);
+    assert_eq!(lamps.sell(10, "town", 4), [12, 2]);
+
+    let mut lamps = Lamps::with_two_withheld();
+    assert_eq!([lamps.count(13, "van", 8), lamps.deliver(12, "van", 4)], [[3, 2]; 2]);
+}
+
+#[test]
+fn transfer_with_wrong_time_oversells_nothing() {
+    let mut lamps = Lamps::with_two_withheld();
+    lamps.bring_to_town(12, 2);
+    assert_eq!([lamps.count(13, "main", 3), lamps.count(13, "van", 4)], [[3, 2]; 2]);
+    assert_eq!(lamps.count(14, "town", 0), [3, 0]);
+}
+
+#[test]
 fn found_units_are_believed() {
     let mut lamps = Lamps::new();
     assert_eq!([lamps.count(11, "town", 4), lamps.sell(10, "town", 1)], [[9, 0]; 2]);

@@ -98,14 +98,16 @@ impl Movement {
         let is_count = how.counted.is_some() || delta != 0 && how.reason == StockReason::Count;
         let count_ms =
             (is_count && state.level() >= FACTS).then(|| self.at.time(state.log_time_ms()));
-        if is_count && delta != 0 && !item.is_counted_since(&self.at) {
-            let expected = how.counted.map(|units| i128::from(units) - self.units);
-            let expected = expected.unwrap_or_else(|| item.units_at(self.at.shelf()));
-            withheld::note_count(state, item, &self.at, (expected, self.units));
-        }
+        let expected = count_ms.filter(|_| !item.is_counted_since(&self.at)).map(|_| {
+            let counted = how.counted.map(i128::from);
+            counted.map_or_else(|| item.units_at(self.at.shelf()), |units| units - self.units)
+        });
         match has_shelves {
             true => shelves::adjust(state, item, self.rows(), delta, count_ms),
             false => one_place::adjust(state, item, self.rows(), (delta, how), count_ms),
+        }
+        if let Some(expected) = expected {
+            withheld::note_count(state, item, &self.at, (expected, self.units));
         }
     }
 
@@ -120,6 +122,7 @@ impl Movement {
             });
             shelves::shift(state, item, rows, delta.into());
         }
+        withheld::note_transfer(state, item, to);
     }
 
     /// Takes the units even if others have counted on them.
