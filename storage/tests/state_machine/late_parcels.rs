@@ -62,3 +62,32 @@ fn whole_parcel_has_units_of_its_time() {
     let items = [1, 2].map(|id| lamps.0.state().item(id).unwrap());
     assert_eq!(items.map(|item| [item.on_hand(), item.committed()]), [[6, 0], [8, 1]]);
 }
+
+fn cancel_one() -> OrderChange {
+    OrderChange::CancelUnits { lines: lines(1), refund: RefundAmounts::default(), reason: None }
+}
+
+#[test]
+fn cancelled_unit_comes_back_without_second_refund() {
+    let (mut lamps, refund) = (with_three_sold(), RefundAmounts::default());
+    let back = OrderChange::Return { lines: lines(1), restock: true, refund, reason: None };
+    for command in [change(11, cancel_one()), parcel(0), change(12, back)] {
+        lamps.run(command);
+    }
+    assert_eq!(lamps.0.state().amendment(1).unwrap().refunded_cents(), 100);
+}
+
+#[test]
+fn mistaken_parcel_leaves_its_units_cancelled() {
+    let whole = OrderChange::Cancel { refund: RefundAmounts::default(), reason: None };
+    for (cancellation, available) in [(whole, 8), (cancel_one(), 6)] {
+        let mut lamps = with_three_sold();
+        lamps.run(change(11, cancellation));
+        for _ in 0..2 {
+            assert_eq!(lamps.run(parcel(0)), [5, 0]);
+            let unship = OrderChange::Unship { shipment: lamps.0.view().index() };
+            assert_eq!(lamps.run(change(12, unship)), [available, 0]);
+            assert_eq!(lamps.shelves(), [8, 0, 0]);
+        }
+    }
+}

@@ -81,7 +81,17 @@ impl Changing<'_> {
         if purpose == Purpose::Cancel {
             all.reverse();
         }
+        // These were refunded at their cancellation, so they are the ones that come back.
+        if purpose == Purpose::Return {
+            all.sort_by_key(|at| !self.is_of_late_parcel(*at));
+        }
         all
+    }
+
+    /// Whether a line has cancelled units that have left nevertheless.
+    pub(crate) fn is_of_late_parcel(&self, position: usize) -> bool {
+        let mut late = self.amendment.additions().iter().filter(|one| one.is_late_parcel);
+        late.any(|one| one.index == self.sale.index_of(position))
     }
 
     /// The units of each line that a request can name.

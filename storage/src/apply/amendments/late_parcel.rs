@@ -7,16 +7,17 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
+    cancel::cancel_units,
     changing::{Changing, Purpose},
     edit,
-    ship::ship,
+    ship::{ship, unship},
 };
 use crate::{
     apply::{checks::customer_limits, sales::orders::check_text_bytes},
     disk::level::LATE_PARCELS,
     model::{
-        Addition, ChangeKind, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogTimeMs, Order,
-        OrderLine, Rejection, SHIPMENTS_MAX, Sale, WrongState,
+        Addition, ChangeKind, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, LogTimeMs,
+        Order, OrderLine, RefundAmounts, Rejection, SHIPMENTS_MAX, Sale, WrongState,
     },
 };
 
@@ -60,6 +61,35 @@ pub(super) fn record_shipment(
     Ok(event)
 }
 
+/// Takes a shipment back. Its units that were cancelled before are cancelled again.
+pub(super) fn take_back(
+    changing: &mut Changing<'_>,
+    shipment: LogIndex,
+) -> Result<Event, Rejection> {
+    let (order, found) = (changing.amendment.order, changing.amendment.shipments.iter());
+    let lines = found.filter(|one| one.index == shipment).flat_map(|one| &one.lines);
+    let (late, paid): (Vec<_>, Vec<_>) =
+        lines.map(|(at, _)| *at).partition(|at| changing.is_of_late_parcel(*at as usize));
+    if late.is_empty() {
+        return unship(changing, shipment);
+    }
+    changing.check_refunds(late.len())?;
+    changing.is_cancelled &= !paid.is_empty();
+    let event = unship(changing, shipment)?;
+    changing.amendment = changing.state.orders.amendment_of(order);
+    let open = changing.amendment.open.iter().filter(|open| late.contains(&open.line));
+    let named =
+        Vec::from_iter(open.map(|it| (LineName::Position(it.line), it.allocated + it.waiting)));
+    let nothing = RefundAmounts::new(Some(0), None);
+    if !named.is_empty()
+        && let Ok(event) = cancel_units(changing, &named, nothing, None)
+    {
+        changing.state.push_change(ChangeKind::Order, order, event);
+        customer_limits::recount(changing.state, order, &changing.sale);
+    }
+    Ok(event)
+}
+
 /// The open units of the parcel, and a line for the cancelled ones of each item. `None` if it has
 /// no cancelled units, or more units than the order has ever had.
 fn plan(
@@ -74,7 +104,10 @@ fn plan(
     if named.is_empty() {
         // The parcel has all that the order had at its time.
         let left_ms = state.source().time(state.log_time_ms());
-        let later = amendment.additions().iter().find(|it| it.source.time(it.at_ms) > left_ms);
+        let later = amendment
+            .additions()
+            .iter()
+            .find(|it| !it.is_late_parcel && it.source.time(it.at_ms) > left_ms);
         let is_known = |at: usize| later.is_none_or(|it| sale.index_of(at) < it.index);
         open.retain(|at, _| is_known(*at));
         lines.extend(cancelled(changing, left_ms, is_known).into_values());

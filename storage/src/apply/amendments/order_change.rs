@@ -83,7 +83,7 @@ pub(crate) fn change_order(
                 ((&lines[..], *has_shipping), [reference, reason].map(Option::as_deref));
             Some(refund::refund(&mut changing, named, *refund, texts)?)
         }
-        OrderChange::Unship { shipment } => Some(ship::unship(&mut changing, *shipment)?),
+        OrderChange::Unship { shipment } => Some(late_parcel::take_back(&mut changing, *shipment)?),
         OrderChange::Edit(request) => Some(edit::edit(&mut changing, request)?),
     };
     if let (Some(Event::UnitsAdded), Some(record)) = (event, record) {
