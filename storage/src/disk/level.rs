@@ -95,6 +95,8 @@ pub(crate) const LATE_PARCELS: Level = Level(16);
 /// An item with shelves books an import, and a dated sale without a shipment, like any other.
 #[doc(hidden)]
 pub const EQUAL_BOOKS: Level = Level(16);
+/// A dated line of a report, or a baseline, may name a removed location.
+pub(crate) const OLD_LINES: Level = Level(16);
 /// An item remembers its last SKUs, so that a late fact finds it.
 pub(crate) const REMEMBERED_SKUS: Level = Level(16);
 /// A unique reference is a repetition only if its fact has the same units.

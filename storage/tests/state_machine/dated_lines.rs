@@ -62,6 +62,33 @@ fn booked_units_gain_and_lose_times_unmoved() {
 }
 
 #[test]
+fn relabelled_units_keep_their_shelf() {
+    let (mut lamps, main) = (Lamps::new(), Some("main"));
+    for (revision, lines, shelves) in [
+        (1, &[(None, None, 1)][..], [4, 3, 4]),
+        (2, &[town(8, 1)], [4, 3, 4]),
+        (3, &[], [5, 3, 4]),
+        (4, &[(main, None, 1)], [4, 3, 4]),
+    ] {
+        lamps.run(report(revision, lines));
+        assert_eq!(lamps.shelves(), shelves, "{revision}");
+    }
+    lamps.count(9, "town", 2);
+    lamps.run(report(5, &[town(8, 1), (main, Some(hour(10)), 1)]));
+    assert_eq!(lamps.shelves(), [4, 2, 4]);
+}
+
+#[test]
+fn removed_location_blocks_no_dated_report() {
+    let mut lamps = Lamps::new();
+    lamps.run(super::locations::set("fair", true));
+    lamps.run(Command::SetLocation { name: "fair".to_owned(), location: None });
+    let sale = |place| report(1, &[(Some(place), Some(hour(8)), 1)]);
+    assert!(matches!(lamps.try_run(sale("fiar")), Outcome::Rejected(Rejection::Location(_))));
+    assert_eq!(lamps.run(sale("fair")), [7, 0]);
+}
+
+#[test]
 fn old_revision_with_times_is_a_repetition() {
     let mut lamps = Lamps::new();
     lamps.run(report(1, &[(None, None, 2)]));

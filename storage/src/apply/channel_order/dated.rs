@@ -7,7 +7,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
-    model::{DatedLines, DatedUnits, ReportedLine, ReportedUnits, Spot},
+    model::{DatedLines, DatedUnits, MAIN, ReportedLine, ReportedUnits, Spot},
     state::State,
 };
 
@@ -41,7 +41,12 @@ pub(super) fn compare(
         // The units that have got a time; negative if they have lost it.
         let mut relabelled =
             pairs.values().map(gain).sum::<i64>() - (new.cast_signed() - old.cast_signed());
-        for (spot, pair) in &mut pairs {
+        // Those at a location that the last report has named come first.
+        let mut sorted = Vec::from_iter(&mut pairs);
+        sorted.sort_by_key(|(at, _)| {
+            !at.location.as_ref().is_some_and(|it| line.gone.contains_key(it))
+        });
+        for (spot, pair) in sorted {
             let same = gain(pair).clamp(relabelled.min(0), relabelled.max(0));
             relabelled -= same;
             let mut push = |at, units: i64| {
@@ -56,6 +61,9 @@ pub(super) fn compare(
             // They stay where they were booked, even if their line now names a location, too.
             if same > 0 && line.gone.is_empty() {
                 push(Spot::default(), same);
+                if sign > 0 && line.baseline == 0 {
+                    pair.booked.location = line.shipped_from.as_ref().or(Some(&MAIN)).cloned();
+                }
             }
         }
     }

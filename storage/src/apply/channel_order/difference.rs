@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{dated, route::Route};
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
+    disk::level::OLD_LINES,
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
         Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
@@ -135,7 +136,14 @@ impl Difference {
                 one.check(item)?;
                 // An old order may name a location that was removed since.
                 for name in gone.keys().filter(|name| !line.gone.contains_key(*name)) {
-                    state.locations().find(name)?;
+                    let is_old = line.baseline > 0
+                        || line.dated.iter().any(|(at, _)| at.location.as_ref() == Some(name));
+                    if !(is_old
+                        && state.level() >= OLD_LINES
+                        && state.locations().may_have_had(name))
+                    {
+                        state.locations().find(name)?;
+                    }
                 }
                 let steps = [one.shipped, one.unshipped, one.restocked, one.arrived];
                 one.route = Route::of(state, (item, line), (gone, dated), steps);
