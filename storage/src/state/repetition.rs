@@ -111,9 +111,11 @@ impl State {
             (None, None) => return true,
         };
         let mut sold = booked.sold(&order.lines);
+        let named = command.location().and_then(Option::as_deref);
         let unnamed = sold.remove(&Goods::Unnamed).unwrap_or(0);
         sold.iter().all(|(goods, units)| wanted.remove(goods) == Some(*units))
             && wanted.values().sum::<u128>() <= unnamed
+            && named.zip(order.source.location.as_deref()).is_none_or(|(new, old)| new == old)
             && command.happened_ms().is_none_or(|ms| may_have_time(order, ms))
     }
 

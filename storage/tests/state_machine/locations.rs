@@ -1,8 +1,8 @@
 //! Locations: their limit, the sweep of a change, and channel orders that name them.
 
 use pygmy_storage::model::{
-    BookStock, Booking, Command, Location, LocationRefusal, Outcome, SourceFilter, StockChange,
-    StockFact, StockReason,
+    BookStock, Booking, Command, Location, LocationRefusal, Outcome, Rejection, SourceFilter,
+    StockChange, StockFact, StockReason,
 };
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
@@ -115,4 +115,17 @@ fn last_report_decides_all_shelves() {
         assert_eq!(shelves(&m, 1), expected, "seed {seed}");
         m.assert_consistent();
     }
+}
+
+#[test]
+fn equal_receipt_elsewhere_is_another_sale() {
+    let mut m = with_branches();
+    m.run(put(1, 100, 5));
+    let [_, same, other] = ["main", "main", "town"].map(|name| {
+        let mut sale = super::shelf_debts::receipt(1, name, 1);
+        sale.unique = Some(Default::default());
+        m.run(Command::PlaceOrder(sale))
+    });
+    assert_eq!(same, Outcome::Rejected(Rejection::ReferenceTaken { order: 1 }));
+    assert_eq!(other, Outcome::Rejected(Rejection::ReferenceReused(())));
 }

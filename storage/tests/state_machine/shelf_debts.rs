@@ -86,7 +86,7 @@ impl Lamps {
     }
 }
 
-fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
+pub(super) fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
     let (recorded, location) = (Some(RecordedSale::HandedOver), Some(place.to_owned()));
     PlaceOrder { recorded, location, ..plain_order(&[(item, units)]) }
 }
