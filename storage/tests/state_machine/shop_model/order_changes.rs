@@ -33,12 +33,15 @@ impl Run {
         let signed = |units: u64| i64::try_from(units).unwrap();
         let (name, change, is_valid) = match self.random.random_range(0..18) {
             0..=3 => {
+                // Cancelled units that have left would add a line. The judge has those parcels.
+                let has_undone = |l: &Line| l.item == item && l.due + l.kept < l.quantity;
+                let may_grow = units > due && sale.lines.iter().any(has_undone);
                 let parcel = (0..sale.lines.len()).map(|line| if line == at { units } else { 0 });
                 sale.parcels.insert(index, parcel.collect());
                 (sale.lines[at].due, sale.lines[at].kept) =
                     (due.saturating_sub(units), kept + units);
                 moved.push((item, -signed(units)));
-                match self.random.random_bool(0.8) {
+                match self.random.random_bool(0.8) || may_grow {
                     true => (
                         "ship",
                         OrderChange::Ship { lines, reference: None },
