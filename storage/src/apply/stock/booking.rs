@@ -167,7 +167,11 @@ impl Movement {
         let waiting = item.sell(held.on_shelf, SaleTerms { spares_reserved: false, ..terms })
             + item.sell(self.amount() - held.on_shelf, terms);
         item.admit_backorders();
-        let left = if terms.commits || has_shelves { 0 } else { self.amount() - waiting };
+        let mut left = if terms.commits || has_shelves { 0 } else { self.amount() - waiting };
+        // Units without a shipment leave at their booking, as they do from shelves.
+        if self.at.happened_ms.is_some() && state.level() >= EQUAL_BOOKS {
+            note_time(state, item.id, -i128::from(std::mem::take(&mut left)), &Spot::default());
+        }
         self.write(state, item.id, StockReason::Sold, |row| row.shelf = Some(-left.cast_signed()));
         waiting
     }
