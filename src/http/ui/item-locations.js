@@ -42,7 +42,8 @@ export function belowZero(item) {
     `The books are ${count(unbooked ?? 0, "unit")} below zero`,
     places.length ? ` at ${places.join(", ")}, so fewer are available. ` : ". ",
     hasLocations()
-      ? "Enter the forgotten transfer with “Move goods”, or the delivery with “Receive”."
+      ? "Enter the forgotten transfer with “Move goods”, or the delivery with “Receive”. " +
+        "If a shelf was counted since, give the true time."
       : "Enter the forgotten delivery with “Receive”, or use “Count”.",
   ];
   const counted = [

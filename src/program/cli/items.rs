@@ -275,7 +275,8 @@ fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput
 fn remedies(items: &[api::ItemDetails]) -> Option<String> {
     let unbooked = items.iter().any(|item| item.unbooked > 0).then_some(
         "Unbooked units have left a shelf whose books lacked them, so fewer are available. Enter \
-         the forgotten transfer or delivery with `pygmy transfer` or `pygmy receive`.",
+         the forgotten transfer or delivery with `pygmy transfer` or `pygmy receive`, and give its \
+         true time as --happened-at.",
     );
     let withheld = items.iter().any(|item| item.withheld > 0).then_some(
         "Withheld units are not offered, because a counted shelf may have got them from another \
