@@ -202,6 +202,14 @@ def test_refused_report_holds_up_nothing(shop: Shop) -> None:
     assert shop.available() == [8, 9]
 
 
+def test_reset_clock_hides_no_sale(shop: Shop) -> None:
+    till = Till(shop)
+    store.change_stock(shop.lamp, set=9, reason="count")
+    till.run_offline("sell 1001 LAMP=2")
+    till.edit_book(json.loads((till.directory / "till.jsonl").read_text())["at"], days_ago(9000))
+    assert "NOT booked" in till.run("sync", 1)
+
+
 def test_damaged_book_takes_no_sale(shop: Shop) -> None:
     till = Till(shop)
     (till.directory / "till.jsonl").write_text('{"receipt":"7","li')
