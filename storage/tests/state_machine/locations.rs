@@ -1,13 +1,13 @@
 //! Locations: their limit, the sweep of a change, and channel orders that name them.
 
 use pygmy_storage::model::{
-    BookStock, Booking, Command, Location, LocationRefusal, Outcome, Rejection, SourceFilter,
-    StockChange, StockFact, StockReason,
+    BookStock, Booking, Command, Location, LocationRefusal, Outcome, PlaceOrder, RecordedSale,
+    Rejection, SourceFilter, StockChange, StockFact, StockReason,
 };
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
-use super::{Machine, channel_orders, order, put, stock_policy};
+use super::{Machine, channel_orders, order, plain_order, put, stock_policy};
 
 pub(super) const NAMES: [&str; 3] = ["main", "town", "van"];
 
@@ -36,6 +36,11 @@ pub(super) fn sheet(item: u64, location: &str, change: StockChange, booking: Boo
     sheet.lines.insert((item, Some(location.into())), change);
     sheet.booking = booking;
     sheet
+}
+
+pub(super) fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
+    let (recorded, location) = (Some(RecordedSale::HandedOver), Some(place.to_owned()));
+    PlaceOrder { recorded, location, ..plain_order(&[(item, units)]) }
 }
 
 /// The units of an item at [`NAMES`]. The ledger of each shelf must add up to them.
@@ -122,7 +127,7 @@ fn equal_receipt_elsewhere_is_another_sale() {
     let mut m = with_branches();
     m.run(put(1, 100, 5));
     let [_, same, other] = ["main", "main", "town"].map(|name| {
-        let mut sale = super::shelf_debts::receipt(1, name, 1);
+        let mut sale = receipt(1, name, 1);
         sale.unique = Some(Default::default());
         m.run(Command::PlaceOrder(sale))
     });

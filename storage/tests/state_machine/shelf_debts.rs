@@ -2,15 +2,15 @@
 
 use pygmy_storage::{
     disk::{Level, level::FACTS},
-    model::{Booking, Command, Item, Outcome, PlaceOrder, RecordedSale, StockChange, StockFact},
+    model::{Booking, Command, Item, Outcome, PlaceOrder, StockChange, StockFact},
 };
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 use super::{
     Machine, at, channel_orders,
-    locations::{set, sheet, shelves, with_branches},
-    order, plain_order, put, released_rules, stock_policy,
+    locations::{receipt, set, sheet, shelves, with_branches},
+    order, put, released_rules, stock_policy,
 };
 
 pub(super) const NOW_MS: u64 = 400 * 86_400_000;
@@ -84,11 +84,6 @@ impl Lamps {
         assert_eq!(lamps.count(11, "town", 0), [3, 2]);
         Self(lamps.0.restarted())
     }
-}
-
-pub(super) fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
-    let (recorded, location) = (Some(RecordedSale::HandedOver), Some(place.to_owned()));
-    PlaceOrder { recorded, location, ..plain_order(&[(item, units)]) }
 }
 
 #[test]
