@@ -175,7 +175,7 @@ def upgrades():
     assert list(map(is_new, THREE)) == [False, False, True]
     until("pygmy cluster restart")
     assert all(map(is_new, THREE))
-    run("pygmy cluster raise-level")
+    run("pygmy cluster raise-level", "pygmy items --below-zero")
     sells()
 
 
