@@ -87,6 +87,11 @@ fn times_of_channel_orders_have_golden_bytes() {
     call.add_dated("S", Some("t"), 9, ReportedUnits::new(3, 2, 1));
     check_sealed(&call, "1001720000000001000000000000010701015301010901017402010000");
     check_sealed(&Rejection::ReferenceReused(()), "1031");
+    let hold = reservation(ReservationStatus::Held, None);
+    check_sealed(
+        &Reservation { order_created_ms: Some(7), ..hold },
+        "10010102015403040000000c0001016300050607000000000000000000000107",
+    );
 }
 
 #[test]
@@ -268,6 +273,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         metadata: Metadata::default(),
         changed: None,
         missing: Vec::new(),
+        order_created_ms: None,
         is_stock_only: false,
         source: Default::default(),
     }

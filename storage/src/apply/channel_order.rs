@@ -43,11 +43,18 @@ pub(super) fn call(
     request: &ChannelOrder,
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
-    let known = find(state, &request.reference, fetched)?;
-    if known.report.created_ms.zip(request.created_ms).is_some_and(|(old, new)| old != new) {
+    let mut known = find(state, &request.reference, fetched)?;
+    let own_ms = request.created_ms.or(known.report.created_ms);
+    let is_other = |ms: Option<u64>| ms.zip(own_ms).is_some_and(|(stored, own)| stored != own);
+    // The hold of another order keeps its units, but cannot refuse a fact. Its owner can end it.
+    let other_hold = known.hold.take_if(|hold| is_other(hold.order_created_ms));
+    let releases = matches!(&request.call, ChannelCall::Hold { lines, .. } if lines.is_empty())
+        && known.hold.as_ref().is_some_and(|hold| hold.order_created_ms == own_ms);
+    if is_other(std::mem::replace(&mut known.report.created_ms, own_ms)) && !releases {
         return Err(Rejection::ReferenceReused(()));
     }
     match &request.call {
+        ChannelCall::Hold { .. } if other_hold.is_some() => Err(Rejection::ReferenceReused(())),
         ChannelCall::Hold { lines, ttl_ms } => hold::hold(state, request, &known, (lines, *ttl_ms)),
         ChannelCall::Report { revision, lines, is_baseline } => {
             let lines = lines.iter().filter(|(_, units)| **units != ReportedUnits::default());
@@ -101,7 +108,7 @@ fn report(
     // Each report repeats the old lines, so a line may have any age.
     let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
     facts::check_time(state, newest, u64::MAX)?;
-    let created_ms = last.created_ms.or(request.created_ms);
+    let created_ms = last.created_ms;
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
     let Difference { report, moves } =
         Difference::of(state, (last, held), (lines, request), is_baseline)?;

@@ -53,6 +53,10 @@ pub struct Reservation {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub is_stock_only: bool,
+    /// When the system of that order first used the reference. Another time means another order.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub order_created_ms: Option<u64>,
 }
 
 /// The units of an item that a reservation waits for.

@@ -141,12 +141,40 @@ fn line_may_be_old_but_not_future() {
     assert_eq!(lamps.shelves(), [3, 4, 4]);
 }
 
+fn created(ms: u64, command: Command) -> Command {
+    changed(command, |it| it.created_ms = Some(ms))
+}
+
+fn hold() -> Command {
+    channel_orders::hold(1, &[(1, [1, 0, 0])].into())
+}
+
+#[test]
+fn creation_time_tells_two_holds_apart() {
+    let mut lamps = Lamps::new();
+    let release = || channel_orders::hold(1, &[].into());
+    assert_eq!([hold(), created(7, hold()), hold()].map(|own| lamps.run(own)), [[7, 0]; 3]);
+    let mut lamps = Lamps(lamps.0.restarted());
+    for other in [hold(), release()] {
+        let outcome = lamps.try_run(created(8, other));
+        assert_eq!(outcome, Outcome::Rejected(Rejection::ReferenceReused(())));
+    }
+    assert_eq!([lamps.run(created(7, release())), lamps.run(created(8, hold()))], [[8, 0], [7, 0]]);
+}
+
+#[test]
+fn report_leaves_hold_of_another_order() {
+    let mut lamps = Lamps::new();
+    lamps.run(created(6, hold()));
+    assert_eq!(lamps.run(created(7, report(1, &[town(8, 1)]))), [6, 0]);
+    assert_eq!(lamps.run(report(2, &[town(8, 2)])), [5, 0]);
+    assert_eq!(lamps.run(created(6, channel_orders::hold(1, &[].into()))), [6, 0]);
+}
+
 #[test]
 fn creation_time_tells_two_orders_apart() {
     let mut lamps = Lamps::new();
-    let created = |ms, command| changed(command, |it| it.created_ms = Some(ms));
-    let hold = || channel_orders::hold(1, &[(1, [1, 0, 0])].into());
-    lamps.run(created(6, hold()));
+    lamps.run(hold());
     lamps.run(created(7, report(2, &[town(8, 1)])));
     lamps.run(report(3, &[town(8, 2)]));
     for other in [hold(), report(1, &[]), report(3, &[]), report(4, &[])] {

@@ -33,16 +33,19 @@ pub(super) fn hold(
     if customer.is_none() {
         check_limits(state, known, &lines).map_err(|refusal| at_places(refusal, &places))?;
     }
+    let order_created_ms = known.report.created_ms;
     let held = match known.hold.as_deref() {
         Some(hold) => {
             let expires_ms = expiry(state, ttl_ms)?.max(hold.expires_ms);
-            replace(state, Reservation { customer, expires_ms, ..hold.clone() }, (&lines, false))
+            let order_created_ms = hold.order_created_ms.or(order_created_ms);
+            let renewed = Reservation { customer, expires_ms, order_created_ms, ..hold.clone() };
+            replace(state, renewed, (&lines, false))
         }
         None => {
             let customer = customer.as_deref().map(str::to_owned);
             let reference = Some(request.reference.clone());
             let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
-            reserve_as(state, &new, true)
+            reserve_as(state, &new, (true, order_created_ms))
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))

@@ -16,13 +16,13 @@ use crate::{
 };
 
 pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
-    reserve_as(state, request, false)
+    reserve_as(state, request, (false, None))
 }
 
 pub(crate) fn reserve_as(
     state: &mut State,
     request: &Reserve,
-    is_stock_only: bool,
+    (is_stock_only, order_created_ms): (bool, Option<u64>),
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms)?;
     let limit = state.policy().reservation_limit;
@@ -58,6 +58,7 @@ pub(crate) fn reserve_as(
         source: state.source().clone(),
         missing,
         is_stock_only,
+        order_created_ms,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))

@@ -158,6 +158,7 @@ impl Store {
                 changed: None,
                 missing: Vec::new(),
                 is_stock_only: false,
+                order_created_ms: None,
                 source: Default::default(),
             }));
         }
