@@ -70,12 +70,12 @@ fn former_sku_has_golden_bytes() {
 
 #[test]
 fn withheld_units_have_golden_bytes() {
-    let discrepancies =
-        Some(codec::decode(b"\x05\x04\x03\x02\x01\x01t\x09\x06\x07\x08", "a count").unwrap());
+    let bytes = b"\x05\x04\x02\x01\x01t\x09\x03\x06\x07\x08\x01\x01u\x0a\x0b";
+    let discrepancies = Some(codec::decode(bytes, "a count").unwrap());
     let item = Item { discrepancies, ..item() };
     assert_eq!(item.withheld(), 5);
     let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000\
-                  010504030201017409060708";
+                  0105040201017409030607080101750a0b";
     check_sealed(&item, golden);
     check_sealed(&Command::DismissWithheld(7), "102907");
 }

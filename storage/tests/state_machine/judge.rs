@@ -27,7 +27,7 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
         2 => Just(Act::AddUnits),
         2 => Just(Act::RemoveUnits),
         2 => Just(Act::Cancel),
-        1 => Just(Act::Steal),
+        3 => Just(Act::Steal),
     ];
     let delays = prop::collection::vec(prop_oneof![0..3u64, 0..40u64], 0..3);
     let event = (act, 0..PLACES.len(), 1..4u64, 0..3usize, delays)

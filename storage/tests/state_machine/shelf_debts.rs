@@ -116,10 +116,56 @@ fn each_explanation_releases_withheld_units() {
     assert_eq!([lamps.count(12, "main", 5), lamps.count(12, "van", 4)], [[3, 2], [5, 0]]);
 }
 
+/// The van's lamps are stolen, and town's have come from the depot.
+#[test]
+fn loss_on_another_shelf_releases_nothing() {
+    let mut lamps = Lamps::with_two_withheld();
+    assert_eq!([lamps.count(12, "van", 0), lamps.count(13, "main", 3)], [[3, 2], [3, 0]]);
+
+    let mut lamps = Lamps::new();
+    lamps.sell(10, "town", 5);
+    assert_eq!([lamps.count(11, "van", 0), lamps.count(12, "town", 0)], [[3, 0], [3, 2]]);
+
+    // Only a late delivery note shows the theft.
+    let mut lamps = Lamps::with_two_withheld();
+    assert_eq!([lamps.count(12, "van", 4), lamps.deliver(9, "van", 2)], [[3, 2]; 2]);
+}
+
+#[test]
+fn transfer_explains_debt_and_loss() {
+    let mut lamps = Lamps::with_two_withheld();
+    lamps.run(set("van", true));
+    assert_eq!([lamps.count(12, "main", 3), lamps.bring_to_town(9, 2)], [[5, 2], [7, 0]]);
+}
+
 #[test]
 fn later_arrivals_release_nothing() {
     let mut lamps = Lamps::with_two_withheld();
     assert_eq!([lamps.bring_to_town(12, 2), lamps.deliver(13, "town", 1)], [[3, 2], [4, 2]]);
+}
+
+/// Town is refilled before its count, which then finds the two lamps of the forgotten transfer.
+#[test]
+fn refill_hides_no_debt_from_count() {
+    let refilled = |time| {
+        let mut lamps = Lamps::new();
+        lamps.sell(10, "town", 5);
+        assert_eq!(lamps.deliver(time, "town", 4), [7, 0]);
+        Lamps(lamps.0.restarted())
+    };
+    let mut lamps = refilled(11);
+    assert_eq!([lamps.count(12, "town", 4), lamps.bring_to_town(9, 2)], [[7, 2], [7, 0]]);
+    // The delivery was the cause, so found units are believed.
+    let mut lamps = refilled(11);
+    assert_eq!([lamps.count(12, "town", 2), lamps.count(13, "town", 3)], [[7, 0], [8, 0]]);
+    assert_eq!(refilled(9).count(12, "town", 3), [8, 0]);
+}
+
+#[test]
+fn late_refill_explains_only_found_units() {
+    let mut lamps = Lamps::new();
+    lamps.sell(10, "town", 5);
+    assert_eq!([lamps.count(12, "town", 1), lamps.deliver(11, "town", 1)], [[4, 2]; 2]);
 }
 
 #[test]

@@ -43,8 +43,8 @@ pub(super) fn shift(state: &mut State, item: &mut Item, rows: Rows<'_>, units: i
     if let Some(units) = seen {
         item.add_to_history(-units);
         rows.correct_count(state, item, units);
-    } else if units < 0 {
-        withheld::note_departure(state, item, rows.at);
+    } else {
+        withheld::note_shift(state, item, rows.at, units);
     }
 }
 
@@ -56,7 +56,10 @@ pub(super) fn adjust(
     count_ms: Option<LogTimeMs>,
 ) {
     if delta != 0 {
-        shift(state, item, rows, delta.into());
+        match count_ms.is_some() && !item.is_counted_since(rows.at) {
+            true => change(state, item, rows.at.shelf(), |shelf| shelf.units += i128::from(delta)),
+            false => shift(state, item, rows, delta.into()),
+        }
         item.add_to_history(delta);
     }
     if let Some(ms) = count_ms {

@@ -28,17 +28,15 @@ pub(super) fn note_count(
     (expected, delta): (i128, i128),
 ) {
     let Some(shelf) = item.shelf_at(at.shelf()) else { return };
-    let (elsewhere, debt) = (item.on_hand() - shelf.on_hand(), clamped(delta.min(-expected)));
-    // Found units matter only beside a debt, and an opening count finds some of every item.
-    let has_debts = debt > 0 || item.below_zero() > 0 || item.withheld() > 0;
-    let found = if has_debts { clamped(delta) - debt } else { 0 };
+    let (elsewhere, below_zero) = (item.on_hand() - shelf.on_hand(), item.below_zero());
     let Some(known) = record(state, item) else { return };
-    known.add_count(&shelf, [clamped(-delta), debt, found]);
-    if debt > 0 {
+    if known.add_count(&shelf, expected, delta) > 0 {
         known.limit_withheld(elsewhere);
         if known.doubted_ms() == 0 {
             known.doubt_until(shelf.counted_ms);
         }
+    } else if delta < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
+        known.doubt_until(shelf.counted_ms);
     }
     set_agreed(state, item, shelf, clamped(expected.min(expected + delta)));
 }
@@ -70,12 +68,16 @@ pub(super) fn note_transfer(state: &State, item: &mut Item, to: &Spot) {
     }
 }
 
-/// Notes that a shelf has lost units.
-pub(super) fn note_departure(state: &State, item: &mut Item, at: &Spot) {
-    if item.units_at(at.shelf()) <= 0
+/// Notes a movement that has changed its shelf.
+pub(super) fn note_shift(state: &State, item: &mut Item, at: &Spot, units: i128) {
+    let ms = at.time(state.log_time_ms());
+    if units < 0
+        && item.units_at(at.shelf()) <= 0
         && let Some(known) = record(state, item)
     {
-        known.doubt_until(at.time(state.log_time_ms()));
+        known.doubt_until(ms);
+    } else if let (1.., Some(known)) = (units, &mut item.discrepancies) {
+        Arc::make_mut(known).raise_low(at.shelf(), ms, clamped(units));
     }
 }
 
@@ -92,14 +94,20 @@ pub(super) fn finish(state: &State, item: &mut Item) {
         record(state, item);
     }
     let Some(mut known) = item.discrepancies.take() else { return };
-    let is_doubtful = |shelf: &Shelf| shelf.units > 0 && shelf.counted_ms < known.doubted_ms();
-    let has_doubt =
-        state.locations().were_several() && item.stored_shelves().iter().any(is_doubtful);
-    let most = if has_doubt { item.on_hand() } else { 0 };
+    let is_doubtful = |shelf: &&Shelf| shelf.units > 0 && shelf.counted_ms < known.doubted_ms();
+    let shelves = if state.locations().were_several() { item.stored_shelves() } else { &[] };
+    let most = match shelves.iter().filter(is_doubtful).map(|shelf| shelf.is_pooled).max() {
+        Some(true) => item.on_hand(),
+        // The whole pool is counted, so its offer is right even if the missed units were stolen.
+        Some(false) => item.on_hand().min(known.unmatched(0)),
+        None => 0,
+    };
     let (below_zero, changed) = (item.below_zero() - item.unbooked, Arc::make_mut(&mut known));
     changed.limit_withheld(most);
-    changed.limit_covering(below_zero);
     let oldest_ms = state.log_time_ms().saturating_sub(FACT_AGE_DAYS * DAY_MS);
-    changed.retain_counts(|name, ms| ms >= oldest_ms && state.locations().find(name).is_ok());
+    changed.retain(|name, ms| ms >= oldest_ms && state.locations().find(name).is_ok());
+    for shelf in shelves.iter().filter(|shelf| shelf.units < 0) {
+        changed.add_low(shelf, state.log_time_ms());
+    }
     item.discrepancies = (below_zero > 0 || !known.is_empty()).then_some(known);
 }

@@ -71,7 +71,8 @@ pub(super) struct World {
     shelves: Vec<u64>,
     /// Since the last count of each shelf.
     stolen: Vec<u64>,
-    /// Whether units were stolen, or a count has found units whose arrival was not reported.
+    stolen_in_all: u64,
+    /// Whether a count has met units, present or stolen, whose arrival was not reported.
     has_surprise: bool,
     orders: Vec<Order>,
     mail: Vec<Letter>,
@@ -81,7 +82,8 @@ impl World {
     pub(super) fn new(level: Level, late: Late, places: usize, units: u64) -> Self {
         let (books, stolen) = (Books::new(level, places, units), vec![0; places]);
         let shelves = [&[units], &stolen[1..]].concat();
-        Self { books, late, shelves, stolen, has_surprise: false, orders: vec![], mail: vec![] }
+        let (stolen_in_all, has_surprise, orders, mail) = Default::default();
+        Self { books, late, shelves, stolen, stolen_in_all, has_surprise, orders, mail }
     }
 
     /// Errors: the verdict on a wrong story.
@@ -105,7 +107,12 @@ impl World {
     fn judge_promises(&self) -> Result<(), String> {
         let promised = self.orders.iter().map(|order| order.held + order.open).sum::<u64>();
         let (claimed, real) = (promised + self.books.on_offer(), self.shelves.iter().sum::<u64>());
-        match claimed <= real || self.has_surprise || self.late == Late::All {
+        // A theft can break earlier promises, but excuses an offer only until it is counted.
+        let excused = match self.books.on_offer() {
+            0 => self.stolen_in_all,
+            _ => self.stolen.iter().sum(),
+        };
+        match claimed <= real + excused || self.has_surprise || self.late == Late::All {
             true => Ok(()),
             false => Err(format!("{claimed} units are promised or on offer, and {real} exist")),
         }
@@ -148,13 +155,14 @@ impl World {
             Act::Steal => {
                 self.shelves[at] -= present?;
                 self.stolen[at] += present?;
-                self.has_surprise = true;
+                self.stolen_in_all += present?;
                 None
             }
             Act::Count => {
                 let arrives =
                     |one: &Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
-                self.has_surprise |= self.shelves[at] > 0 && self.mail.iter().any(arrives);
+                self.has_surprise |=
+                    self.shelves[at] + self.stolen[at] > 0 && self.mail.iter().any(arrives);
                 self.stolen[at] = 0;
                 Some(Fact::Count { at, units: self.shelves[at] })
             }
