@@ -439,7 +439,7 @@ pub enum Rejection {
     ),
     /// A reference that was to be unique belongs to another fact.
     #[doc(hidden)]
-    #[error("this reference was used before, for other units or at another time")]
+    #[error("this reference was used before, for other units or at another time or place")]
     ReferenceReused(#[serde(with = "Added::<16>")] ()),
 }
 

@@ -35,7 +35,8 @@ impl View {
         let mut namesakes = Vec::new();
         self.find_references(&wanted, (0, &|_| true), &mut |at, order| {
             if self.state.is_same_sale(&commands[at], author, order) {
-                searches[at].offer(order, author, self.state.repeats_sale(&commands[at], order));
+                let is_repeated = self.state.repeats_sale(&commands[at], author, order);
+                searches[at].offer(order, author, is_repeated);
                 namesakes.extend(searches[at].is_reused.then_some((at, order.id)));
             }
         })?;
@@ -43,7 +44,7 @@ impl View {
             if searches[at].is_reused
                 && let Some(row) = self.full_order(id)?
             {
-                let is_repeated = self.state.repeats_changed_sale(&commands[at], &row);
+                let is_repeated = self.state.repeats_changed_sale(&commands[at], author, &row);
                 searches[at].offer(&row.order, author, is_repeated);
             }
         }

@@ -10,8 +10,8 @@ use super::State;
 use crate::{
     disk::level::COMPARED_REPETITIONS,
     model::{
-        Amendment, CLOCK_SKEW_MS, ChangeOrder, Command, FullOrder, ItemId, LineName, LogTimeMs,
-        Order, OrderChange, OrderLine, PlaceOrderLine, RefundAmounts, Rejection, Return,
+        Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, FullOrder, ItemId, LineName,
+        LogTimeMs, Order, OrderChange, OrderLine, PlaceOrderLine, RefundAmounts, Rejection, Return,
         same_dates,
     },
 };
@@ -99,7 +99,7 @@ impl State {
 
     /// Whether a sale, a confirmation or a return without a receipt repeats an order as it was
     /// placed.
-    pub(crate) fn repeats_sale(&self, command: &Command, order: &Order) -> bool {
+    pub(crate) fn repeats_sale(&self, command: &Command, author: &Author, order: &Order) -> bool {
         if self.level() < COMPARED_REPETITIONS {
             return true;
         }
@@ -111,7 +111,10 @@ impl State {
             (None, None) => return true,
         };
         let mut sold = booked.sold(&order.lines);
-        let named = command.location().and_then(Option::as_deref);
+        // A till can move and send its receipts again, so their times count before its token.
+        let has_times = command.happened_ms().and(order.source.happened_ms).is_some();
+        let usual = author.location.as_deref().filter(|_| !has_times);
+        let named = command.location().and_then(|own| own.as_deref().or(usual));
         let unnamed = sold.remove(&Goods::Unnamed).unwrap_or(0);
         sold.iter().all(|(goods, units)| wanted.remove(goods) == Some(*units))
             && wanted.values().sum::<u128>() <= unnamed
@@ -120,14 +123,19 @@ impl State {
     }
 
     /// The same for the units that the order has after its edits or reports.
-    pub(crate) fn repeats_changed_sale(&self, command: &Command, row: &FullOrder) -> bool {
+    pub(crate) fn repeats_changed_sale(
+        &self,
+        command: &Command,
+        author: &Author,
+        row: &FullOrder,
+    ) -> bool {
         let mut order = Order::clone(&row.order);
         let items = row.order.lines.iter().map(|line| line.item);
         let progress = row.amendment.as_ref().map(|amendment| amendment.progress(items));
         for (line, progress) in order.lines.iter_mut().zip(progress.unwrap_or_default()) {
             line.quantity = line.quantity.saturating_sub(progress.cancelled);
         }
-        self.repeats_sale(command, &order)
+        self.repeats_sale(command, author, &order)
     }
 
     /// Whether a change repeats one of those that have its reference. `order` has the added lines.

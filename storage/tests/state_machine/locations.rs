@@ -134,3 +134,21 @@ fn equal_receipt_elsewhere_is_another_sale() {
     assert_eq!(same, Outcome::Rejected(Rejection::ReferenceTaken { order: 1 }));
     assert_eq!(other, Outcome::Rejected(Rejection::ReferenceReused(())));
 }
+
+#[test]
+fn token_tells_undated_receipts_apart() {
+    let refusals = [None, Some(1)].map(|happened_ms| {
+        let mut m = with_branches();
+        m.run(put(1, 100, 5));
+        let [_, second] = ["main", "town"].map(|name| {
+            let mut sale = PlaceOrder { happened_ms, ..receipt(1, name, 1) };
+            (sale.location, sale.unique) = (None, Some(Default::default()));
+            let mut proposal = super::at(2, Command::PlaceOrder(sale));
+            proposal.author.location = Some(name.into());
+            m.apply(&proposal).outcome
+        });
+        second
+    });
+    let expected = [Rejection::ReferenceReused(()), Rejection::ReferenceTaken { order: 1 }];
+    assert_eq!(refusals, expected.map(Outcome::Rejected));
+}

@@ -73,7 +73,7 @@ fn continue_search(
             if order.reference.as_deref() == Some(reference)
                 && state.is_same_sale(command, author, order)
             {
-                search.offer(order, author, state.repeats_sale(command, order));
+                search.offer(order, author, state.repeats_sale(command, author, order));
             }
             Ok(())
         })?;
