@@ -1,12 +1,11 @@
-//! Items, and the changes of their stock other than sales.
+//! Items, and the counters of their units.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Discrepancies, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, ShelfSums, Shelves,
-    Source, clamped,
+    Discrepancies, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, ShelfSums, Shelves, clamped,
 };
 use crate::disk::Since;
 
@@ -463,143 +462,10 @@ pub(crate) struct SaleTerms {
     pub(crate) withheld: u64,
 }
 
-/// The reason of a stock change other than a sale.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StockReason {
-    /// A delivery, or the first stock of an item.
-    Received,
-    /// A stocktaking.
-    Count,
-    /// Damaged units.
-    Damaged,
-    /// Units returned by a customer.
-    Returned,
-    /// Correction of an earlier change.
-    Correction,
-    /// Automatic restock of a sold-out item.
-    Restock,
-    /// The remaining stock of a deleted item.
-    Deleted,
-    /// A cancelled order.
-    Cancelled,
-    /// Units that an order has got after its sale.
-    #[doc(hidden)]
-    Sold,
-    /// One end of a transfer.
-    #[doc(hidden)]
-    Transfer,
-    /// Sold units have left a shelf.
-    #[doc(hidden)]
-    Shipped,
-    /// Their shipment was taken back.
-    #[doc(hidden)]
-    Unshipped,
-    /// The sold and unshipped units of an item at the start of its shelves.
-    #[doc(hidden)]
-    Committed,
-}
-
-impl StockReason {
-    /// The name in the API.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Received => "received",
-            Self::Count => "count",
-            Self::Damaged => "damaged",
-            Self::Returned => "returned",
-            Self::Correction => "correction",
-            Self::Restock => "restock",
-            Self::Deleted => "deleted",
-            Self::Cancelled => "cancelled",
-            Self::Sold => "sold",
-            Self::Transfer => "transfer",
-            Self::Shipped => "shipped",
-            Self::Unshipped => "unshipped",
-            Self::Committed => "committed",
-        }
-    }
-
-    /// The reason with this name, if clients may use it.
-    pub fn parse(name: &str) -> Option<Self> {
-        [Self::Received, Self::Count, Self::Damaged, Self::Returned, Self::Correction]
-            .into_iter()
-            .find(|reason| reason.as_str() == name)
-    }
-}
-
-/// A change of stock other than a sale. A sale has no row of its own: the line of the order *is*
-/// its ledger row, so the two cannot disagree.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LedgerRow {
-    /// The item's number.
-    pub item: ItemId,
-    /// Units added, or removed if negative.
-    pub delta: i64,
-    /// The reason.
-    pub reason: StockReason,
-    /// The client's own reference.
-    pub reference: Option<Arc<str>>,
-    /// Log index of the change.
-    pub index: LogIndex,
-    /// Log time of the change.
-    pub at_ms: LogTimeMs,
-    /// The order whose cancellation returned the units, or whose units a customer returned.
-    pub order: Option<OrderId>,
-    /// Its actor, channel and own time.
-    #[doc(hidden)]
-    #[serde(with = "Since::<15>")]
-    pub source: Source,
-    /// The units that a count has found.
-    #[doc(hidden)]
-    #[serde(with = "Since::<15>")]
-    pub counted: Option<u64>,
-    /// The change of the shelf, where `delta` does not tell it: unshipped units stay there when
-    /// they are cancelled.
-    #[doc(hidden)]
-    #[serde(with = "Since::<15>")]
-    pub shelf: Option<i64>,
-    /// The other end of a transfer.
-    #[doc(hidden)]
-    #[serde(with = "Since::<15>")]
-    pub other_location: Option<Arc<str>>,
-}
-
-impl LedgerRow {
-    /// A row of the entry with this log index and log time.
-    pub(crate) fn new(
-        item: ItemId,
-        reason: StockReason,
-        (index, at_ms): (LogIndex, LogTimeMs),
-    ) -> Self {
-        let (reference, order, source, counted, shelf, other_location) = Default::default();
-        Self {
-            item,
-            delta: 0,
-            reason,
-            reference,
-            index,
-            at_ms,
-            order,
-            source,
-            counted,
-            shelf,
-            other_location,
-        }
-    }
-
-    /// The change of the shelf at its location.
-    pub(crate) fn moved(&self) -> i64 {
-        self.shelf.unwrap_or(self.delta)
-    }
-
-    /// Whether readers see it. The other rows date a movement of units that stay sold, or keep the
-    /// SKU of a deleted item.
-    pub(crate) fn is_listed(&self) -> bool {
-        self.delta != 0 || self.counted.is_some()
-    }
-
-    pub(crate) fn is_count(&self) -> bool {
-        self.reason == StockReason::Count || self.counted.is_some()
+impl SaleTerms {
+    /// The terms for a tracked item with this [`Item::requires_shipping`].
+    pub(crate) fn with_shipping(self, is_required: Option<bool>) -> Self {
+        Self { commits: self.commits && is_required != Some(false), ..self }
     }
 }
 
@@ -614,11 +480,4 @@ pub struct UsedItemFields {
     pub backorder_limit: bool,
     /// [`Item::customer_limit`], unless it is 0.
     pub customer_limit: bool,
-}
-
-impl SaleTerms {
-    /// The terms for a tracked item with this [`Item::requires_shipping`].
-    pub(crate) fn with_shipping(self, is_required: Option<bool>) -> Self {
-        Self { commits: self.commits && is_required != Some(false), ..self }
-    }
 }

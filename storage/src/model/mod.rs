@@ -18,6 +18,7 @@ mod ids;
 mod imported;
 mod item_codes;
 mod item_shelves;
+mod ledger;
 mod line_accounts;
 mod lines;
 mod locations;
@@ -46,7 +47,7 @@ pub(crate) use self::{
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
-    catalog::{Item, LedgerRow, StockReason, UsedItemFields},
+    catalog::{Item, UsedItemFields},
     changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
     command::{
@@ -69,6 +70,7 @@ pub use self::{
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
     item_codes::ItemCodes,
+    ledger::{LedgerRow, StockReason},
     lines::{LineSku, OrderLine},
     locations::{Location, LocationRefusal, Locations, MAIN},
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
