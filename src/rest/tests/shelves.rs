@@ -149,3 +149,15 @@ async fn items_with_and_without_shelves_answer_alike() {
     }
     assert_eq!(answers[0], answers[1]);
 }
+
+#[tokio::test]
+async fn count_names_withheld_and_believed_units() {
+    for (found, expected) in [(0, [true, false]), (4, [true, true])] {
+        let store = lamps().await;
+        let sale = json!({ "revision": 1, "lines": [line("town", 5, [5, 0])] });
+        ok(&store, put("/v1/channel-orders/1", &sale)).await;
+        let count = of(found, json!({ "reference": "c", "location": "town" }));
+        let notes = ok(&store, post("/v1/counts", &count)).await["notes"].to_string();
+        assert_eq!(["withheld", "offered twice"].map(|text| notes.contains(text)), expected);
+    }
+}

@@ -6,7 +6,7 @@ use axum::response::Response;
 use http::StatusCode;
 use pygmy_client::api;
 use pygmy_storage::{
-    model::{Booking, MAIN, StockBooked, StockChange},
+    model::{Booking, Shelf, StockBooked, StockChange},
     query::View,
 };
 
@@ -22,7 +22,7 @@ pub(super) fn report(
     booked: &StockBooked,
 ) -> pygmy_storage::Result<Response> {
     let differences = after.stock_differences(booked)?;
-    let (mut overdrawn, mut doubled) = (BTreeMap::new(), BTreeMap::new());
+    let [mut overdrawn, mut doubled, mut withheld] = [const { BTreeMap::new() }; 3];
     for (&(id, ref own), change) in &request.lines {
         let (mut line, item) =
             (api::StockReportLine::default(), after.item(id).cloned().unwrap_or_default());
@@ -46,12 +46,18 @@ pub(super) fn report(
         (line.committed, line.available) = (item.committed(), item.available());
         let name = || (id, line.sku.clone().unwrap_or_else(|| format!("item {id}")));
         overdrawn.extend((line.difference < 0 && item.units_at(location) < 0).then(name));
-        let is_first_count = matches!(change, StockChange::Set(_))
-            && before
-                .item(id)
-                .is_some_and(|it| it.shelf_at(location).is_none() && it.units_at(&MAIN) > 0)
-            && !request.lines.contains_key(&(id, Some(Arc::clone(&MAIN))));
-        doubled.extend((line.difference > 0 && is_first_count).then(name));
+        if line.difference > 0 && matches!(change, StockChange::Set(_)) {
+            let is_left_out = |other: Shelf| {
+                other.units > 0
+                    && other.location != *location
+                    && !request.lines.contains_key(&(id, Some(other.location)))
+            };
+            let debt =
+                item.withheld().saturating_sub(before.item(id).map_or(0, |it| it.withheld()));
+            withheld.extend((debt > 0).then(name));
+            let is_believed = line.difference.unsigned_abs() > debt && line.quantity > 0;
+            doubled.extend((is_believed && item.used_shelves().any(is_left_out)).then(name));
+        }
         report.lines.push(line);
     }
     report.notes.extend(listed(&overdrawn).map(|names| match request.booking {
@@ -66,8 +72,16 @@ pub(super) fn report(
     }));
     report.notes.extend(listed(&doubled).map(|names| {
         format!(
-            "The books had {names} at main, and not at the counted location. If these are the \
-             same goods, count main too, or they are offered twice."
+            "The count finds more of {names} than the books had. If these units have come from \
+             another location, enter that transfer with its true time or count there too, or they \
+             are offered twice."
+        )
+    }));
+    report.notes.extend(listed(&withheld).map(|names| {
+        format!(
+            "Units of {names} are withheld from the offer, because the counted shelf has been \
+             below zero. Enter the forgotten transfer or delivery with its true time, or count the \
+             other locations."
         )
     }));
     (report.waiting_count, report.waiting_orders) = booked.waiting.clone();
