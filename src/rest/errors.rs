@@ -448,6 +448,12 @@ pub(super) fn refused(reply: &Reply) -> Response {
     with_write_headers(reply, refusal(reply).into_response())
 }
 
+/// [`refused`] with advice that fits only one of the commands with this rejection.
+pub(super) fn refused_with(reply: &Reply, why: &Rejection, advice: &str) -> Response {
+    let error = rejection(why).detail(format!("{} {advice}", detail(why)));
+    with_write_headers(reply, error.into_response())
+}
+
 /// [`refused`] for a command about one item. It has no lines, but its rejection can name line 0.
 pub(super) fn refused_item(reply: &Reply) -> Response {
     with_write_headers(reply, refusal(reply).without_line().into_response())

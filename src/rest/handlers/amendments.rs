@@ -14,7 +14,10 @@ use pygmy_http::{
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
-    model::{ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, RefundAmounts},
+    model::{
+        ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, RefundAmounts, Rejection,
+        WrongState,
+    },
     query::View,
 };
 
@@ -397,6 +400,7 @@ pub(super) async fn write(
         };
         earlier = change.for_earlier_level(Some(&row.order));
     }
+    let is_plan = matches!(change.change, OrderChange::Ship { .. });
     let command = earlier.unwrap_or(Command::ChangeOrder(change));
     let claim = api.claim(headers, &command).map_err(not_applied)?;
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
@@ -404,6 +408,12 @@ pub(super) async fn write(
         Outcome::OrderChanged(revision) => Some(revision),
         // The outcomes of earlier levels do not have the texts of their time.
         Outcome::Amended(_) | Outcome::Cancelled(_) => None,
+        Outcome::Rejected(why @ Rejection::WrongState(WrongState::OrderCancelled { .. }))
+            if is_plan =>
+        {
+            let advice = "If its parcel has left, ship it with `already_shipped` and its time.";
+            return Ok(errors::refused_with(&reply, why, advice));
+        }
         _ => return Ok(errors::refused(&reply)),
     };
     let row = changed_order(api, &reply, id, deadline).await?;

@@ -161,3 +161,15 @@ async fn count_names_withheld_and_believed_units() {
         assert_eq!(["withheld", "offered twice"].map(|text| notes.contains(text)), expected);
     }
 }
+
+#[tokio::test]
+async fn only_shipment_hears_of_late_parcels() {
+    let (store, change) = (lamps().await, |verb| request("POST", &format!("/v1/orders/1/{verb}")));
+    ok(&store, buy(1, 1)).await;
+    ok(&store, change("cancel")).await;
+    for verb in ["cancel", "ship"] {
+        let problem = store.send(change(verb)).await.json();
+        assert_eq!(problem["state"], "cancelled");
+        assert_eq!(problem["detail"].to_string().contains("already_shipped"), verb == "ship");
+    }
+}
