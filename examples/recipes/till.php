@@ -53,9 +53,7 @@ function report(array $rows, string $advice): ?string {
             $totals[$sku] = $line;
         }
         $body = ['revision' => $revision, 'lines' => $lines, 'happened_at' => $at];
-        // Lines may have any age, so only the newest time shows that the clock was reset.
-        $newest = end($reports)['at'];
-        $dated = ['created_at' => $createdAt, 'lines' => $movements, 'happened_at' => $newest];
+        $dated = ['created_at' => $createdAt, 'lines' => $movements];
         $reply = put(rawurlencode($reference), $body, $dated, $advice);
         $code = $reply['code'] ?? null;
         if ($code && $code !== 'revision_conflict') return $reply['detail'];

@@ -208,6 +208,7 @@ def test_reset_clock_hides_no_sale(shop: Shop) -> None:
     till.run_offline("sell 1001 LAMP=2")
     till.edit_book(json.loads((till.directory / "till.jsonl").read_text())["at"], days_ago(9000))
     assert "NOT booked" in till.run("sync", 1)
+    assert "NOT booked" in till.run("return 1001 LAMP=1", 1)
 
 
 def test_damaged_book_takes_no_sale(shop: Shop) -> None:
@@ -238,6 +239,9 @@ def test_dated_line_may_be_years_old(shop: Shop) -> None:
     till = Till(shop)
     till.run_offline("sell 1001 LAMP=2")
     till.edit_book(json.loads((till.directory / "till.jsonl").read_text())["at"], days_ago(800))
+    sale = json.loads((till.directory / "till.jsonl").read_text())
+    sale["lines"][0]["happened_at"] = sale["at"]
+    till.client.report_channel_order(sale["reference"], revision=1, lines=sale["lines"])
     store.change_stock(shop.lamp, set=8, reason="count")
     till.run("return 1001 LAMP=1")
     assert shop.available() == [9, 10]
