@@ -69,17 +69,21 @@ def sell_again(lost: Order) -> Order:
 
 def book_again(lost: Order) -> int:
     order = sell_again(lost)
-    if lost.get("fulfillment") == "shipped" and order.get("fulfillment") in ("ready", "waiting"):
-        parcel = fields(lost["shipments"][-1], "reference", "location")
-        store.ship(order["id"], already_shipped=True, **parcel)
+    parcels = [one for one in lost.get("shipments", []) if not one.get("taken_back_at")]
+    if order.get("fulfillment") in ("ready", "waiting"):
+        for parcel in parcels[len(order.get("shipments", [])) :]:
+            store.ship(
+                order["id"],
+                lines=[fields(line, "line", "quantity") for line in parcel["lines"]],
+                happened_at=parcel.get("happened_at") or parcel["shipped_at"],
+                **fields(parcel, "reference", "location"),
+            )
     return order["id"]
 
 
 def is_plain(lost: Order) -> bool:
-    """Returns whether a sale and at most one shipment have the same effect as the lost order."""
-    is_half_shipped = lost.get("shipments") and lost.get("fulfillment") != "shipped"
-    has_history = lost.get("returns") or lost.get("imported") or is_half_shipped
-    return lost["status"] == "placed" and not has_history
+    """Returns whether a sale and its shipments have the same effect as the lost order."""
+    return lost["status"] == "placed" and not (lost.get("returns") or lost.get("imported"))
 
 
 parser = argparse.ArgumentParser(description=__doc__)
@@ -105,7 +109,7 @@ for order in orders:
         elif is_plain(order):
             print(f"order {order['id']} is now order {book_again(order)}", flush=True)
         else:
-            left.append(f"order {order['id']}: cancelled, refunded, partly shipped or imported")
+            left.append(f"order {order['id']}: cancelled, refunded or imported")
     except Refused as error:
         left.append(f"order {order['id']}: {error}")
     except PygmyError as error:

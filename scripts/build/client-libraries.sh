@@ -20,7 +20,7 @@ readonly PYTHON_SOURCES=(
     client/python/src examples/*/*.py scripts/{old-records,store-level,stored_facts}.py
     scripts/build/client_document.py scripts/check/documents/{manual,pages}.py
     scripts/build/released_api/statements.py scripts/check/week/*.py scripts/measure/*.py
-    scripts/check/tills.py
+    scripts/check/{tills,rebooking}.py
 )
 
 # shellcheck source=scripts/lib/common.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests the recipes till.php and report_sales.py against three nodes and a facade: tills.py.
+# Tests the recipes for tills and for a restore against three nodes and a facade: tills.py and
+# rebooking.py.
 #
 #   scripts/check/tills-check.sh [ARGUMENT OF PYTEST]...
 #
@@ -23,4 +24,5 @@ venv clients
 REQUEST_MS=5000
 cluster
 export PYGMY_URL=$URL PYGMY_BIN=$BIN PYTHONPATH=$PWD/client/python/src PYTHONDONTWRITEBYTECODE=1
-"$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet scripts/check/tills.py "$@"
+"$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet \
+    scripts/check/{tills,rebooking}.py "$@"
