@@ -48,6 +48,12 @@ struct CountDifference {
     units: [u64; 3],
 }
 
+impl CountDifference {
+    fn has_seen(&self, shelf: &Shelf, ms: LogTimeMs) -> bool {
+        self.location == shelf.location && ms < self.at_ms
+    }
+}
+
 #[derive(Clone, Copy)]
 enum Part {
     Missed,
@@ -76,6 +82,11 @@ impl Discrepancies {
     /// The withheld units and these further ones, less those that counts may have missed elsewhere.
     pub(crate) fn unmatched(&self, further: u64) -> u64 {
         self.withheld.saturating_add(further).saturating_sub(self.missed)
+    }
+
+    pub(crate) fn missed_since(&self, shelf: &Shelf, ms: LogTimeMs) -> u64 {
+        let later = self.counts.iter().filter(|one| one.has_seen(shelf, ms));
+        later.fold(0, |sum, one| sum.saturating_add(one.units[Part::Missed as usize]))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -190,7 +201,7 @@ impl Discrepancies {
         shelf: &Shelf,
         ms: LogTimeMs,
     ) -> impl Iterator<Item = &mut CountDifference> {
-        self.counts.iter_mut().filter(move |it| it.location == shelf.location && ms < it.at_ms)
+        self.counts.iter_mut().filter(move |one| one.has_seen(shelf, ms))
     }
 
     /// Takes at most these units from the counts of a shelf after a time, and returns them.

@@ -214,6 +214,20 @@ fn transfer_with_wrong_time_oversells_nothing() {
     assert_eq!(lamps.count(14, "town", 0), [3, 0]);
 }
 
+/// A sale without a location is reported after a delivery to the depot, and after its count.
+#[test]
+fn guessed_shelves_follow_later_count() {
+    for (sold, counted, town) in [(7, 10, 1), (4, 11, 3), (2, 15, 1)] {
+        let mut lamps = Lamps::new();
+        lamps.deliver(9, "main", 10);
+        lamps.count(12, "main", counted);
+        let mut sale = receipt(1, "main", sold);
+        (sale.location, sale.happened_ms) = (None, Some(hour(10)));
+        lamps.run(Command::PlaceOrder(sale));
+        assert_eq!(lamps.shelves(), [counted.into(), town, 4]);
+    }
+}
+
 #[test]
 fn found_units_are_believed() {
     let mut lamps = Lamps::new();

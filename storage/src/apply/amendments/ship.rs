@@ -109,7 +109,7 @@ fn find_shelves(
     for (&id, (allocated, waiting)) in items {
         let (item, units) = (state.item(id).expect("it has committed units"), allocated + waiting);
         if state.source().location.is_none() {
-            let origins = stock::origins(item, &Spot::default(), units).into_iter();
+            let origins = stock::origins(item, &state.source().spot(), units).into_iter();
             let further = origins.filter(|(location, _)| *location != *MAIN);
             drawn.extend(further.map(|(location, units)| (id, location, units)));
         } else if !has_left {

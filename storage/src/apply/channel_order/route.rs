@@ -97,8 +97,9 @@ impl Route {
                 transfers.extend((from != to).then(|| (from.clone(), to, units)));
             }
         }
-        if let Some((_, units)) = shipped.iter().find(|(at, _)| at.location.is_none()) {
-            let most = origins(item, &report, *units).into_iter().max_by_key(|(_, units)| *units);
+        if let Some((at, units)) = shipped.iter().find(|(at, _)| at.location.is_none()) {
+            let all = origins(item, &at.or(&report), *units);
+            let most = all.into_iter().max_by_key(|(_, units)| *units);
             line.shipped_from = most.map(|(name, _)| name).filter(|name| *name != *MAIN);
         }
         line.gone = gone;

@@ -132,15 +132,28 @@ pub(crate) fn check_removal(
 /// The shelves from which sold units leave. Without a location they leave `main`, then the rest of
 /// the pool, and its safety stocks last. If `main` alone gave them, it would have unbooked units
 /// while the pool still offered the goods that have gone.
+///
+/// The units that a later count has seen cannot have left. So such a shelf gives those that the
+/// count has missed, and its present ones only if no other shelf has any. An empty shelf gives
+/// none, because its goods have often gone to the branch that has sold them.
 pub(crate) fn origins(item: &Item, at: &Spot, units: u64) -> Vec<(Arc<str>, u64)> {
     if let Some(location) = &at.location {
         return vec![(Arc::clone(location), units)];
     }
     let others = || item.stored_shelves().iter().filter(|shelf| shelf.location != *MAIN);
-    let offers = others().map(|shelf| (&shelf.location, shelf.pooled() - shelf.kept()));
-    let kept = others().map(|shelf| (&shelf.location, shelf.kept()));
-    let main = |units| [(&*MAIN, units)].into_iter();
-    let all = main(clamped(item.units_at(&MAIN))).chain(offers).chain(kept).chain(main(units));
+    let first = item.shelf_at(&MAIN).unwrap_or_else(|| Shelf::empty(&MAIN, true));
+    let pool = || [&first].into_iter().chain(others().filter(|shelf| shelf.is_pooled));
+    let turn = |turn: usize| {
+        pool().filter(|shelf| shelf.units > 0).map(move |shelf| {
+            let kept = if shelf.location == *MAIN { 0 } else { shelf.kept() };
+            let turns = match withheld::missed_since(item, shelf, at) {
+                Some(missed) => [missed, 0, shelf.on_hand()],
+                None => [shelf.on_hand() - kept, kept, 0],
+            };
+            (&shelf.location, turns[turn])
+        })
+    };
+    let all = (0..3).flat_map(turn).chain([(&*MAIN, units)]);
     let (mut found, mut left) = (Vec::<(Arc<str>, u64)>::new(), units);
     for (location, most) in all.filter(|(_, most)| *most > 0) {
         let taken = most.min(left);

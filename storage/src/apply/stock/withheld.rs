@@ -81,6 +81,14 @@ pub(super) fn note_shift(state: &State, item: &mut Item, at: &Spot, units: i128)
     }
 }
 
+/// The units that the counts of a shelf have missed since a movement. `None` without such a count,
+/// or if it is from a level that keeps no differences.
+pub(super) fn missed_since(item: &Item, shelf: &Shelf, at: &Spot) -> Option<u64> {
+    let ms = at.happened_ms.filter(|ms| *ms < shelf.counted_ms)?;
+    let missed = item.discrepancies.as_ref().map_or(0, |known| known.missed_since(shelf, ms));
+    (missed > 0 || shelf.agreed.is_some()).then_some(missed)
+}
+
 /// Whether a shelf is below zero without lowering the offer, as after an upgrade.
 pub(super) fn lacks_record(state: &State, item: &Item) -> bool {
     item.discrepancies.is_none()
