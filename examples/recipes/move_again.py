@@ -62,18 +62,30 @@ def is_channel_order(reference: str) -> bool:
 
 
 def entered(rows: list[Row]) -> Iterator[Row]:
-    """Leaves out the rows that the store derives from an order, a report or another row."""
+    """Leaves out the rows of orders, and the ends of transfers. Marks the corrections of counts."""
     moving = {row["index"] for row in rows if row["reason"] != "count"}
     for row in rows:
-        reason, reference = row["reason"], row.get("reference")
-        if not (
-            row.get("order")
-            or reason == "deleted"
-            or (reason == "count" and "counted" not in row and row["index"] in moving)
-            or (reason == "transfer" and row["delta"] > 0)
-            or (reason in ("transfer", "returned") and reference and is_channel_order(reference))
-        ):
+        row["is_derived"] = is_difference(row) and row["index"] in moving
+        if not (row.get("order") or (row["reason"] == "transfer" and row["delta"] > 0)):
             yield row
+
+
+def is_difference(row: Row) -> bool:
+    return row["reason"] == "count" and "counted" not in row
+
+
+def doubt(row: Row) -> str | None:
+    """Returns why only a person can repeat a row."""
+    reason, reference = row["reason"], row.get("reference")
+    if is_difference(row):
+        return "the counted number is unknown, so count this shelf"
+    if reason in ("transfer", "returned") and reference and is_channel_order(reference):
+        return f"if a clerk has entered it, and no report of {reference}, change its `reference`"
+    return None
+
+
+def spot(row: Row) -> tuple[str, str]:
+    return fact(row)["location"], fact(row)["happened_at"]
 
 
 def book(item: int, row: Row) -> None:
@@ -94,6 +106,9 @@ def book(item: int, row: Row) -> None:
 def move_again(name: str, rows: list[Row]) -> Iterator[str]:
     """Books the rows of one item that its ledger lacks, and yields what is left."""
     sku, number = rows[0].get("sku"), rows[0]["item"]
+    if any(row["reason"] == "deleted" or row["item"] != number for row in rows):
+        yield f"{name}: it was deleted; if it is for sale again, count it on each shelf"
+        return
     items = store.get_items_by_sku([sku]) if sku else store.get_items([number])
     # A new item can have the number of a lost one.
     if not items or (not sku and items[0]["created_at"] > rows[0]["at"]):
@@ -112,17 +127,21 @@ def move_again(name: str, rows: list[Row]) -> Iterator[str]:
             row["reference"] = FIRST_STOCK
         change = fact(row)
         booked[str(change)] -= 1
-        if booked[str(change)] >= 0:
+        if booked[str(change)] >= 0 or row["is_derived"]:
             continue
         text = f"{name}: {row['reason']} {change.get('set', row['delta'])} at {change['location']}"
-        if row["reason"] == "count" and "counted" not in row:
-            yield f"{text}: only its difference is known, so count this shelf"
+        if reason := doubt(row):
+            yield f"{text}, index {row['index']}: {reason}"
             continue
         try:
             book(item, row)
             print(text, flush=True)
         except Refused as error:
             yield f"{text}, index {row['index']}: {error}"
+    # A change of the stock that agrees with the books has no row, but its corrections show it.
+    if counts := {spot(row) for row in rows if row["is_derived"]}:
+        for location, time in counts - {spot(row) for row in booked_since(item, since)}:
+            yield f"{name}: the count of {time} at {location} is lost, so count this shelf"
 
 
 parser = argparse.ArgumentParser(description=__doc__)
@@ -131,6 +150,8 @@ parser.add_argument("orders", help="from `pygmy export --what orders --format nd
 paths = parser.parse_args()
 by_item = defaultdict(list)
 for row in read(paths.ledger, "delta"):
+    if row["reason"] == "transfer" and "other_location" not in row:
+        sys.exit(f"{paths.ledger} is from version 0.6.0. Export it again, from the drill")
     by_item[row.get("sku") or f"item {row['item']}"].append(row)
 orders = read(paths.orders, "lines")
 lost_channel_orders = {order["reference"] for order in orders if order.get("stock_only")}

@@ -96,7 +96,30 @@ def test_lost_day_leaves_equal_shelves(tmp_path: Path, seed: int) -> None:
     restored = create(new, 0)
     for is_first in (True, False):
         moved = run("move_again.py", ledger, orders)
-        assert (moved.stderr, bool(moved.stdout)) == ("", is_first)
+        assert bool(moved.stdout) == is_first
+        assert all("no report of" in line for line in moved.stderr.splitlines()[1:])
         run("book_again.py", orders)
         store.report_channel_order(new, **json.loads(json.dumps(report).replace(old, new)))
         assert shelves(restored) == shelves(lost)
+
+
+@pytest.mark.parametrize("advice", ["a clerk", "is lost", "is unknown", "was deleted"])
+def test_doubtful_row_is_named(tmp_path: Path, advice: str) -> None:
+    old, new = uuid.uuid4().hex, uuid.uuid4().hex
+    lost = create(old, 5)
+    match advice:
+        case "a clerk":
+            store.report_channel_order(old, revision=1, lines=[{"sku": old, "quantity": 1}])
+            store.change_stock(lost, delta=1, reason="returned", reference=old)
+        case "is lost":
+            store.change_stock(lost, set=5, reason="count")
+            store.change_stock(lost, delta=4, reason="received", happened_at=ago(60))
+        case "is unknown":
+            store.change_stock(lost, delta=-1, reason="count")
+        case _:
+            store.request("DELETE", f"/v1/items/{lost}")
+            create(old, 6)
+    files = [export(what, tmp_path, old, new) for what in ("ledger", "orders")]
+    create(new, 0)
+    moved = run("move_again.py", *files)
+    assert (moved.returncode, advice in moved.stderr) == (1, True), moved
