@@ -157,6 +157,23 @@ async fn new_field_is_refused_below_its_level() {
     cluster.assert_equal().await;
 }
 
+/// The leader cannot decode the write, and so cannot name the reason itself.
+#[tokio::test(flavor = "multi_thread")]
+async fn upgraded_follower_names_missing_level() {
+    let cluster = Cluster::stopped(3).await;
+    for id in 1..=3 {
+        cluster.adjust(id, |settings| settings.level = Level::FIRST);
+    }
+    cluster.start_all().await;
+    cluster.put_item(10).await;
+    let upgraded = cluster.others(cluster.leader().await)[0];
+    cluster.stop(upgraded).await;
+    cluster.adjust(upgraded, |_| {});
+    cluster.start(upgraded).await;
+    let error = refused(cluster.write(upgraded, None, Command::DismissWithheld(1), DEADLINE).await);
+    assert!(matches!(error, WriteError::LevelTooLow(_)), "{error}");
+}
+
 /// A follower forwards concurrent writes in one call.
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_field_fails_no_other_write() {

@@ -23,11 +23,11 @@ use crate::{
     member::{Member, NodeId},
     node::Node,
     peer::{
-        Transport,
+        CallError, Refusal, Transport,
         call::call,
         wire::{BODY_BYTES_MAX, PeerRequest, PeerResponse},
     },
-    proposal::{Proposed, WriteError},
+    proposal::{LevelTooLow, Proposed, WriteError},
     types::{TypeConfig, spawn},
 };
 
@@ -248,6 +248,15 @@ async fn call_leader<E: Environment, T: Transport>(
         Ok(_) => Err(WriteError::LeadershipLost),
         Err(error) => {
             tracing::debug!(%error, "forwarding writes to the leader failed");
+            // A leader of an earlier version cannot decode a write that needs a higher level.
+            if matches!(error, CallError::Refused { refusal: Refusal::Malformed(_), .. })
+                && let PeerRequest::Propose(writes) = &request
+                && let [needed, cluster] =
+                    [Record::of(writes).level, node.level()].map(Level::number)
+                && needed > cluster
+            {
+                return Err(WriteError::LevelTooLow(LevelTooLow { needed, cluster }));
+            }
             Err(match error.not_delivered() {
                 true => WriteError::NoLeader,
                 false => WriteError::LeadershipLost,
