@@ -70,14 +70,17 @@ fn former_sku_has_golden_bytes() {
 
 #[test]
 fn withheld_units_have_golden_bytes() {
-    let bytes = b"\x05\x04\x02\x01\x01t\x09\x03\x06\x07\x08\x01\x01u\x0a\x0b";
+    let bytes = b"\x05\x04\x02\x01\x01t\x09\x03\x06\x07\x08\x0c\x0d\x0e\x01\x01u\x0a\x0b";
     let discrepancies = Some(codec::decode(bytes, "a count").unwrap());
     let item = Item { discrepancies, ..item() };
     assert_eq!(item.withheld(), 5);
     let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000\
-                  0105040201017409030607080101750a0b";
+                  0105040201017409030607080c0d0e0101750a0b";
     check_sealed(&item, golden);
     check_sealed(&Command::DismissWithheld(7), "102907");
+    let mut location = pygmy_storage::model::Location::default();
+    location.withholds_found = Some(true);
+    check_sealed(&location, "100000000101");
 }
 
 #[test]

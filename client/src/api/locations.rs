@@ -19,12 +19,16 @@ pub struct PutLocation {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub title: Option<String>,
+    /// Whether the units that its counts find are withheld, since another location may have them
+    /// in its books. Unchanged if left out, and `false` for a new location.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withhold_found: Option<bool>,
 }
 
 impl PutLocation {
     /// A location without a title.
     pub fn new(pooled: bool) -> Self {
-        Self { pooled, title: None }
+        Self { pooled, ..Self::default() }
     }
 }
 
@@ -43,6 +47,9 @@ pub struct Location {
     /// `true` until its last change of `pooled` has reached all items.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pending: bool,
+    /// `true` if the units that its counts find are withheld.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withhold_found: bool,
 }
 
 /// `GET /v1/locations`.

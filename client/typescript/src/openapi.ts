@@ -2164,6 +2164,8 @@ export interface components {
             pooled: boolean;
             /** @description Its name for people, and in the files of other systems. */
             title?: string | null;
+            /** @description `true` if the units that its counts find are withheld. */
+            withhold_found?: boolean;
         };
         /** @description `GET /v1/locations`. */
         Locations: {
@@ -3587,6 +3589,8 @@ export interface components {
             pooled: boolean;
             /** @description Its name for people, and in the files of other systems. At most 200 bytes in UTF-8. */
             title?: string | null;
+            /** @description Whether the units that its counts find are withheld, since another location may have them in its books. Unchanged if left out, and `false` for a new location. */
+            withhold_found?: boolean | null;
         };
         /** @description `POST /v1/orders/{id}/refund`. */
         RefundOrder: {

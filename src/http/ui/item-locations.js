@@ -47,9 +47,9 @@ export function belowZero(item) {
       : "Enter the forgotten delivery with “Receive”, or use “Count”.",
   ];
   const counted = [
-    `The store withholds ${count(withheld ?? 0, "unit")}, because a shelf was below zero before `,
-    "its count, and may have got goods from another shelf. Enter that transfer or delivery with ",
-    "its true time, or count the other shelves.",
+    `The store withholds ${count(withheld ?? 0, "unit")}, because a counted shelf may have got `,
+    "goods from another shelf. Enter that transfer or delivery with its true time, or count the ",
+    "other shelves.",
   ];
   return card(
     "Below zero",

@@ -47,6 +47,7 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     let (pooled, title) = old.map_or((true, None), |old| (old.pooled, old.title));
     let mut new = PutLocation::new(args.pooled.unwrap_or(pooled));
     new.title = args.title.or(title).filter(|title| !title.is_empty());
+    new.withhold_found = args.withhold_found;
     let reply = client.execute(request::SetLocation::new(&name, &new)).await;
     let mut location = reply.map_err(|error| admin_error(error.into()))?;
     let progress = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);

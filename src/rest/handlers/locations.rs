@@ -89,6 +89,7 @@ pub(super) async fn put(
         validator.finish()?;
         let mut location = Location::default();
         (location.is_pooled, location.title) = (body.pooled, body.title.map(Into::into));
+        location.withholds_found = body.withhold_found;
         Ok((location, Instant::now() + api.timeout(&headers)? / 2))
     })?;
     let command = Command::SetLocation { name: name.clone(), location: Some(location.clone()) };
@@ -97,6 +98,8 @@ pub(super) async fn put(
         return Ok(errors::refused(&reply));
     }
     location.is_pending = await_sweep(&api, &name, reply.applied.index, deadline).await.is_none();
+    let kept = || api.node.peek(|state| state.locations().withholds_found(&name)).ok();
+    location.withholds_found = location.withholds_found.or_else(kept);
     Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown(&name, &location))))
 }
 
@@ -180,5 +183,6 @@ fn shown(name: &str, location: &Location) -> api::Location {
     let mut shown = api::Location::default();
     (shown.name, shown.title) = (name.to_owned(), location.title.as_deref().map(str::to_owned));
     (shown.pooled, shown.pending) = (location.is_pooled, location.is_pending);
+    shown.withhold_found = location.withholds_found == Some(true);
     shown
 }

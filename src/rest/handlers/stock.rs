@@ -183,7 +183,7 @@ fn check_change(
     operation_id = "dismiss_withheld",
     tag = "items",
     summary = "Offers the withheld units of an item again",
-    description = "A count of a shelf below zero withholds the units that it lacked, because they \
+    description = "A count can withhold the units that its shelf lacked in the books, since they \
         may have come from another shelf. Send this if the other shelves are right.",
     params(("id" = u64, Path, description = "The item number"), openapi::Write),
     responses(

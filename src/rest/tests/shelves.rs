@@ -163,6 +163,18 @@ async fn count_names_withheld_and_believed_units() {
 }
 
 #[tokio::test]
+async fn location_keeps_withholding_found_units() {
+    let store = lamps().await;
+    for body in [json!({ "pooled": true, "withhold_found": true }), json!({ "pooled": true })] {
+        assert_eq!(ok(&store, put("/v1/locations/main", &body)).await["withhold_found"], true);
+    }
+    let count = of(7, json!({ "reference": "c", "location": "main" }));
+    let notes = ok(&store, post("/v1/counts", &count)).await["notes"].to_string();
+    assert!(notes.contains("are withheld") && !notes.contains("twice"), "{notes}");
+    assert_eq!(store.item(1).await["available"], 8);
+}
+
+#[tokio::test]
 async fn only_shipment_hears_of_late_parcels() {
     let (store, change) = (lamps().await, |verb| request("POST", &format!("/v1/orders/1/{verb}")));
     ok(&store, buy(1, 1)).await;

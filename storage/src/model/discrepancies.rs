@@ -4,6 +4,8 @@
 //! two errors cancel out until one of these shelves is counted. This record keeps the counted half,
 //! so that the offer stays right until the other half is found.
 
+mod stocktake;
+
 use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
@@ -13,8 +15,8 @@ use super::{LogTimeMs, Shelf, clamped};
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancies {
-    /// Units that have left a counted shelf whose books lacked them. The books of another shelf
-    /// probably still have them, so they are not offered.
+    /// Units that a counted shelf has had beyond its books. The books of another shelf probably
+    /// still have them, so they are not offered.
     withheld: u64,
     /// Units that counts have missed, less the released ones. They can be the other half of the
     /// withheld units, but also be stolen.
@@ -45,7 +47,7 @@ struct CountDifference {
     /// When the units of its debt have left.
     debt_ms: LogTimeMs,
     /// By [`Part`].
-    units: [u64; 3],
+    units: [u64; PARTS],
 }
 
 impl CountDifference {
@@ -57,11 +59,19 @@ impl CountDifference {
 #[derive(Clone, Copy)]
 enum Part {
     Missed,
-    /// Found units, as far as the shelf has been below zero.
+    /// Found units, as far as the shelf has been below zero. They are withheld.
     Debt,
-    /// The other ones, which are believed.
+    /// The other ones, if they are believed.
     Found,
+    /// The other ones, if their location withholds them.
+    Doubted,
+    /// Those that would be withheld if the other shelves had as many.
+    Surplus,
+    /// Those that are no longer withheld, so that their explanation releases no others.
+    Released,
 }
+
+const PARTS: usize = 6;
 
 /// Takes at most these units from a counter, and returns them.
 fn take(counter: &mut u64, most: u64) -> u64 {
@@ -87,6 +97,17 @@ impl Discrepancies {
     pub(crate) fn missed_since(&self, shelf: &Shelf, ms: LogTimeMs) -> u64 {
         let later = self.counts.iter().filter(|one| one.has_seen(shelf, ms));
         later.fold(0, |sum, one| sum.saturating_add(one.units[Part::Missed as usize]))
+    }
+
+    fn sum_since(&self, ms: LogTimeMs, parts: &[Part]) -> u64 {
+        let counts = self.counts.iter().filter(|one| one.at_ms >= ms);
+        let units = counts.flat_map(|one| parts.iter().map(|part| one.units[*part as usize]));
+        units.fold(0, u64::saturating_add)
+    }
+
+    /// Further units are withheld if a release turns out to be wrong.
+    fn withheld_by_counts(&self) -> u64 {
+        self.sum_since(0, &[Part::Debt, Part::Doubted])
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -122,20 +143,46 @@ impl Discrepancies {
         }
     }
 
-    /// A shelf was just counted, and differs from what the books `expected`. Returns its debt.
-    pub(crate) fn add_count(&mut self, shelf: &Shelf, expected: i128, delta: i128) -> u64 {
+    /// A shelf was just counted, and differs from what the books `expected`.
+    pub(crate) fn add_count(
+        &mut self,
+        shelf: &Shelf,
+        (expected, delta): (i128, i128),
+        (elsewhere, doubts_found): (u64, bool),
+    ) {
         self.raise_low(&shelf.location, shelf.counted_ms, clamped(delta));
         let low = self.lows.get_mut(&shelf.location).filter(|low| low.at_ms <= shelf.counted_ms);
         let low = low.map_or(Low { units: 0, at_ms: shelf.counted_ms }, std::mem::take);
-        let (missed, debt) =
-            (clamped(-delta), clamped(delta).min(low.units.max(clamped(-expected))));
+        let (mut missed, mut found) = (clamped(-delta), clamped(delta));
+        let debt = take(&mut found, low.units.max(clamped(-expected)));
+        if doubts_found || self.has_doubted(&shelf.location) {
+            self.correct_last_counts(shelf, &mut missed, &mut found);
+        }
+        let doubted = if doubts_found { std::mem::take(&mut found) } else { 0 };
+        let mut room = elsewhere.saturating_sub(self.withheld);
+        let kept = [debt, doubted].map(|units| take(&mut room, units));
         add(&mut self.missed, missed);
-        add(&mut self.withheld, debt);
-        // Found units matter only beside a debt, and an opening count finds some of every item.
-        let has_debts = self.withheld > 0 || !self.lows.is_empty();
-        let found = if has_debts { clamped(delta) - debt } else { 0 };
-        self.note(shelf, [missed, debt, found], low.at_ms);
-        debt
+        add(&mut self.withheld, kept[0] + kept[1]);
+        // Believed units matter only beside a debt, and an opening count finds some of every item.
+        let found = if self.withheld > 0 || !self.lows.is_empty() { found } else { 0 };
+        let surplus = debt + doubted - kept[0] - kept[1];
+        self.note(shelf, &[missed, kept[0], found, kept[1], surplus], low.at_ms);
+        if debt + doubted > 0 {
+            self.limit_withheld(elsewhere);
+            if doubted > 0 || self.doubted_ms == 0 {
+                self.doubt_until(shelf.counted_ms);
+            }
+        }
+    }
+
+    /// Units have arrived since the last count of a shelf, so later counts elsewhere can have them.
+    pub(crate) fn withhold_surplus(&mut self, ms: LogTimeMs, mut units: u64) {
+        for count in self.counts.iter_mut().filter(|count| ms < count.at_ms) {
+            let taken = take(&mut count.units[Part::Surplus as usize], units);
+            add(&mut count.units[Part::Debt as usize], taken);
+            add(&mut self.withheld, taken);
+            units -= taken;
+        }
     }
 
     /// Units have arrived before a count. Those that it has found say nothing about other shelves,
@@ -144,36 +191,46 @@ impl Discrepancies {
         if let Some(next) = self.counts_after(shelf, ms).next().filter(|it| it.debt_ms < ms) {
             units -= take(&mut next.units[Part::Found as usize], units);
         }
-        let debt = self.explain(shelf, (Part::Debt, ms), units);
+        let mut debt = 0;
+        // The oldest count comes first, because later arrivals cannot explain it.
+        for count in self.counts_after(shelf, ms) {
+            units -= take(&mut count.units[Part::Surplus as usize], units - debt);
+            for part in [Part::Doubted, Part::Debt, Part::Released] {
+                debt += take(&mut count.units[part as usize], units - debt);
+            }
+        }
         let found = self.explain(shelf, (Part::Found, ms), units - debt);
-        self.note(shelf, [units - debt - found, 0, 0], ms);
-        add(&mut self.missed, units - found - take(&mut self.withheld, debt));
+        self.note(shelf, &[units - debt - found], ms);
+        let explained = debt.min(self.withheld.saturating_sub(self.withheld_by_counts()));
+        add(&mut self.missed, units - found - take(&mut self.withheld, explained));
     }
 
     /// Units have left before a count. If that has not missed them, it has found as many more, of
-    /// which some are `credible`. Returns how many are believed.
+    /// which some are `credible`. Returns how many of those it uses.
     pub(crate) fn add_departure(
         &mut self,
         shelf: &Shelf,
         ms: LogTimeMs,
         units: u64,
-        credible: u64,
+        (credible, doubts_found): (u64, bool),
     ) -> u64 {
         let missed = self.explain(shelf, (Part::Missed, ms), units);
         // Withheld units may have been released as their other half, which was wrong.
         let unmatched = missed - take(&mut self.missed, missed);
-        let believed = credible.min(units - missed);
-        let debt = units - missed - believed;
-        self.note(shelf, [0, debt, believed], ms);
-        if unmatched + debt > 0 {
-            add(&mut self.withheld, unmatched + debt);
+        let found = credible.min(units - missed);
+        let (debt, doubted) = (units - missed - found, if doubts_found { found } else { 0 });
+        self.note(shelf, &[0, debt, found - doubted, doubted], ms);
+        if unmatched + debt + doubted > 0 {
+            add(&mut self.withheld, unmatched + debt + doubted);
             self.doubt_until(shelf.counted_ms);
         }
-        believed
+        found
     }
 
-    /// Adds units to the difference of the last count of a shelf. `ms` is the time of their debt.
-    fn note(&mut self, shelf: &Shelf, units: [u64; 3], ms: LogTimeMs) {
+    /// Adds to the first parts of the last count of a shelf. `ms` is the time of their debt.
+    fn note(&mut self, shelf: &Shelf, parts: &[u64], ms: LogTimeMs) {
+        let mut units = [0; PARTS];
+        units[..parts.len()].copy_from_slice(parts);
         let (location, at_ms) = (Arc::clone(&shelf.location), shelf.counted_ms);
         let debt_ms = if units[Part::Debt as usize] > 0 { ms } else { 0 };
         let new = CountDifference { location, at_ms, debt_ms, units };
@@ -183,7 +240,7 @@ impl Discrepancies {
             into.units.iter_mut().zip(other.units).for_each(|(sum, more)| add(sum, more));
         };
         match Vec::from_iter(own)[..] {
-            _ if units == [0; 3] => return,
+            _ if units == [0; PARTS] => return,
             [.., last] if self.counts[last].at_ms == at_ms => {
                 return merge(&mut self.counts[last], new);
             }
@@ -212,7 +269,7 @@ impl Discrepancies {
 
     /// Forgets the counts and lows that are explained, or that no report can explain any more.
     pub(crate) fn retain(&mut self, is_reachable: impl Fn(&str, LogTimeMs) -> bool) {
-        self.counts.retain(|it| it.units != [0; 3] && is_reachable(&it.location, it.at_ms));
+        self.counts.retain(|it| it.units != [0; PARTS] && is_reachable(&it.location, it.at_ms));
         self.lows.retain(|location, low| low.units > 0 && is_reachable(location, low.at_ms));
     }
 
@@ -221,5 +278,21 @@ impl Discrepancies {
         let released = self.withheld.saturating_sub(most);
         self.withheld -= released;
         take(&mut self.missed, released);
+        for part in [Part::Doubted, Part::Debt] {
+            self.release(part, self.withheld_by_counts().saturating_sub(self.withheld));
+        }
+    }
+
+    pub(crate) fn dismiss(&mut self) {
+        self.limit_withheld(0);
+        self.release(Part::Surplus, u64::MAX);
+    }
+
+    fn release(&mut self, part: Part, mut most: u64) {
+        for count in &mut self.counts {
+            let taken = take(&mut count.units[part as usize], most);
+            add(&mut count.units[Part::Released as usize], taken);
+            most -= taken;
+        }
     }
 }

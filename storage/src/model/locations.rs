@@ -8,6 +8,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::ItemId;
+use crate::disk::Since;
 
 /// The location that every store has. It is always pooled.
 #[doc(hidden)]
@@ -25,6 +26,10 @@ pub struct Location {
     pub title: Option<Arc<str>>,
     /// Whether some items may still have its former `is_pooled`. A command's value is ignored.
     pub is_pending: bool,
+    /// Whether all units that its counts find are withheld. A command without it keeps the setting,
+    /// because clients that replace a location may not know it.
+    #[serde(with = "Since::<16>")]
+    pub withholds_found: Option<bool>,
 }
 
 /// All locations of a store.
@@ -38,6 +43,8 @@ pub struct Locations {
     sweep_from: Option<ItemId>,
     /// The first [`LOCATIONS_MAX`] removed ones, which the history may name.
     removed: BTreeSet<Arc<str>>,
+    #[serde(with = "Since::<16>")]
+    main_withholds_found: Option<bool>,
 }
 
 #[doc(hidden)]
@@ -60,7 +67,8 @@ impl Locations {
 
     /// `main`, and then the others by name.
     pub fn list(&self) -> impl Iterator<Item = (&Arc<str>, Location)> {
-        let main = Location { is_pooled: true, title: self.main_title.clone(), is_pending: false };
+        let (title, withholds_found) = (self.main_title.clone(), self.main_withholds_found);
+        let main = Location { is_pooled: true, title, is_pending: false, withholds_found };
         let further = self.further.iter().map(|(name, one)| (name, one.clone()));
         [(&*MAIN, main)].into_iter().chain(further)
     }
@@ -88,17 +96,23 @@ impl Locations {
         self.further.get(name).map(|one| one.is_pooled).or((name == &**MAIN).then_some(true))
     }
 
+    pub fn withholds_found(&self, name: &str) -> bool {
+        let of_main = self.main_withholds_found.filter(|_| name == &**MAIN);
+        self.further.get(name).map_or(of_main, |one| one.withholds_found) == Some(true)
+    }
+
     pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {
         let known = self.by_label();
         let mut owners = labels(name, new).into_iter().filter_map(|label| known.get(&label));
         if let Some(&other) = owners.find(|other| ****other != *name) {
             return Err(LocationRefusal::Taken(Arc::clone(other)));
         }
+        let withholds_found = new.withholds_found.or(self.withholds_found(name).then_some(true));
         if name == &**MAIN {
             if !new.is_pooled {
                 return Err(LocationRefusal::Main);
             }
-            self.main_title.clone_from(&new.title);
+            (self.main_title, self.main_withholds_found) = (new.title.clone(), withholds_found);
             return Ok(());
         }
         let is_pending = match self.further.get(name) {
@@ -113,7 +127,7 @@ impl Locations {
                 true
             }
         };
-        self.further.insert(name.into(), Location { is_pending, ..new.clone() });
+        self.further.insert(name.into(), Location { is_pending, withholds_found, ..new.clone() });
         Ok(())
     }
 

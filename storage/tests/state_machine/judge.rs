@@ -42,9 +42,14 @@ fn wrong_story(level: Level, late: Late, allows: fn(&Act) -> bool) -> Option<Str
     let config = Config { cases, failure_persistence: None, ..Config::default() };
     let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     // A store with one place keeps its books in another way.
-    let stories = (prop_oneof![1 => 1..4usize, 2 => Just(PLACES.len())], 0..7u64, events());
-    let result = TestRunner::new_with_rng(config, random).run(&stories, |(places, units, all)| {
-        let world = World::new(level, late, places, units);
+    let places = prop_oneof![1 => 1..4usize, 2 => Just(PLACES.len())];
+    let stories = ((places, 0..7u64, any::<bool>()), events());
+    let result = TestRunner::new_with_rng(config, random).run(&stories, |(store, all)| {
+        let (places, units, withholds_found) = store;
+        let mut world = World::new(level, late, places, units);
+        if withholds_found && level > FACTS {
+            world.withhold_found();
+        }
         world.play(all.iter().filter(|event| allows(&event.act))).map_err(TestCaseError::fail)
     });
     result.err().as_ref().map(TestError::to_string)

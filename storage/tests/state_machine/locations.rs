@@ -17,6 +17,12 @@ pub(super) fn set(name: &str, is_pooled: bool) -> Command {
     Command::SetLocation { name: name.to_owned(), location: Some(location) }
 }
 
+pub(super) fn withhold_found(name: &str) -> Command {
+    let mut location = Location::default();
+    (location.is_pooled, location.withholds_found) = (name != "van", Some(true));
+    Command::SetLocation { name: name.to_owned(), location: Some(location) }
+}
+
 /// A store with [`NAMES`]. The van is not pooled.
 pub(super) fn with_branches() -> Machine {
     let mut m = Machine::latest();

@@ -2,14 +2,14 @@
 
 use pygmy_storage::{
     disk::{Level, level::FACTS},
-    model::{Booking, Command, Item, Outcome, PlaceOrder, StockChange, StockFact},
+    model::{Booking, Command, Item, Location, Outcome, PlaceOrder, StockChange, StockFact},
 };
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 use super::{
     Machine, at, channel_orders,
-    locations::{receipt, set, sheet, shelves, with_branches},
+    locations::{receipt, set, sheet, shelves, with_branches, withhold_found},
     order, put, released_rules, stock_policy,
 };
 
@@ -75,6 +75,14 @@ impl Lamps {
             happened_ms: Some(hour(time)),
             ..receipt(1, place, units)
         }))
+    }
+
+    fn withholding_found() -> Self {
+        let mut lamps = Self::new();
+        for name in ["main", "town", "van"] {
+            lamps.run(withhold_found(name));
+        }
+        lamps
     }
 
     /// Town has sold 5 at 10:00, and has counted 0 at 11:00.
@@ -232,6 +240,119 @@ fn guessed_shelves_follow_later_count() {
 fn found_units_are_believed() {
     let mut lamps = Lamps::new();
     assert_eq!([lamps.count(11, "town", 4), lamps.sell(10, "town", 1)], [[9, 0]; 2]);
+}
+
+/// Two lamps have come from the depot, and town is never below zero in the books.
+#[test]
+fn location_can_withhold_all_found_units() {
+    let counted = |is_sale_late: bool| {
+        let mut lamps = Lamps::withholding_found();
+        lamps.run(set("town", true));
+        let mut lamps = Lamps(lamps.0.restarted());
+        lamps.deliver(11, "town", 10);
+        let [_, offer] = match is_sale_late {
+            true => [lamps.count(12, "town", 10), lamps.sell(10, "town", 5)],
+            false => [lamps.sell(10, "town", 5), lamps.count(12, "town", 10)],
+        };
+        assert_eq!(offer, [13, 2]);
+        lamps
+    };
+    for is_sale_late in [false, true] {
+        assert_eq!(counted(is_sale_late).bring_to_town(9, 2), [13, 0]);
+        assert_eq!(counted(is_sale_late).count(13, "main", 3), [13, 0]);
+        assert_eq!(counted(is_sale_late).deliver(9, "town", 2), [15, 0]);
+    }
+}
+
+#[test]
+fn count_of_van_takes_its_goods_from_offer() {
+    assert_eq!(Lamps::withholding_found().count(12, "van", 6), [6, 2]);
+}
+
+#[test]
+fn recount_corrects_miscount() {
+    for (wrong, right, withheld) in [(30, 3, 0), (30, 5, 2), (1, 3, 0), (1, 5, 2)] {
+        let mut lamps = Lamps::withholding_found();
+        lamps.count(11, "town", wrong);
+        assert_eq!(lamps.count(12, "town", right), [8, withheld], "{wrong}, then {right}");
+    }
+}
+
+#[test]
+fn stocktake_sets_missed_units_against_found_ones() {
+    let mut lamps = Lamps::withholding_found();
+    assert_eq!([lamps.count(11, "main", 3), lamps.count(12, "town", 6)], [[6, 0], [8, 1]]);
+
+    // The van's lamps are stolen, and the depot is counted last, after a refill.
+    let mut lamps = Lamps::withholding_found();
+    assert_eq!([lamps.count(11, "town", 5), lamps.count(12, "van", 0)], [[8, 2]; 2]);
+    assert_eq!([lamps.bring_to_town(13, 1), lamps.count(14, "main", 2)], [[8, 2], [8, 0]]);
+}
+
+#[test]
+fn stocktake_explains_earlier_debt() {
+    let mut lamps = Lamps::withholding_found();
+    lamps.sell(10, "town", 4);
+    assert_eq!([lamps.count(11, "main", 2), lamps.count(12, "town", 2)], [[1, 0], [4, 0]]);
+}
+
+/// Town's lamps are from a supplier, and the van's from the depot.
+#[test]
+fn released_units_release_no_others() {
+    let dismissed = || {
+        let mut lamps = Lamps::withholding_found();
+        lamps.count(11, "town", 23);
+        lamps.run(Command::DismissWithheld(1));
+        assert_eq!(lamps.count(12, "van", 6), [26, 2]);
+        lamps
+    };
+    assert_eq!(dismissed().deliver(9, "town", 20), [26, 2]);
+    assert_eq!(dismissed().count(13, "town", 3), [6, 2]);
+    assert_eq!(dismissed().deliver(9, "main", 1), [27, 2]);
+}
+
+#[test]
+fn delivery_with_wrong_time_oversells_nothing() {
+    let mut lamps = Lamps::withholding_found();
+    lamps.count(11, "town", 5);
+    lamps.deliver(12, "town", 2);
+    assert_eq!([lamps.count(13, "main", 5), lamps.count(13, "van", 4)], [[10, 2]; 2]);
+    assert_eq!(lamps.count(14, "town", 5), [10, 0]);
+}
+
+#[test]
+fn recount_corrects_after_end_of_setting() {
+    let (mut lamps, mut location) = (Lamps::withholding_found(), Location::default());
+    lamps.count(11, "town", 8);
+    (location.is_pooled, location.withholds_found) = (true, Some(false));
+    lamps.run(Command::SetLocation { name: "town".into(), location: Some(location) });
+    assert_eq!([lamps.count(12, "town", 3), lamps.count(13, "town", 4)], [[8, 0], [9, 0]]);
+}
+
+#[test]
+fn loss_of_last_week_explains_no_found_units() {
+    let mut lamps = Lamps::withholding_found();
+    lamps.count(11, "main", 3);
+    lamps.0.apply(&at(hour(11) + 4 * 86_400_000, Command::Tick));
+    let count = sheet(1, "town", StockChange::Set(5), Booking::Units);
+    assert_eq!(lamps.run(Command::BookStock(count)), [6, 2]);
+}
+
+/// Town has had 22 lamps too many: 20 of a delivery, and 2 from the depot's shelf.
+#[test]
+fn delivery_beyond_other_shelves_releases_only_itself() {
+    for (place, offer) in [("town", [13, 2]), ("main", [13, 22])] {
+        let mut lamps = Lamps::withholding_found();
+        lamps.sell(10, "town", 15);
+        lamps.count(11, "town", 10);
+        assert_eq!(lamps.deliver(9, place, 20), offer);
+    }
+    for (place, offer) in [("town", [3, 2]), ("main", [3, 22])] {
+        let mut lamps = Lamps::new();
+        lamps.sell(10, "town", 25);
+        lamps.count(11, "town", 0);
+        assert_eq!(lamps.deliver(9, place, 20), offer);
+    }
 }
 
 #[test]

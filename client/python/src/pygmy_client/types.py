@@ -460,6 +460,8 @@ class Location(TypedDict):
     """Whether reservations and orders may take its goods."""
     title: NotRequired[str | None]
     """Its name for people, and in the files of other systems."""
+    withhold_found: NotRequired[bool]
+    """`true` if the units that its counts find are withheld."""
 
 
 class Locations(TypedDict):
@@ -1038,6 +1040,8 @@ class PutLocation(TypedDict):
     """Whether reservations and orders may take its goods."""
     title: NotRequired[str | None]
     """Its name for people, and in the files of other systems. At most 200 bytes in UTF-8."""
+    withhold_found: NotRequired[bool | None]
+    """Whether the units that its counts find are withheld, since another location may have them in its books. Unchanged if left out, and `false` for a new location."""
 
 
 class RequestSample(TypedDict):

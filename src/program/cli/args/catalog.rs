@@ -227,7 +227,7 @@ pub(in crate::cli) struct Stock {
     /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
-    /// Offer the units again that are withheld since the count of a shelf below zero
+    /// Offer the units again that a count has withheld
     #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version"])]
     #[arg(conflicts_with_all = ["reference", "happened_at", "location"])]
     pub(in crate::cli) dismiss_withheld: bool,

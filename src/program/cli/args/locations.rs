@@ -37,6 +37,11 @@ pub(in crate::cli) struct SetLocation {
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) pooled: Option<bool>,
+    /// Whether the units that its counts find wait for a count of the other locations [default:
+    /// unchanged; false for a new location]
+    #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    pub(in crate::cli) withhold_found: Option<bool>,
     /// Its name for people and in files; an empty string removes it [default: unchanged]
     #[arg(long)]
     pub(in crate::cli) title: Option<String>,

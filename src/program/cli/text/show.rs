@@ -156,10 +156,11 @@ fn item_locations(items: &[ItemDetails]) -> String {
 /// A table of locations.
 pub(in crate::cli) fn locations(locations: &[Location]) -> String {
     let rows = locations.iter().map(|one| {
-        let pending = switch(one.pending.then_some(true));
-        vec![one.name.clone(), switch(Some(one.pooled)), cell(one.title.as_ref()), pending]
+        let [found, pending] =
+            [one.withhold_found, one.pending].map(|is_on| switch(is_on.then_some(true)));
+        vec![one.name.clone(), switch(Some(one.pooled)), cell(one.title.as_ref()), found, pending]
     });
-    sparse_table(&["location", "pooled"], &["title", "pending"], rows)
+    sparse_table(&["location", "pooled"], &["title", "withhold found", "pending"], rows)
 }
 
 /// Metadata as `colour=red`, with an entry on each line.

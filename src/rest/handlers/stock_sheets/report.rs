@@ -56,6 +56,7 @@ pub(super) fn report(
                 item.withheld().saturating_sub(before.item(id).map_or(0, |it| it.withheld()));
             withheld.extend((debt > 0).then(name));
             let is_believed = line.difference.unsigned_abs() > debt && line.quantity > 0;
+            let is_believed = is_believed && !after.state.locations().withholds_found(location);
             doubled.extend((is_believed && item.used_shelves().any(is_left_out)).then(name));
         }
         report.lines.push(line);
@@ -74,14 +75,14 @@ pub(super) fn report(
         format!(
             "The count finds more of {names} than the books had. If these units have come from \
              another location, enter that transfer with its true time or count there too, or they \
-             are offered twice."
+             are offered twice. A location with `withhold_found` keeps such units back."
         )
     }));
     report.notes.extend(listed(&withheld).map(|names| {
         format!(
-            "Units of {names} are withheld from the offer, because the counted shelf has been \
-             below zero. Enter the forgotten transfer or delivery with its true time, or count the \
-             other locations."
+            "Units of {names} are withheld from the offer, because another location may have them \
+             in its books. Enter the forgotten transfer or delivery with its true time, or count \
+             the other locations. If those are right, dismiss the withheld units."
         )
     }));
     (report.waiting_count, report.waiting_orders) = booked.waiting.clone();

@@ -51,7 +51,7 @@ pub(crate) fn dismiss_withheld(state: &mut State, item: Arc<Item>) -> Arc<Item> 
     }
     let mut item = Arc::unwrap_or_clone(item);
     if let Some(known) = &mut item.discrepancies {
-        Arc::make_mut(known).limit_withheld(0);
+        Arc::make_mut(known).dismiss();
     }
     update_item(state, item, Event::StockChanged)
 }

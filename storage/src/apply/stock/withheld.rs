@@ -30,12 +30,9 @@ pub(super) fn note_count(
     let Some(shelf) = item.shelf_at(at.shelf()) else { return };
     let (elsewhere, below_zero) = (item.on_hand() - shelf.on_hand(), item.below_zero());
     let Some(known) = record(state, item) else { return };
-    if known.add_count(&shelf, expected, delta) > 0 {
-        known.limit_withheld(elsewhere);
-        if known.doubted_ms() == 0 {
-            known.doubt_until(shelf.counted_ms);
-        }
-    } else if delta < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
+    let doubts_found = state.locations().withholds_found(at.shelf());
+    known.add_count(&shelf, (expected, delta), (elsewhere, doubts_found));
+    if delta < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
         known.doubt_until(shelf.counted_ms);
     }
     set_agreed(state, item, shelf, clamped(expected.min(expected + delta)));
@@ -50,11 +47,12 @@ pub(super) fn note_late(state: &State, item: &mut Item, at: &Spot, (moved, is_sa
     if moved > 0 {
         return known.add_arrival(&shelf, ms, units);
     }
+    let doubts_found = state.locations().withholds_found(at.shelf());
     let credible = if is_sale { shelf.agreed.map_or(units, u64::from) } else { 0 };
-    if let (believed @ 1.., Some(_)) =
-        (known.add_departure(&shelf, ms, units, credible), shelf.agreed)
+    if let (found @ 1.., Some(_)) =
+        (known.add_departure(&shelf, ms, units, (credible, doubts_found)), shelf.agreed)
     {
-        set_agreed(state, item, shelf, credible - believed);
+        set_agreed(state, item, shelf, credible - found);
     }
 }
 
@@ -77,7 +75,13 @@ pub(super) fn note_shift(state: &State, item: &mut Item, at: &Spot, units: i128)
     {
         known.doubt_until(ms);
     } else if let (1.., Some(known)) = (units, &mut item.discrepancies) {
-        Arc::make_mut(known).raise_low(at.shelf(), ms, clamped(units));
+        let known = Arc::make_mut(known);
+        known.raise_low(at.shelf(), ms, clamped(units));
+        known.withhold_surplus(ms, clamped(units));
+        // This can be the forgotten delivery without its true time, which the shelf now has twice.
+        if known.has_doubted(at.shelf()) {
+            known.doubt_until(ms);
+        }
     }
 }
 
@@ -105,7 +109,7 @@ pub(super) fn finish(state: &State, item: &mut Item) {
     let is_doubtful = |shelf: &&Shelf| shelf.units > 0 && shelf.counted_ms < known.doubted_ms();
     let shelves = if state.locations().were_several() { item.stored_shelves() } else { &[] };
     let most = match shelves.iter().filter(is_doubtful).map(|shelf| shelf.is_pooled).max() {
-        Some(true) => item.on_hand(),
+        Some(true) => item.on_hand().min(known.left_by_stocktake(shelves).unwrap_or(u64::MAX)),
         // The whole pool is counted, so its offer is right even if the missed units were stolen.
         Some(false) => item.on_hand().min(known.unmatched(0)),
         None => 0,

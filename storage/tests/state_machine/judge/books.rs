@@ -61,6 +61,10 @@ impl Books {
         Self { m, now: 1, numbers: BTreeMap::new() }
     }
 
+    pub(super) fn withhold_found(&mut self, at: usize) {
+        self.m.run(locations::withhold_found(PLACES[at]));
+    }
+
     fn item(&self) -> &Item {
         self.m.state().item(ITEM).unwrap()
     }

@@ -74,6 +74,9 @@ pub(super) struct World {
     stolen_in_all: u64,
     /// Whether a count has met units, present or stolen, whose arrival was not reported.
     has_surprise: bool,
+    /// If found units are withheld, the time of the first such count. Present units then surprise
+    /// only if they have moved since, so that two counts can have met them.
+    withholds_until: Option<u64>,
     orders: Vec<Order>,
     mail: Vec<Letter>,
 }
@@ -82,8 +85,23 @@ impl World {
     pub(super) fn new(level: Level, late: Late, places: usize, units: u64) -> Self {
         let (books, stolen) = (Books::new(level, places, units), vec![0; places]);
         let shelves = [&[units], &stolen[1..]].concat();
-        let (stolen_in_all, has_surprise, orders, mail) = Default::default();
-        Self { books, late, shelves, stolen, stolen_in_all, has_surprise, orders, mail }
+        let (stolen_in_all, has_surprise, withholds_until, orders, mail) = Default::default();
+        Self {
+            books,
+            late,
+            shelves,
+            stolen,
+            stolen_in_all,
+            has_surprise,
+            withholds_until,
+            orders,
+            mail,
+        }
+    }
+
+    pub(super) fn withhold_found(&mut self) {
+        (0..self.shelves.len()).for_each(|at| self.books.withhold_found(at));
+        self.withholds_until = Some(u64::MAX);
     }
 
     /// Errors: the verdict on a wrong story.
@@ -110,6 +128,8 @@ impl World {
         // A theft can break earlier promises, but excuses an offer only until it is counted.
         let excused = match self.books.on_offer() {
             0 => self.stolen_in_all,
+            // In one stocktake, stolen and found units look like a transfer.
+            _ if self.withholds_until.is_some_and(|time| time < u64::MAX) => self.stolen_in_all,
             _ => self.stolen.iter().sum(),
         };
         match claimed <= real + excused || self.has_surprise || self.late == Late::All {
@@ -160,9 +180,12 @@ impl World {
             }
             Act::Count => {
                 let arrives =
-                    |one: &Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
-                self.has_surprise |=
-                    self.shelves[at] + self.stolen[at] > 0 && self.mail.iter().any(arrives);
+                    |one: &&Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
+                if let Some(last) = self.mail.iter().filter(arrives).map(|one| one.written).max() {
+                    self.has_surprise |= self.stolen[at] > 0
+                        || self.shelves[at] > 0 && Some(last) > self.withholds_until;
+                    self.withholds_until = self.withholds_until.min(Some(self.books.now));
+                }
                 self.stolen[at] = 0;
                 Some(Fact::Count { at, units: self.shelves[at] })
             }
