@@ -175,6 +175,17 @@ async fn location_keeps_withholding_found_units() {
 }
 
 #[tokio::test]
+async fn hold_with_back_orders_is_renewed_despite_debt() {
+    let store = lamps().await;
+    ok(&store, patch("/v1/items/1", &json!({ "backorder_limit": 2 }))).await;
+    let sale = json!({ "revision": 1, "lines": [line("town", 5, [5, 0])] });
+    ok(&store, put("/v1/channel-orders/1", &sale)).await;
+    for _ in 0..2 {
+        ok(&store, put("/v1/channel-orders/2/hold", &json!({ "lines": some("L", 5) }))).await;
+    }
+}
+
+#[tokio::test]
 async fn only_shipment_hears_of_late_parcels() {
     let (store, change) = (lamps().await, |verb| request("POST", &format!("/v1/orders/1/{verb}")));
     ok(&store, buy(1, 1)).await;

@@ -159,7 +159,7 @@ impl Item {
 
     /// The units of both kinds that the pool may still have in its books.
     #[inline]
-    fn doubted(&self) -> u64 {
+    pub(crate) fn doubted(&self) -> u64 {
         let Some(known) = &self.discrepancies else { return 0 };
         self.of_shelves(|all| all.unbooked).saturating_add(known.withheld())
     }

@@ -10,7 +10,7 @@ use rand_chacha::ChaCha8Rng;
 use super::{
     Machine, at, channel_orders,
     locations::{receipt, set, sheet, shelves, with_branches, withhold_found},
-    order, put, released_rules, stock_policy,
+    order, put, released_rules, reserve, stock_policy,
 };
 
 pub(super) const NOW_MS: u64 = 400 * 86_400_000;
@@ -353,6 +353,25 @@ fn delivery_beyond_other_shelves_releases_only_itself() {
         lamps.count(11, "town", 0);
         assert_eq!(lamps.deliver(9, place, 20), offer);
     }
+}
+
+#[test]
+fn newest_hold_hears_of_doubted_units() {
+    let mut lamps = Lamps::new();
+    let hold_again = |lamps: &mut Lamps| {
+        [(1, 3), (2, 2)].map(|(reference, units)| {
+            let hold = channel_orders::hold(reference, &[(1, [units, 0, 0])].into());
+            matches!(lamps.try_run(hold), Outcome::Reservation(_))
+        })
+    };
+    assert_eq!(hold_again(&mut lamps), [true, true]);
+    lamps.run(reserve(&[(1, 1)], 200));
+    lamps.sell(10, "town", 4);
+    assert_eq!(hold_again(&mut lamps), [true, false]);
+    lamps.count(11, "town", 0);
+    assert_eq!(hold_again(&mut lamps), [true, false]);
+    lamps.deliver(9, "town", 2);
+    assert_eq!(hold_again(&mut lamps), [true, true]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use super::{
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
-        stock::{free_units, hold_units, plan_missing},
+        stock::{doubted_units, free_units, hold_units, plan_missing},
     },
     disk::level::KEPT_INACTIVE,
     model::{
@@ -42,8 +42,13 @@ pub(crate) fn replace(
     let units = |of: &BTreeMap<ItemId, u64>, item| of.get(&item).copied().unwrap_or(0);
     let sellable = |item: &Item| {
         // A channel asks again to learn whether it may charge, so it must hear of lost units.
-        let own =
-            if held.is_stock_only { held.promised_units(item.id) } else { units(&before, item.id) };
+        let own = match held.is_stock_only {
+            true => {
+                let gone = doubted_units(&state.holds, item, &held);
+                held.promised_units(item.id).saturating_sub(gone)
+            }
+            false => units(&before, item.id),
+        };
         item.sellable().saturating_add(own)
     };
     let customer = held.customer.as_deref();

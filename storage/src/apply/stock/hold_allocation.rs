@@ -129,3 +129,21 @@ pub(crate) fn plan_missing(
     });
     missing.filter(|one| one.waiting > 0).collect()
 }
+
+/// The share of a channel's hold in the item's doubted units. Newer holds of channels have theirs
+/// first; other reservations are never asked again. Units within the limit of back-orders do not
+/// count, because a new hold would get them.
+pub(crate) fn doubted_units(holds: &Holds, item: &Item, own: &Reservation) -> u64 {
+    /// Bounds the work of an entry.
+    const NEWER_MAX: usize = 1000;
+    let beyond_limit = item.backordered().saturating_sub(item.backorder_limit.unwrap_or(0));
+    let units = item.doubted().saturating_sub(item.free()).min(beyond_limit);
+    if units == 0 {
+        return 0;
+    }
+    let on_shelf =
+        |row: &Reservation| units_of(&row.lines, item.id) - row.missing_of(item.id).waiting;
+    let newer = holds.newest_holding(item.id).take(NEWER_MAX).take_while(|row| row.id > own.id);
+    let theirs: u64 = newer.filter(|row| row.is_stock_only).map(|row| on_shelf(row)).sum();
+    units.saturating_sub(theirs).min(on_shelf(own))
+}

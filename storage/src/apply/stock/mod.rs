@@ -41,7 +41,7 @@ mod withheld;
 
 pub(super) use self::{
     booking::{book, expect_shelves},
-    hold_allocation::{plan_missing, share_all, share_marked},
+    hold_allocation::{doubted_units, plan_missing, share_all, share_marked},
     item_change::{update_copy, update_item, update_renamed_item},
     ledger::close_ledger,
     movement::{Held, Kind, Movement, Parts, Shortage},
