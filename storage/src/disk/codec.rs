@@ -6,6 +6,8 @@
 //! trailing bytes, and lengths over [`RECORD_BYTES_MAX`]. It never panics, and allocates no more
 //! than the input justifies.
 
+mod parts;
+
 use std::{
     cell::RefCell,
     io::{self, BufReader, BufWriter, IntoInnerError, Read, Write},
@@ -73,9 +75,7 @@ impl Record {
         {
             return self.unpack_stream().map_err(|e| Error::corrupt(what, e.to_string()));
         }
-        // A frame with a larger content size is refused before memory is allocated.
-        let bytes = zstd::bulk::decompress(&self.bytes, RECORD_BYTES_MAX)
-            .map_err(|e| Error::corrupt(what, e.to_string()))?;
+        let bytes = decompress(&self.bytes, what)?;
         texts::unpacking(self.level, || decode_once(self.level, &bytes, what))
     }
 
@@ -90,6 +90,12 @@ impl Record {
             _ => Err(io::Error::other("it has bytes after its value")),
         }
     }
+}
+
+fn decompress(frames: &[u8], what: &str) -> Result<Vec<u8>> {
+    // A larger content size is refused before memory is allocated.
+    zstd::bulk::decompress(frames, RECORD_BYTES_MAX)
+        .map_err(|e| Error::corrupt(what, e.to_string()))
 }
 
 /// Encodes a value without the level of its form: for hashes, and for types that never change. A
@@ -164,13 +170,23 @@ fn decode_once<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: &str
             limit: RECORD_BYTES_MAX,
         });
     }
+    match decode_first(level, bytes, what)? {
+        (value, []) => Ok(value),
+        (_, rest) => Err(Error::corrupt(what, format!("{} bytes too many", rest.len()))),
+    }
+}
+
+/// Decodes a value, and returns the bytes after it.
+#[inline]
+fn decode_first<'a, T: Deserialize<'a>>(
+    level: Level,
+    bytes: &'a [u8],
+    what: &str,
+) -> Result<(T, &'a [u8])> {
     let read = || bincode::serde::borrow_decode_from_slice(bytes, config());
     let (value, read) =
         level::read_form(level, read).map_err(|e| Error::corrupt(what, e.to_string()))?;
-    if read != bytes.len() {
-        return Err(Error::corrupt(what, format!("{} bytes too many", bytes.len() - read)));
-    }
-    Ok(value)
+    Ok((value, &bytes[read..]))
 }
 
 /// The compression level for history: the fastest of zstd's regular levels.
@@ -190,7 +206,7 @@ pub struct Packer {
     /// The form of the last value. The next one most likely has it, too, and is then encoded once.
     form: Level,
     /// The level that all readers support.
-    readers: Level,
+    pub(crate) readers: Level,
 }
 
 impl Packer {

@@ -103,6 +103,8 @@ pub(crate) const REMEMBERED_SKUS: Level = Level(16);
 pub(crate) const COMPARED_REPETITIONS: Level = Level(16);
 /// A booked line of a delivery or a count is recognized, even if its location was removed.
 pub(crate) const REPEATED_LINES: Level = Level(16);
+/// A packed record of channel orders has parts, each of which can be read alone.
+pub(crate) const DIVIDED: Level = Level(16);
 
 // The rules of the crates above this one.
 

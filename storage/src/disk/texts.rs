@@ -63,7 +63,7 @@ struct Shared {
 
 thread_local! {
     static WRITTEN: RefCell<Option<Numbers>> = const { RefCell::new(None) };
-    /// Whether `WRITTEN` may have a table. Each sale asks several times, and this is quicker.
+    /// Whether a packed record is written in a form with numbered texts.
     static IS_PACKING: Cell<bool> = const { Cell::new(false) };
     static READ: RefCell<Option<Vec<Arc<str>>>> = const { RefCell::new(None) };
     static SHARED: RefCell<Option<Shared>> = const { RefCell::new(None) };
@@ -91,6 +91,14 @@ fn with_table<T: Default, R>(table: Table<T>, is_needed: bool, work: impl FnOnce
 pub(crate) fn packing<R>(form: Level, encode: impl FnOnce() -> R) -> R {
     let before = IS_PACKING.replace(form >= NUMBERED);
     let encoded = with_table(&WRITTEN, form >= NUMBERED, encode);
+    IS_PACKING.set(before);
+    encoded
+}
+
+/// Encodes in a form from [`NUMBERED`] on, but repeats each text, so that no row needs another.
+pub(crate) fn spelling_out<R>(encode: impl FnOnce() -> R) -> R {
+    let before = IS_PACKING.replace(true);
+    let encoded = encode();
     IS_PACKING.set(before);
     encoded
 }
@@ -158,13 +166,8 @@ pub(crate) mod numbered {
 
     #[inline(never)]
     fn number<S: Serializer>(text: &Arc<str>, to: S) -> Result<S::Ok, S::Error> {
-        let numbered = WRITTEN.with_borrow_mut(|numbers| {
-            Some(numbers.as_mut()?.find_or_add(text).map_or(Text::New(&**text), Text::Repeated))
-        });
-        match numbered {
-            Some(numbered) => numbered.serialize(to),
-            None => to.serialize_str(text),
-        }
+        let number = WRITTEN.with_borrow_mut(|numbers| numbers.as_mut()?.find_or_add(text));
+        number.map_or(Text::New(&**text), Text::Repeated).serialize(to)
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Arc<str>, D::Error> {

@@ -17,15 +17,29 @@ use crate::{
 
 /// Orders on one page. A change of an old order rewrites its page.
 const PAGE_ORDERS: u64 = 256;
+/// A page with reports is divided, because a report has all lines of its order.
+const PARTS: usize = 8;
+const PART_ORDERS: u64 = PAGE_ORDERS / PARTS as u64;
 
 /// The page of an order. Pages end where chunks of orders end, unless numbers were skipped.
 pub(crate) fn cold_page_of(order: OrderId) -> u64 {
     order.saturating_sub(1) / PAGE_ORDERS
 }
 
+pub(super) fn part_of(order: OrderId) -> usize {
+    usize::try_from(order.saturating_sub(1) % PAGE_ORDERS / PART_ORDERS).expect("below `PARTS`")
+}
+
 pub(crate) fn orders_of(page: u64) -> RangeInclusive<OrderId> {
-    let before = page.saturating_mul(PAGE_ORDERS);
-    before.saturating_add(1)..=before.saturating_add(PAGE_ORDERS)
+    orders_in(page, None)
+}
+
+/// The orders of a part, or of the whole page.
+pub(super) fn orders_in(page: u64, part: Option<usize>) -> RangeInclusive<OrderId> {
+    let (skipped, count) =
+        part.map_or((0, PAGE_ORDERS), |at| (at as u64 * PART_ORDERS, PART_ORDERS));
+    let before = page.saturating_mul(PAGE_ORDERS).saturating_add(skipped);
+    before.saturating_add(1)..=before.saturating_add(count)
 }
 
 /// The amendments of a page, sorted by order.
@@ -33,26 +47,82 @@ pub(crate) type ColdPage = Vec<Arc<Amendment>>;
 
 pub(crate) fn decode(page: u64, record: &Record) -> Result<ColdPage> {
     let what = format!("{:?}", Key::Archive(page));
-    let rows: ColdPage = record.unpack(&what)?;
+    checked(record.unpack(&what)?, orders_of(page), what)
+}
+
+/// `None` if the page is not divided.
+pub(super) fn decode_part(page: u64, part: usize, record: &Record) -> Result<Option<ColdPage>> {
+    let what = format!("{:?}", Key::Archive(page));
+    let rows = record.unpack_part(part, &what)?;
+    rows.map(|rows| checked(rows, orders_in(page, Some(part)), what)).transpose()
+}
+
+fn checked(rows: ColdPage, orders: RangeInclusive<OrderId>, what: String) -> Result<ColdPage> {
     let is_sorted = rows.is_sorted_by(|one, next| one.order < next.order);
-    match is_sorted && rows.iter().all(|row| orders_of(page).contains(&row.order)) {
+    match is_sorted && rows.iter().all(|row| orders.contains(&row.order)) {
         true => Ok(rows),
         false => Err(Error::corrupt(what, "it has amendments of other orders")),
     }
 }
 
-/// The records of a page and of its summary.
-pub(crate) fn encode(
+/// The record of a page, and its summary.
+pub(crate) type Stored = (Record, Arc<PageSummary>);
+
+pub(crate) fn encode(rows: &ColdPage, packer: &mut Packer) -> Result<Stored> {
+    let start = |part| rows.partition_point(|row| part_of(row.order) < part);
+    let parts: [_; PARTS] = std::array::from_fn(|part| &rows[start(part)..start(part + 1)]);
+    let has_reports = rows.iter().any(|row| row.report().is_some());
+    let divided = if has_reports { packer.pack_parts(&(), &parts)? } else { None };
+    let record = divided.map_or_else(|| packer.pack_from(COLD_AMENDMENTS, rows), Ok)?;
+    Ok((record, Arc::new(PageSummary::of(rows))))
+}
+
+/// A page with newer amendments.
+pub(crate) fn update(
     page: u64,
-    rows: &ColdPage,
+    stored: Option<&Stored>,
+    newer: &[&Arc<Amendment>],
     packer: &mut Packer,
-) -> Result<([(Key, Record); 2], PageSummary)> {
-    let summary = PageSummary::of(rows);
-    let records = [
-        (Key::Archive(page), packer.pack_from(COLD_AMENDMENTS, rows)?),
-        (Key::ArchiveSummary(page), Record::of(&summary)),
-    ];
-    Ok((records, summary))
+) -> Result<Stored> {
+    let mut rows = Vec::new();
+    if let Some(stored) = stored {
+        if let Some(updated) = update_parts(page, stored.clone(), newer, packer)? {
+            return Ok(updated);
+        }
+        rows = decode(page, &stored.0)?;
+    }
+    let all = rows.into_iter().chain(newer.iter().copied().cloned());
+    let by_order: BTreeMap<_, _> = all.map(|row| (row.order, row)).collect();
+    encode(&by_order.into_values().collect(), packer)
+}
+
+/// Encodes only the parts that change. `None` if the new summary needs all rows.
+fn update_parts(
+    page: u64,
+    (mut record, mut summary): Stored,
+    newer: &[&Arc<Amendment>],
+    packer: &mut Packer,
+) -> Result<Option<Stored>> {
+    for newer in newer.chunk_by(|one, next| part_of(one.order) == part_of(next.order)) {
+        let part = part_of(newer[0].order);
+        let Some(mut rows) = decode_part(page, part, &record)? else { return Ok(None) };
+        for new in newer {
+            let old = rows.iter_mut().find(|old| old.order == new.order);
+            let Some(old) = old.filter(|old| have_same_keys(old, new)) else { return Ok(None) };
+            *old = Arc::clone(new);
+            Arc::make_mut(&mut summary).index = summary.index.max(new.index);
+        }
+        if !packer.replace_part(&mut record, part, &rows)? {
+            return Ok(None);
+        }
+    }
+    Ok(Some((record, summary)))
+}
+
+fn have_same_keys(old: &Amendment, new: &Amendment) -> bool {
+    (old.erased, &old.reference) == (new.erased, &new.reference)
+        && old.keys().eq(new.keys())
+        && old.item_keys().eq(new.item_keys())
 }
 
 /// The facts about a page that are known without reading it.
@@ -92,10 +162,4 @@ pub(crate) fn load_summaries(engine: &dyn Engine) -> Result<PageSummaries> {
         Ok((key.number(), Arc::new(record.decode::<PageSummary>(&format!("{key:?}"))?)))
     });
     summaries.collect()
-}
-
-/// A stored page with newer amendments.
-pub(crate) fn merged(stored: ColdPage, newer: impl Iterator<Item = Arc<Amendment>>) -> ColdPage {
-    let by_order = stored.into_iter().chain(newer).map(|row| (row.order, row));
-    by_order.collect::<BTreeMap<_, _>>().into_values().collect()
 }

@@ -4,35 +4,33 @@
 //! marks the database after damage.
 
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::BTreeSet,
+    ops::RangeInclusive,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError, RwLock,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
-use serde::de::DeserializeOwned;
-
 use super::{
     CHUNK_ROWS, Chunk, ChunkIndex, Packed, SharedChunk, ShelfPeriods,
+    chunk_cache::{Access, Cache},
     cold_amendments::{self, PageSummaries, PageSummary},
-    read_record,
+    order_chunk, read_record,
 };
 use crate::{
     Error, Result,
     disk::{Batch, Damage, Engine, Key, Level, Record, blob},
     model::{
-        Cancellation, Change, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order, Pool,
-        RefundRow,
+        Amendment, Cancellation, Change, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order,
+        OrderId, Pool, RefundRow,
     },
 };
 
-/// Decoded chunks cached for each kind of record: a few megabytes of orders.
-const CACHED_CHUNKS: usize = 16;
-/// The same for idempotency records, one for each pool. A chunk of long reservations has 65 MB.
+/// Cached chunks of idempotency records, one for each pool. One of long reservations has 65 MB.
 const CACHED_KEY_CHUNKS: usize = 2;
-/// Cached chunks that a scan may replace. The others stay for repeated reads.
-const SCAN_CHUNKS: usize = 4;
+/// Cached cold pages, or parts of them.
+const CACHED_PAGES: usize = 4;
 
 /// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
 /// full chunks, which change only by an erasure, or in the pages of cold amendments.
@@ -47,6 +45,7 @@ pub struct History {
     /// Changed together with the pages.
     cold: Mutex<PageSummaries>,
     orders: Cache<Order>,
+    amendments: Cache<Amendment>,
     ledger: Cache<LedgerRow>,
     keys: Cache<KeyRecord>,
     retained: Mutex<Retained>,
@@ -112,8 +111,9 @@ impl History {
             index: ChunkIndex::default(),
             cold: Mutex::default(),
             orders: Cache::default(),
+            amendments: Cache::with_capacity(CACHED_PAGES),
             ledger: Cache::default(),
-            keys: Cache { capacity: CACHED_KEY_CHUNKS, ..Cache::default() },
+            keys: Cache::with_capacity(CACHED_KEY_CHUNKS),
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
             uncached_reads: AtomicU64::new(0),
@@ -209,6 +209,7 @@ impl History {
         self.engine.write(batch)?;
         self.orders.remove(orders);
         self.keys.remove(keys);
+        self.amendments.remove(&cooled.iter().map(|(page, _)| *page).collect());
         self.cold.lock().unwrap_or_else(PoisonError::into_inner).extend(cooled);
         Ok(())
     }
@@ -232,6 +233,29 @@ impl History {
         let Some((record, _)) = self.cold_record(page)? else { return Ok(Vec::new()) };
         self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         cold_amendments::decode(page, &record).map_err(|error| self.damage.record(error))
+    }
+
+    /// A range of orders around this one, and the cold amendments that they have now.
+    pub(crate) fn cold_neighbours(
+        &self,
+        order: OrderId,
+    ) -> Result<(RangeInclusive<OrderId>, cold_amendments::ColdPage)> {
+        let (page, part) = (cold_amendments::cold_page_of(order), cold_amendments::part_of(order));
+        self.read(|engine| {
+            if !self.cold_summaries().contains_key(&page) {
+                return Ok((cold_amendments::orders_of(page), Vec::new()));
+            }
+            let (part, chunk) =
+                self.amendments.piece((page, Some(part)), Access::Repeated, || {
+                    let record = read_record(engine, Key::Archive(page))?;
+                    let (part, rows) = match cold_amendments::decode_part(page, part, &record)? {
+                        Some(rows) => (Some(part), rows),
+                        None => (None, cold_amendments::decode(page, &record)?),
+                    };
+                    Ok((part, Arc::new(Chunk { first: 0, rows })))
+                })?;
+            Ok((cold_amendments::orders_in(page, part), chunk.rows.clone()))
+        })
     }
 
     /// The keys of the cold pages.
@@ -328,7 +352,8 @@ impl History {
     /// The number of chunks that were unpacked so far, of the kinds that `apply` reads: orders,
     /// cancellations, amendments and idempotency records.
     pub fn chunks_read(&self) -> u64 {
-        let counters = [&self.uncached_reads, &self.orders.misses, &self.keys.misses];
+        let counters =
+            [&self.uncached_reads, &self.orders.misses, &self.amendments.misses, &self.keys.misses];
         counters.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
     }
 
@@ -344,13 +369,10 @@ impl History {
 
     /// The order in this row. It may have data that was erased since.
     pub fn order(&self, row: u64) -> Result<Arc<Order>> {
-        let number = row / CHUNK_ROWS;
-        let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
+        let place = (row / CHUNK_ROWS, Some(order_chunk::part_of(row)));
         self.read(|engine| {
-            let chunk = self.orders.get(engine, Key::Orders(number), Access::Repeated)?;
-            chunk.rows.get(offset).cloned().ok_or_else(|| {
-                Error::corrupt(format!("{:?}", Key::Orders(number)), "it has too few rows")
-            })
+            let read = || order_chunk::read_around(engine, row);
+            self.orders.piece(place, Access::Repeated, read)?.1.row(row).cloned()
         })
     }
 
@@ -365,106 +387,8 @@ impl History {
     }
 }
 
-/// The kind of an access to a chunk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Access {
-    /// A repeated read is likely.
-    Repeated,
-    /// A scan, which continues with the next chunk.
-    Sequential,
-}
-
-/// A cache of decoded chunks.
-#[derive(Debug)]
-struct Cache<T> {
-    /// In the order of eviction.
-    chunks: Mutex<VecDeque<(u64, SharedChunk<T>)>>,
-    capacity: usize,
-    misses: AtomicU64,
-}
-
-impl<T> Default for Cache<T> {
-    fn default() -> Self {
-        Self { chunks: Mutex::default(), capacity: CACHED_CHUNKS, misses: AtomicU64::new(0) }
-    }
-}
-
-impl<T> Cache<T> {
-    fn remove(&self, numbers: &BTreeSet<u64>) {
-        let mut chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
-        chunks.retain(|(number, _)| !numbers.contains(number));
-    }
-}
-
-impl<T: DeserializeOwned> Cache<T> {
-    fn get(&self, engine: &dyn Engine, key: Key, access: Access) -> Result<SharedChunk<T>> {
-        let number = key.number();
-        let lock = || self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
-        {
-            let mut cached = lock();
-            if let Some(at) = cached.iter().position(|(n, _)| *n == number) {
-                let chunk = cached[at].1.clone();
-                if access == Access::Repeated
-                    && let Some(entry) = cached.remove(at)
-                {
-                    cached.push_back(entry);
-                }
-                return Ok(chunk);
-            }
-        }
-        self.misses.fetch_add(1, Ordering::Relaxed);
-        let chunk = Arc::new(Chunk::read(engine, key)?);
-        let mut cached = lock();
-        if cached.len() >= self.capacity {
-            cached.pop_front();
-        }
-        let place = match access {
-            Access::Repeated => cached.len(),
-            Access::Sequential => cached.len().min(SCAN_CHUNKS - 1),
-        };
-        cached.insert(place, (number, chunk.clone()));
-        Ok(chunk)
-    }
-}
-
 /// The chunks of orders that still have erased data, according to the engine.
 pub(crate) fn unfinished(engine: &dyn Engine) -> Result<BTreeSet<u64>> {
     let marks = blob::scan(engine, Key::ErasedData(0));
     marks.map(|mark| mark.map(|(key, _)| key.number())).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::disk::{Batch, MemoryEngine, blob, codec};
-
-    #[test]
-    fn scan_evicts_few_cached_chunks() {
-        let engine = MemoryEngine::new();
-        let mut batch = Batch::default();
-        let mut packer = codec::Packer::new().unwrap();
-        for number in 0..100 {
-            let chunk = Chunk::<Arc<LedgerRow>> { first: number * CHUNK_ROWS, rows: Vec::new() };
-            let packed = packer.pack(&chunk).unwrap();
-            blob::put_new(&mut batch, Key::Ledger(number), &packed).unwrap();
-        }
-        engine.write(batch).unwrap();
-        let cache = Cache::<LedgerRow>::default();
-        let get = |number, access| {
-            let chunk = cache.get(&engine, Key::Ledger(number), access).unwrap();
-            assert_eq!(chunk.first, number * CHUNK_ROWS);
-        };
-        for number in 0..16 {
-            get(number, Access::Repeated);
-        }
-        for number in 20..100 {
-            get(number, Access::Sequential);
-        }
-        let held =
-            || -> Vec<u64> { cache.chunks.lock().unwrap().iter().map(|(n, _)| *n).collect() };
-        assert_eq!(held(), [96, 97, 98, 99, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
-        get(97, Access::Repeated);
-        get(50, Access::Sequential);
-        assert_eq!(held(), [98, 99, 4, 50, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 97]);
-    }
 }

@@ -2,10 +2,12 @@
 //! find them again. Knows the records, but no state.
 
 pub(crate) mod change_chunk;
+mod chunk_cache;
 mod chunk_index;
 pub(crate) mod cold_amendments;
 mod history;
 mod history_scan;
+pub(crate) mod order_chunk;
 mod sequence;
 mod shelf_periods;
 mod undo_log;

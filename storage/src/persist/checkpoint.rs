@@ -23,7 +23,7 @@ use crate::{
     packed::{
         CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence, change_chunk,
         cold_amendments::{self, PageSummary, cold_page_of},
-        unfinished,
+        order_chunk, unfinished,
     },
     state::{Meta, RECENT_ORDERS, State},
 };
@@ -69,7 +69,9 @@ pub fn write(
         }
     }
     writer.pack(state.orders.refunds(), packed.refunds, Key::Refunds)?;
-    writer.pack(state.orders.sales(), packed.orders, Key::Orders)?;
+    writer.pack_with(state.orders.sales(), packed.orders, Key::Orders, |chunk, packer| {
+        order_chunk::encode(chunk, packer)
+    })?;
     writer.pack(state.catalog.ledger(), packed.ledger, Key::Ledger)?;
     writer.pack(state.orders.cancellations(), packed.cancellations, Key::Cancellations)?;
     // Whole chunks of these may have been pruned since the last checkpoint, packed or not.
@@ -178,13 +180,20 @@ impl BatchWriter<'_> {
         let mut summaries = Vec::new();
         for newer in closed.chunk_by(|a, b| cold_page_of(a.order) == cold_page_of(b.order)) {
             let page = cold_page_of(newer[0].order);
-            let newer = newer.iter().copied().cloned();
-            let rows = cold_amendments::merged(history.cold_page(page)?, newer);
-            let (records, summary) = cold_amendments::encode(page, &rows, &mut self.packer)?;
-            for (key, record) in records {
-                blob::put(self.engine, &mut self.batch, key, &record)?;
+            let stored = history.cold_record(page)?;
+            let updated = cold_amendments::update(page, stored.as_ref(), newer, &mut self.packer)?;
+            // A repeated report recalls its amendment, and changes nothing.
+            if stored.as_ref() != Some(&updated) {
+                let (engine, (record, summary)) = (self.engine, updated);
+                blob::put(engine, &mut self.batch, Key::Archive(page), &record)?;
+                blob::put(
+                    engine,
+                    &mut self.batch,
+                    Key::ArchiveSummary(page),
+                    &Record::of(&summary),
+                )?;
+                summaries.push((page, summary));
             }
-            summaries.push((page, Arc::new(summary)));
             (self.throttle)();
         }
         Ok(summaries)

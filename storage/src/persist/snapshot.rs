@@ -22,7 +22,10 @@ use crate::{
     Result,
     disk::{Batch, Engine, Key, Level, Record, blob, codec},
     model::{LogTimeMs, OrderId, Pool, Registry, Tokens},
-    packed::{CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, change_chunk, cold_amendments},
+    packed::{
+        CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, change_chunk, cold_amendments,
+        order_chunk,
+    },
     query::View,
     state::Meta,
 };
@@ -93,7 +96,8 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
             copy_chunk(view, writer, key)?;
             continue;
         }
-        writer.chunk(key, &chunk)?;
+        let record = order_chunk::encode(&chunk, &mut writer.packer)?;
+        writer.frame(key, &record)?;
         let place = usize::try_from(number).unwrap_or(usize::MAX);
         if let Some(summary) = summaries.get_mut(place) {
             *summary = Arc::new(summary.rebuilt(&chunk));
@@ -101,7 +105,8 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
     }
     for number in orders.chunks_from(orders.base()) {
         let chunk = orders.chunk(number);
-        writer.chunk(Key::Orders(number), &chunk)?;
+        let record = order_chunk::encode(&chunk, &mut writer.packer)?;
+        writer.frame(Key::Orders(number), &record)?;
         let place = usize::try_from(number).unwrap_or(usize::MAX);
         if let Some(summary) =
             summaries.get_mut(place).filter(|_| view.state.orders.has_erased(number))
@@ -115,18 +120,16 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
 /// Writes the cold amendments as they were at the log index of the view.
 fn export_cold_amendments(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
     for page in view.history.archive_pages().map(Key::number) {
-        let Some((record, summary)) = view.history.cold_record(page)? else { continue };
-        if view.is_valid_page(page, &summary) {
-            writer.frame(Key::Archive(page), &record)?;
-            writer.frame(Key::ArchiveSummary(page), &Record::of(&summary))?;
-            continue;
-        }
-        let rows = view.valid_rows(cold_amendments::decode(page, &record)?);
-        if !rows.is_empty() {
-            for (key, record) in cold_amendments::encode(page, &rows, &mut writer.packer)?.0 {
-                writer.frame(key, &record)?;
+        let Some((mut record, mut summary)) = view.history.cold_record(page)? else { continue };
+        if !view.is_valid_page(page, &summary) {
+            let rows = view.valid_rows(cold_amendments::decode(page, &record)?);
+            if rows.is_empty() {
+                continue;
             }
+            (record, summary) = cold_amendments::encode(&rows, &mut writer.packer)?;
         }
+        writer.frame(Key::Archive(page), &record)?;
+        writer.frame(Key::ArchiveSummary(page), &Record::of(&summary))?;
     }
     Ok(())
 }

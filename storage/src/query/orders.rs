@@ -1,6 +1,6 @@
 //! Reads orders with their amendments and cancellations, from memory or from the history.
 
-use std::sync::Arc;
+use std::{ops::RangeInclusive, sync::Arc};
 
 use super::View;
 use crate::{
@@ -89,16 +89,16 @@ impl View {
     }
 }
 
-/// Reads the amendments of a view. Keeps the last page, because callers read neighbouring orders.
+/// Reads the amendments of a view. Keeps the last ones, because callers read neighbouring orders.
 pub(crate) struct AmendmentReader<'a> {
     view: &'a View,
     summaries: PageSummaries,
-    page: Option<(u64, ColdPage)>,
+    last: Option<(RangeInclusive<OrderId>, ColdPage)>,
 }
 
 impl<'a> AmendmentReader<'a> {
     pub(crate) fn new(view: &'a View) -> Self {
-        Self { view, summaries: view.history.cold_summaries(), page: None }
+        Self { view, summaries: view.history.cold_summaries(), last: None }
     }
 
     /// The amendment of an order. May wait for the disk.
@@ -107,12 +107,11 @@ impl<'a> AmendmentReader<'a> {
         if state.has_in_memory(order) {
             return Ok(state.orders.amendments().get(order).cloned());
         }
-        let number = cold_page_of(order);
-        let rows = match &mut self.page {
-            Some((current, rows)) if *current == number => rows,
-            page => {
-                let rows = self.view.valid_rows(self.view.history.cold_page(number)?);
-                &page.insert((number, rows)).1
+        let rows = match &mut self.last {
+            Some((orders, rows)) if orders.contains(&order) => rows,
+            last => {
+                let (orders, rows) = self.view.history.cold_neighbours(order)?;
+                &last.insert((orders, self.view.valid_rows(rows))).1
             }
         };
         Ok(rows.binary_search_by_key(&order, |row| row.order).ok().map(|at| rows[at].clone()))

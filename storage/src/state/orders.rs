@@ -13,8 +13,7 @@ use crate::{
         PersonalFields, RefundRow, StateHash, UsedFields,
     },
     packed::{
-        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog,
-        cold_amendments::{PageSummaries, cold_page_of},
+        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog, cold_amendments::PageSummaries,
     },
 };
 
@@ -142,8 +141,8 @@ impl State {
         if self.has_in_memory(id) {
             return Ok(self.amendment(id).cloned());
         }
-        let page = History::required(history)?.cold_page(cold_page_of(id))?;
-        Ok(page.into_iter().find(|row| row.order == id))
+        let (_, rows) = History::required(history)?.cold_neighbours(id)?;
+        Ok(rows.into_iter().find(|row| row.order == id))
     }
 
     /// An order with its later changes, if it exists and needs no disk.

@@ -10,7 +10,6 @@ use crate::{
     apply::{catalog::stock_search, checks::fetched::Fetched, past_orders::search::find},
     disk::level::COLD_AMENDMENTS,
     model::{Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch},
-    packed::{History, cold_amendments::cold_page_of},
     state::{ChunkChange, State, Subjects},
 };
 
@@ -93,19 +92,11 @@ fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
 }
 
 fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {
-    let mut page = (u64::MAX, Vec::new());
     for order in orders {
-        if state.has_in_memory(order) {
-            continue;
-        }
-        if page.0 != cold_page_of(order) {
-            page = (
-                cold_page_of(order),
-                History::required(state.history())?.cold_page(cold_page_of(order))?,
-            );
-        }
-        if let Some(row) = page.1.iter().find(|row| row.order == order) {
-            state.orders.recall(row);
+        if !state.has_in_memory(order)
+            && let Some(row) = state.read_amendment(order, state.history().as_deref())?
+        {
+            state.orders.recall(&row);
         }
     }
     Ok(())

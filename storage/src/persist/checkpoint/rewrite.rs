@@ -6,7 +6,7 @@ use crate::{
     Result,
     disk::{Batch, Engine, Key, Packer, Record, blob},
     model::Order,
-    packed::{CHUNK_ROWS, Chunk, Replaced, SharedChunk, Summaries},
+    packed::{CHUNK_ROWS, Chunk, Replaced, SharedChunk, Summaries, order_chunk},
     state::State,
 };
 
@@ -45,7 +45,7 @@ impl Rewrite<'_> {
             }
             rewritten += 1;
             let chunk = self.chunk(engine, number)?;
-            blob::put(engine, batch, Key::Orders(number), &packer.pack(&chunk)?)?;
+            blob::put(engine, batch, Key::Orders(number), &order_chunk::encode(&chunk, packer)?)?;
             blob::delete(engine, batch, Key::ErasedData(number))?;
             if let Some(before) = self.summaries.get(place) {
                 let summary = before.rebuilt(&chunk);
