@@ -16,8 +16,8 @@ use pygmy_storage::{
     Error,
     apply::ApplyState,
     disk::{Level, Record, codec},
-    model::{Registry, Token, TokenHash, Tokens},
-    packed::{History, Packed},
+    model::{Command, Registry, Token, TokenHash, Tokens},
+    packed::{History, Packed, ReferenceIndex},
     query::{View, search::Index},
     state::State,
 };
@@ -92,6 +92,7 @@ pub struct ReadViews {
     /// The tokens of the newest state. Each request checks one, which must not create a view.
     tokens: ArcSwap<Tokens>,
     registry: ArcSwap<Registry>,
+    references: ArcSwap<ReferenceIndex>,
     /// The search index over items. It lags behind the state, and is missing at first.
     index: ArcSwapOption<Index>,
     /// Whether a search used the index since the last call of `take_index_requested`.
@@ -106,6 +107,7 @@ impl ReadViews {
         Self {
             tokens: ArcSwap::new(state.tokens().clone()),
             registry: ArcSwap::new(state.registry().clone()),
+            references: ArcSwap::new(state.reference_index().clone()),
             view: ArcSwapOption::empty(),
             head: Mutex::new(head),
             requested: AtomicBool::new(false),
@@ -216,9 +218,14 @@ impl ReadViews {
         hashes.unwrap_or_default()
     }
 
-    /// Whether the packed history still has erased data.
-    pub(crate) fn has_erased_data(&self) -> std::io::Result<bool> {
-        Ok(self.head()?.history.has_erased_data())
+    /// Whether a checkpoint has work without new entries: erased data, or references to index.
+    pub(crate) fn has_history_to_rewrite(&self) -> std::io::Result<bool> {
+        Ok(self.head()?.history.has_erased_data()
+            || self.references.load().is_being_built(self.level()))
+    }
+
+    pub(crate) fn needs_search(&self, command: &Command) -> bool {
+        command.needs_search() && self.references.load().needs_search(command, self.level())
     }
 
     fn publish_counters(&self, state: &State) {
@@ -226,6 +233,9 @@ impl ReadViews {
         self.log_time_ms.store(state.log_time_ms(), Ordering::Release);
         if !Arc::ptr_eq(&self.tokens.load(), state.tokens()) {
             self.tokens.store(state.tokens().clone());
+        }
+        if !Arc::ptr_eq(&self.references.load(), state.reference_index()) {
+            self.references.store(state.reference_index().clone());
         }
         if !Arc::ptr_eq(&self.registry.load(), state.registry()) {
             self.registry.store(state.registry().clone());

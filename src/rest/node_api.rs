@@ -359,7 +359,7 @@ impl Api {
         self.refuse_in_maintenance(headers, claim.as_ref(), &command)?;
         let author = self.author(headers).map_err(not_applied)?;
         confine(&author, &mut claim, &mut command)?;
-        if command.needs_search() {
+        if self.node.needs_search(&command) {
             timeout = Box::pin(self.search_facts(vec![&mut command], &author, timeout)).await?;
         }
         let span = CommitSpan::begin(headers);
@@ -382,7 +382,7 @@ impl Api {
             self.refuse_in_maintenance(headers, claim.as_ref(), command)?;
         }
         let unique = commands.iter_mut().map(|(_, command)| command);
-        let unique: Vec<_> = unique.filter(|command| command.needs_search()).collect();
+        let unique: Vec<_> = unique.filter(|command| self.node.needs_search(command)).collect();
         if !unique.is_empty() {
             timeout = self.search_facts(unique, &author, timeout).await?;
         }

@@ -62,8 +62,8 @@ impl<E: Environment> StateMachine<E> {
     }
 
     /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
-    /// periodically without an apply, so that an idle node writes its last entries and removes
-    /// erased data.
+    /// periodically without an apply, so that an idle node writes its last entries, removes
+    /// erased data and indexes old references.
     pub fn drive_checkpoint(&mut self) -> io::Result<()> {
         self.end_or_start_checkpoint()?;
         let is_behind = self.running.is_some() && self.title_bytes >= BULK_TITLE_BYTES;
@@ -93,7 +93,7 @@ impl<E: Environment> StateMachine<E> {
         let entries = next.saturating_sub(self.last_checkpoint.0);
         let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
         let due = (entries >= self.policy.entries && !self.postponed)
-            || (is_time && (entries > 0 || self.read_views.has_erased_data()?));
+            || (is_time && (entries > 0 || self.read_views.has_history_to_rewrite()?));
         if due {
             self.start_checkpoint(next);
         }

@@ -50,6 +50,9 @@ pub enum Key {
     ArchiveSummary(u64),
     /// The counts against customers' limits of the orders or reservations on this page.
     CustomerCountPage(u64),
+    /// The hashes of the references in this chunk of orders.
+    #[doc(hidden)]
+    References(u64),
 }
 
 /// Bytes of an encoded key.
@@ -78,6 +81,7 @@ impl Key {
             Self::Archive(page) => (b'z', page),
             Self::ArchiveSummary(page) => (b'Z', page),
             Self::CustomerCountPage(page) => (b'u', page),
+            Self::References(chunk) => (b'R', chunk),
         }
     }
 
@@ -119,6 +123,7 @@ impl Key {
             b'z' => Self::Archive(number),
             b'Z' => Self::ArchiveSummary(number),
             b'u' => Self::CustomerCountPage(number),
+            b'R' => Self::References(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,
@@ -149,6 +154,7 @@ mod tests {
             Key::LedgerSummary(3),
             Key::OrderSummary(2),
             Key::OrderSummary(300),
+            Key::References(4),
             Key::AmendmentPage(6),
             Key::LogCommitted,
             Key::LogEntries(7),

@@ -105,6 +105,8 @@ pub(crate) const COMPARED_REPETITIONS: Level = Level(16);
 pub(crate) const REPEATED_LINES: Level = Level(16);
 /// A packed record of channel orders has parts, each of which can be read alone.
 pub(crate) const DIVIDED: Level = Level(16);
+/// The index of references is stored, and `apply` itself finds corrected references, too.
+pub(crate) const REFERENCE_INDEX: Level = Level(16);
 
 // The rules of the crates above this one.
 

@@ -193,6 +193,11 @@ impl Amendment {
         Fulfillment::of_open(&self.open)
     }
 
+    /// The reference that a correction has given to the order.
+    pub(crate) fn new_reference(&self) -> Option<&str> {
+        self.reference.as_ref()?.as_deref()
+    }
+
     /// The keys by which listings find it: those of label, customer and reference.
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
         let key = |text: Option<&Option<Arc<str>>>, of: fn(&str) -> u64| text?.as_deref().map(of);

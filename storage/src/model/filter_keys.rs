@@ -29,6 +29,12 @@ pub(crate) fn reference_keys(reference: &str) -> [u64; 2] {
     [reference_key(reference), codec::hash64(16, reference.as_bytes())]
 }
 
+/// The hash of a reference in the index. It is cryptographic, because clients choose references.
+pub(crate) fn reference_hash(reference: &str) -> u64 {
+    let hash = blake3::hash(reference.as_bytes());
+    u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("it has 32 bytes"))
+}
+
 pub(crate) fn actor_key(actor: &str) -> u64 {
     codec::hash64(17, actor.as_bytes())
 }

@@ -11,8 +11,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Error, Result,
-    disk::{Engine, Filter, Key, Packer, Record, Since, blob, level::COLD_AMENDMENTS},
-    model::{Amendment, LogIndex, OrderId, PersonalFields},
+    disk::{
+        Engine, Filter, Key, Packer, Record, Since, blob,
+        level::{COLD_AMENDMENTS, REFERENCE_INDEX},
+    },
+    model::{Amendment, LogIndex, OrderId, PersonalFields, reference_hash},
 };
 
 /// Orders on one page. A change of an old order rewrites its page.
@@ -74,7 +77,7 @@ pub(crate) fn encode(rows: &ColdPage, packer: &mut Packer) -> Result<Stored> {
     let has_reports = rows.iter().any(|row| row.report().is_some());
     let divided = if has_reports { packer.pack_parts(&(), &parts)? } else { None };
     let record = divided.map_or_else(|| packer.pack_from(COLD_AMENDMENTS, rows), Ok)?;
-    Ok((record, Arc::new(PageSummary::of(rows))))
+    Ok((record, Arc::new(PageSummary::of(rows, packer.readers >= REFERENCE_INDEX))))
 }
 
 /// A page with newer amendments.
@@ -86,7 +89,9 @@ pub(crate) fn update(
 ) -> Result<Stored> {
     let mut rows = Vec::new();
     if let Some(stored) = stored {
-        if let Some(updated) = update_parts(page, stored.clone(), newer, packer)? {
+        if !stored.1.is_outdated()
+            && let Some(updated) = update_parts(page, stored.clone(), newer, packer)?
+        {
             return Ok(updated);
         }
         rows = decode(page, &stored.0)?;
@@ -138,10 +143,14 @@ pub(crate) struct PageSummary {
     /// read more pages.
     #[serde(with = "Since::<15>")]
     pub(crate) items: Option<Filter>,
+    /// The hashes of corrected references, for the index. `None` before its level.
+    #[serde(with = "Since::<16>")]
+    pub(crate) references: Option<Vec<(OrderId, u64)>>,
 }
 
 impl PageSummary {
-    pub(crate) fn of(rows: &ColdPage) -> Self {
+    pub(crate) fn of(rows: &ColdPage, has_references: bool) -> Self {
+        let hashed = |row: &Arc<Amendment>| Some((row.order, reference_hash(row.new_reference()?)));
         let erased = rows.iter().filter(|row| row.erased.any());
         Self {
             index: rows.iter().map(|row| row.index).max().unwrap_or(0),
@@ -149,7 +158,18 @@ impl PageSummary {
             erased: erased.map(|row| (row.order, row.erased)).collect(),
             items: Some(Filter::of(rows.iter().flat_map(|row| row.item_keys()).collect()))
                 .filter(|items| !items.is_empty()),
+            references: has_references.then(|| rows.iter().filter_map(hashed).collect()),
         }
+    }
+
+    /// Whether only the page itself tells which references were corrected.
+    pub(crate) fn lacks_references(&self) -> bool {
+        self.references.is_none() && !self.texts.is_empty()
+    }
+
+    /// Whether an earlier version has written the page, and today's form would serve better.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.lacks_references() || self.references.is_none() && self.items.is_some()
     }
 }
 

@@ -309,6 +309,10 @@ impl History {
         self.read(|engine| read_record(engine, key))
     }
 
+    pub(crate) fn has_record(&self, key: Key) -> Result<bool> {
+        self.read(|engine| Ok(engine.get(&key.encode(0))?.is_some()))
+    }
+
     /// Compares one of the [`packed_chunks`](crate::state::packed_chunks) with its checksums.
     pub fn check_chunk(&self, key: Key) -> Result<()> {
         self.read_retained(key, |engine| read_record(engine, key)).map(drop)

@@ -8,6 +8,7 @@ pub(crate) mod cold_amendments;
 mod history;
 mod history_scan;
 pub(crate) mod order_chunk;
+mod reference_index;
 mod sequence;
 mod shelf_periods;
 mod undo_log;
@@ -19,5 +20,6 @@ pub use self::{
     chunk_index::{ChunkIndex, ImportedSpan, Indexed, Summaries, Summary},
     history::{History, Pin},
     history_scan::CHUNKS_READ_MAX,
+    reference_index::ReferenceIndex,
     sequence::{CHUNK_ROWS, Chunk, Packed, Sequence, SharedChunk},
 };

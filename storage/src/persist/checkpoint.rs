@@ -8,14 +8,18 @@ mod dirty;
 mod load;
 mod rewrite;
 
-use std::{ops::Range, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    sync::Arc,
+};
 
 use serde::Serialize;
 
 pub(crate) use self::load::*;
 use self::rewrite::Rewrite;
 pub use self::{dirty::DirtyPages, load::load};
-use super::{PAGE_KINDS, encode_page, ids_of, page_of};
+use super::{PAGE_KINDS, encode_page, ids_of, page_of, references::Indexing};
 use crate::{
     Error, Result,
     disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
@@ -58,7 +62,8 @@ pub fn write(
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     let archived_below = cold_below(state);
     let closed: Vec<_> = state.orders.amendments().closed_below(archived_below).collect();
-    let cooled = writer.cool(history, &closed)?;
+    let indexing = Indexing::plan(history, state)?;
+    let cooled = writer.cool(history, &closed, indexing.outdated_pages())?;
     let amendments = &dirty.amendments | &closed.iter().map(|row| page_of(row.order)).collect();
     let pages: [_; PAGE_KINDS.len()] =
         [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
@@ -103,7 +108,7 @@ pub fn write(
     let mut erased = unfinished(engine)?;
     erased
         .extend(dirty.erased.iter().filter_map(|id| Some(state.orders.row_of(*id)? / CHUNK_ROWS)));
-    let mut is_left = false;
+    let (mut is_left, mut rewritten) = (false, BTreeMap::new());
     if !erased.is_empty() {
         let rewrite = Rewrite {
             state,
@@ -111,15 +116,18 @@ pub fn write(
             replaced: &new_summaries.replaced,
             may_rewrite: history.allow_rewrite(state.index()),
         };
-        let (replaced, left) = rewrite.add(engine, &mut batch, &mut packer, &erased)?;
+        let replaced;
+        (replaced, rewritten) = rewrite.add(engine, &mut batch, &mut packer, &erased)?;
         new_summaries.replaced.extend(replaced);
-        is_left = left > 0;
+        is_left = rewritten.len() < erased.len();
     }
+    indexing.write((&mut batch, &mut packer), rewritten, throttle)?;
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
     history.write(batch, [&erased, &dirty.keys], cooled)?;
     engine.sync()?;
     index.extend(new_summaries);
+    indexing.finish();
     history.end_rewrite(is_left);
     Ok(Packed { archived_below, ..all_packed(state) })
 }
@@ -171,15 +179,18 @@ impl BatchWriter<'_> {
         }
     }
 
-    /// Moves these amendments to their cold pages. Returns the new summaries.
+    /// Moves these amendments to their cold pages, and renews outdated ones. Returns the summaries.
     fn cool(
         &mut self,
         history: &History,
         closed: &[&Arc<Amendment>],
+        mut pages: BTreeSet<u64>,
     ) -> Result<Vec<(u64, Arc<PageSummary>)>> {
         let mut summaries = Vec::new();
-        for newer in closed.chunk_by(|a, b| cold_page_of(a.order) == cold_page_of(b.order)) {
-            let page = cold_page_of(newer[0].order);
+        pages.extend(closed.iter().map(|row| cold_page_of(row.order)));
+        let start = |page| closed.partition_point(|row| cold_page_of(row.order) < page);
+        for page in pages {
+            let newer = &closed[start(page)..start(page + 1)];
             let stored = history.cold_record(page)?;
             let updated = cold_amendments::update(page, stored.as_ref(), newer, &mut self.packer)?;
             // A repeated report recalls its amendment, and changes nothing.

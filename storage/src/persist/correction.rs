@@ -122,6 +122,7 @@ impl Correction {
             | Key::Changes(_)
             | Key::ArchiveSummary(_)
             | Key::CustomerCountPage(_)
+            | Key::References(_)
             | Key::ErasedData(_)
             | Key::LogEntries(_)
             | Key::LogVote

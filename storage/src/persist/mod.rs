@@ -6,6 +6,7 @@ mod correction;
 #[cfg(test)]
 mod draft_tests;
 mod pages;
+mod references;
 pub mod snapshot;
 pub mod store;
 pub mod verify;

@@ -17,7 +17,7 @@ use std::{
 use serde::Serialize;
 
 use self::frames::{Frame, FrameReader, FrameWriter, damaged};
-use super::{Correction, PAGE_KINDS, encode_page, first_page};
+use super::{Correction, PAGE_KINDS, encode_page, first_page, references};
 use crate::{
     Result,
     disk::{Batch, Engine, Key, Level, Record, blob, codec},
@@ -73,6 +73,11 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     let (index, level) = (view.history.index(), state.level());
     export_summaries(&mut writer, state.orders.sales(), &order_summaries, level)?;
     export_summaries(&mut writer, state.catalog.ledger(), &index.ledger(), level)?;
+    let stored = references::stored_chunks(&view.history, state)?;
+    for number in 0..references::within_reach(state, stored, 0).end {
+        writer
+            .frame(Key::References(number), &references::export(&view.history, state, number)?)?;
+    }
     export_cancellations(view, &mut writer)?;
     export_changes(view, &mut writer)?;
     export_keys(view, &mut writer)?;

@@ -179,14 +179,18 @@ impl View {
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)
         };
-        let open_row = |rows: Range<u64>| {
-            let is_wanted = |row: &&Arc<Amendment>| {
-                // Packers read the ready orders, and another system packs a channel order.
-                row.fulfillment() == listing.fulfillment
-                    && (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
-            };
+        // Packers read the ready orders, and another system packs a channel order.
+        let is_open = |row: &Arc<Amendment>| {
+            row.fulfillment() == listing.fulfillment
+                && (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
+        };
+        let first_row = |rows: Range<u64>| {
+            if let Some(reference) = &filter.reference {
+                let (first, last) = state.orders.bounds_of(reference, rows)?;
+                return Some(if listing.newest_first { last } else { first });
+            }
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
-            let mut open = state.orders.amendments().range(ids).filter(is_wanted);
+            let mut open = state.orders.amendments().range(ids).filter(|row| is_open(row));
             let found = if listing.newest_first { open.next_back() } else { open.next() };
             found.map(|row| rows_below(row.order))
         };
@@ -196,7 +200,7 @@ impl View {
             // The date of an imported order is before its log time.
             to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
             chunks: Some(&chunk_may_match),
-            rows: listing.fulfillment.is_some().then_some(&open_row),
+            rows: (listing.fulfillment.is_some() || reference.is_some()).then_some(&first_row),
         };
         let read = |number| self.order_chunk(number);
         let summaries = self.history.index().orders();
@@ -209,6 +213,7 @@ impl View {
                 has_item(order),
             ];
             filter.status.is_none_or(|status| state.status_of(order) == status)
+                && (listing.fulfillment.is_none() || state.amendment(order.id).is_some_and(is_open))
                 && listing.source.matches(&order.source)
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)

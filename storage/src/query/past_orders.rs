@@ -3,7 +3,7 @@
 
 mod review;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::View;
 use crate::{
@@ -16,8 +16,8 @@ use crate::{
         codec,
         level::{FACTS, SEARCHED_IMPORTS},
     },
-    model::{Known, LogTimeMs, OrdersImported, PastOrder, Searched, StoredOrder},
-    packed::Summary,
+    model::{Known, LogTimeMs, Order, OrdersImported, PastOrder, Searched, StoredOrder},
+    state::Namesakes,
 };
 
 /// The imports whose search is kept for their retries.
@@ -73,17 +73,16 @@ impl View {
         let review: Review<'_> =
             &|wanted, order, rows| review::stored_order(self, wanted, order, rows);
         let mut found = find(&self.state, Some(&self.history), orders, Some(review))?;
-        let mut wanted: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut wanted = Vec::new();
         for (at, order) in orders.iter().enumerate().filter(|_| self.state.level() >= FACTS) {
             // The number of an export is no reference, but that of another Pygmy store.
             let number = order.exported_index.is_none().then_some(&order.number);
             for text in order.reference.iter().chain(number) {
-                wanted.entry(text).or_default().push(at);
+                wanted.push((text.as_str(), at));
             }
         }
-        let has_own = |summary: &Summary| !summary.imported.is_some_and(|span| span.is_whole());
-        let unsearched = (unsearched_from(orders, self.state.level()), &has_own as _);
-        self.find_references(&wanted, unsearched, &mut |at, order| {
+        let first = unsearched_from(orders, self.state.level());
+        let mut visit = |at: usize, order: &Order| {
             if order.imported.is_none()
                 && order.is_credit_note() == orders[at].is_credit_note
                 && !booked::only_shares_number(&orders[at], order)
@@ -93,6 +92,9 @@ impl View {
                     ..StoredOrder::of(order)
                 });
             }
+        };
+        self.with_namesakes(|all| {
+            Namesakes { first, skips_imports: true, ..all }.find(wanted, &mut visit)
         })?;
         Ok(found)
     }

@@ -68,11 +68,6 @@ impl AmendmentSet {
         self.texts.range((key, first)..=(key, last)).next().is_some()
     }
 
-    /// The orders that have a text with this key.
-    pub(crate) fn with_text(&self, key: u64) -> impl Iterator<Item = OrderId> {
-        self.texts.range((key, 0)..=(key, OrderId::MAX)).map(|(_, order)| *order)
-    }
-
     fn added(&self, item: ItemId, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {
         let last = (QueuePlace { behind: OrderId::MAX, index: LogIndex::MAX }, OrderId::MAX);
         let key = (item, waits);
@@ -126,17 +121,20 @@ impl AmendmentSet {
     }
 
     /// Removes the amendments of closed orders below a number that have not changed after a log
-    /// index.
-    pub(crate) fn evict(&mut self, end: OrderId, index: LogIndex) {
+    /// index. Returns these orders, sorted.
+    pub(crate) fn evict(&mut self, end: OrderId, index: LogIndex) -> Vec<OrderId> {
+        let mut evicted = Vec::new();
         let closed: Vec<_> = self.closed_below(end).map(|row| (row.order, row.index)).collect();
         for (order, changed) in closed {
             if changed > index {
                 self.closed.insert(order);
             } else if let Some((before, _)) = self.rows.remove(&order) {
                 self.reindex(order, Some(&before), None);
+                evicted.push(order);
             }
         }
         self.swept_below = self.swept_below.max(end);
+        evicted
     }
 
     fn reindex(&mut self, order: OrderId, before: Option<&Amendment>, after: Option<&Amendment>) {

@@ -29,7 +29,7 @@ use std::sync::{Arc, Weak};
 
 pub(crate) use self::{
     amendment_set::*, catalog::*, changed_items::*, changes::*, check::*, cluster::*,
-    customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, orders::*, table::*, walk::*,
+    customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, orders::*, table::*,
 };
 pub use self::{
     catalog::{ItemPage, RECENT_LEDGER},

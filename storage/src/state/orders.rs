@@ -1,9 +1,16 @@
 //! The orders, and all that has happened to them since their sale.
 
 mod erased;
+mod references;
 
-use std::{collections::BTreeMap, num::Wrapping, ops::RangeInclusive, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    num::Wrapping,
+    ops::{Range, RangeInclusive},
+    sync::Arc,
+};
 
+pub(crate) use self::references::Namesakes;
 use super::{AmendmentSet, Effects, Meta, State, table::RowLog};
 use crate::{
     Result,
@@ -13,7 +20,8 @@ use crate::{
         PersonalFields, RefundRow, StateHash, UsedFields,
     },
     packed::{
-        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog, cold_amendments::PageSummaries,
+        CHUNK_ROWS, Chunk, History, Packed, ReferenceIndex, Sequence, UndoLog,
+        cold_amendments::PageSummaries,
     },
 };
 
@@ -39,6 +47,10 @@ pub(crate) struct Orders {
     cancelled: imbl::OrdMap<OrderId, u64>,
     /// Derived: the orders from which personal data was erased.
     erased: imbl::OrdMap<OrderId, PersonalFields>,
+    /// Derived, and shared with all other versions of this state.
+    references: Arc<ReferenceIndex>,
+    /// Not part of the content: packed channel orders whose amendments are in memory.
+    kept: imbl::OrdMap<OrderId, Arc<Order>>,
     /// Not part of the content: cold amendments that were changed after this state.
     undo: UndoLog<Arc<Amendment>>,
     /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
@@ -109,7 +121,7 @@ impl State {
     pub fn find_order(&self, id: OrderId) -> OrderLocation {
         match self.orders.row_of(id) {
             None => OrderLocation::Missing,
-            Some(row) => match self.orders.sales().get(row) {
+            Some(row) => match self.orders.sales().get(row).or_else(|| self.orders.kept.get(&id)) {
                 Some(order) => OrderLocation::InMemory(order.clone()),
                 None => {
                     let erased = self.orders.erased.get(&id).copied().unwrap_or_default();
@@ -147,7 +159,7 @@ impl State {
 
     /// An order with its later changes, if it exists and needs no disk.
     pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
-        let order = Arc::clone(self.orders.sales().get(self.orders.row_of(id)?)?);
+        let OrderLocation::InMemory(order) = self.find_order(id) else { return None };
         let cancellation = match self.orders.cancelled.get(&id) {
             Some(row) => Some(Arc::clone(self.orders.cancellations().get(*row)?)),
             None => None,
@@ -312,7 +324,22 @@ impl Orders {
     pub(crate) fn push(&mut self, order: Arc<Order>, title_bytes: usize) {
         self.title_bytes = self.title_bytes.wrapping_add(title_bytes);
         self.fields.add(&order);
-        self.sales.push(order);
+        let row = self.sales.push(Arc::clone(&order));
+        self.index_reference(order.reference.as_deref(), row);
+    }
+
+    /// Keeps a packed order in memory for as long as its amendment is there.
+    pub(crate) fn keep(&mut self, order: &Arc<Order>) {
+        if !self.is_recent(order.id) && self.amendments.get(order.id).is_some() {
+            self.kept.insert(order.id, Arc::clone(order));
+        }
+    }
+
+    /// The rows of those channel orders among these whose amendments are in memory.
+    pub(crate) fn reported_rows(&self, rows: Range<u64>) -> Vec<u64> {
+        let ids = self.numbers.of_row(rows.start)..self.numbers.of_row(rows.end);
+        let reported = self.amendments.range(ids).filter(|row| row.report().is_some());
+        reported.filter_map(|row| self.row_of(row.order)).collect()
     }
 
     /// Gives no number up to this one any more.
@@ -326,6 +353,7 @@ impl Orders {
             self.erased.insert(amendment.order, amendment.erased);
         }
         self.fields.amend(&amendment);
+        self.index_correction(&amendment);
         self.dirty.push(amendment.order);
         self.amendments_sum += self.amendments.insert(&Arc::new(amendment));
     }
@@ -333,6 +361,8 @@ impl Orders {
     /// Brings a cold amendment back into memory, for a change.
     pub(crate) fn recall(&mut self, row: &Arc<Amendment>) {
         self.undo.add(row.order, Arc::clone(row));
+        // Older views keep this version, which its page may lose before it is indexed.
+        self.index_correction(row);
         self.amendments.insert(row);
     }
 
@@ -349,10 +379,18 @@ impl Orders {
     }
 
     pub(super) fn evict_packed(&mut self, packed: Packed) {
+        let before = self.sales.rows.clone();
         self.sales.rows.evict_packed(packed.orders, RECENT_ORDERS);
         self.cancellations.rows.evict_packed(packed.cancellations, RECENT_CANCELLATIONS);
         self.refunds.rows.evict_packed(packed.refunds, RECENT_CANCELLATIONS);
-        self.amendments.evict(packed.archived_below, packed.index);
+        let first_recent = self.numbers.of_row(before.base());
+        let evicted = self.amendments.evict(packed.archived_below, packed.index);
+        for order in evicted.iter().take_while(|order| **order < first_recent) {
+            self.kept.remove(order);
+        }
+        for row in self.reported_rows(before.base()..self.sales.rows.base()) {
+            self.keep(before.get(row).expect("it was in memory"));
+        }
         self.undo.begin_segment();
     }
 

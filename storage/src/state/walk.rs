@@ -9,9 +9,9 @@ use crate::{
     packed::{CHUNK_ROWS, History, Sequence, SharedChunk, Summaries, Summary},
 };
 
-/// The first row, and the test for the summaries of the chunks that are visited. It also skips
-/// chunks in memory, because each call of a sales channel searches for its reference.
-pub(crate) type Walk<'a> = (u64, &'a dyn Fn(&Summary) -> bool);
+/// The first row, and the test for the summaries of the chunks that are visited.
+/// It also skips chunks in memory.
+type Walk<'a> = (u64, &'a dyn Fn(&Summary) -> bool);
 
 impl State {
     pub(crate) fn walk_orders(

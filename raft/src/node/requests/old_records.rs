@@ -29,6 +29,12 @@ use crate::{
 pub(super) type Replays = Vec<Option<Reply>>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
+    /// Whether the caller must [search](View::search_facts) the history before it writes a command.
+    #[doc(hidden)]
+    pub fn needs_search(&self, command: &Command) -> bool {
+        self.read_views.needs_search(command)
+    }
+
     /// Waits until the state has all confirmed writes, and no other search runs. The thread of a
     /// search must get the lock, because it outlasts a request that times out.
     async fn begin_search(

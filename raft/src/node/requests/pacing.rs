@@ -67,19 +67,6 @@ impl Pacing {
     }
 }
 
-/// For a change of one order: a number that it has in common with the orders of about one chunk.
-fn neighbourhood(writes: &[Proposed]) -> Option<u64> {
-    let [write] = writes else { return None };
-    let order = match &write.command {
-        Command::ChangeOrder(change) => change.order,
-        Command::CancelOrder(cancel) => cancel.order,
-        Command::AmendOrder(amend) => amend.order,
-        Command::ReturnUnits(request) => request.order,
-        _ => return None,
-    };
-    Some(order / CHUNK_ROWS)
-}
-
 /// What the writes of a request cost the state machine.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Cost {
@@ -114,6 +101,12 @@ async fn acquire(semaphore: &Arc<Semaphore>, permits: usize) -> Option<OwnedSema
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
+    /// For a change of one order: a number that it shares with the orders of about one chunk.
+    fn neighbourhood(&self, writes: &[Proposed]) -> Option<u64> {
+        let [write] = writes else { return None };
+        Some(self.read_views.head().ok()?.apply_state.changed_order(&write.command)? / CHUNK_ROWS)
+    }
+
     pub(super) fn cost_of(&self, writes: &[Proposed]) -> Cost {
         let is_single = matches!(writes, [one] if !matches!(
             one.command,
@@ -151,7 +144,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 TypeConfig::<E>::sleep(BULK_RETRY).await;
             }
             // More chunks than those of its order are for an old key, which no other write shares.
-            let neighbours = neighbourhood(writes).filter(|_| cost.chunks <= 2);
+            let neighbours = self.neighbourhood(writes).filter(|_| cost.chunks <= 2);
             (lines, self.requests.pacing.read(cost.chunks, neighbours).await)
         };
         let turn = TypeConfig::<E>::timeout(Self::time_until(until), turn).await;

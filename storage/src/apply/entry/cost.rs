@@ -7,7 +7,7 @@ use super::apply_state::ApplyState;
 use crate::{
     apply::past_orders::search::unsearched_from,
     model::{Command, KeyClaim, OrderId, Outcome, Pool},
-    state::State,
+    state::{OrderLocation, State},
 };
 
 /// The most chunks that the entry of a bulk request reads.
@@ -31,9 +31,7 @@ impl ApplyState {
                 CHUNKS_PER_ENTRY
             }
             Command::Erase(_) => CHUNKS_PER_ENTRY,
-            Command::ChannelOrder(request) => {
-                request.search.found.map_or(0, |id| of_change(state, id))
-            }
+            Command::ChannelOrder(_) => 0,
             // The refusal of a sale that was booked before has its order.
             _ => {
                 let row = command.reservation().and_then(|id| state.holds.all().get(&id));
@@ -43,13 +41,24 @@ impl ApplyState {
                     .map_or(0, |id| of_order(state, id))
             }
         };
-        let of_changed = command.order().map_or(0, |id| of_change(state, id));
+        let of_changed = self.changed_order(command).map_or(0, |id| of_change(state, id));
         of_command + of_changed + key.map_or(0, of_key)
+    }
+
+    /// The order that a command most likely changes. Does not wait for the disk.
+    #[doc(hidden)]
+    pub fn changed_order(&self, command: &Command) -> Option<OrderId> {
+        let Command::ChannelOrder(request) = command else { return command.order() };
+        let (orders, unsearched) =
+            (&self.state.orders, request.search.rows..self.state.order_count());
+        let later =
+            || Some(orders.numbers().of_row(orders.bounds_of(&request.reference, unsearched)?.0));
+        request.search.found.or_else(later)
     }
 }
 
 fn of_order(state: &State, id: OrderId) -> usize {
-    usize::from(state.orders.row_of(id).is_some_and(|row| row < state.orders.sales().base()))
+    usize::from(matches!(state.find_order(id), OrderLocation::InHistory { .. }))
 }
 
 /// The order and its amendment.

@@ -3,14 +3,14 @@
 //! No outcome depends on which records are in memory: each replica has the same ones in its engine.
 //! A replica that cannot read them applies nothing more.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, slice, sync::Arc};
 
 use crate::{
     Result,
     apply::{catalog::stock_search, checks::fetched::Fetched, past_orders::search::find},
-    disk::level::COLD_AMENDMENTS,
+    disk::level::{COLD_AMENDMENTS, REFERENCE_INDEX},
     model::{Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch},
-    state::{ChunkChange, State, Subjects},
+    state::{ChunkChange, Namesakes, State, Subjects},
 };
 
 /// Below the level [`COLD_AMENDMENTS`], commands carry the facts of the sale, and all amendments
@@ -33,8 +33,8 @@ pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
         _ => command.order(),
     };
     let Some(order) = order else {
-        let Some((reference, search)) = command.unique_reference() else { return Ok(None) };
-        let namesake = continue_search(state, proposal, reference, search)?;
+        let Some((_, search)) = command.unique_reference() else { return Ok(None) };
+        let namesake = continue_search(state, proposal, search)?;
         let channel_order = match (command, namesake.found) {
             (Command::ChannelOrder(_), Some(id)) if !namesake.is_hidden => {
                 fetch_channel_order(state, id)?
@@ -56,26 +56,25 @@ fn fetch_channel_order(state: &mut State, id: OrderId) -> Result<Option<Arc<Orde
     let order =
         state.read_order(id, state.history().as_deref())?.filter(|order| order.is_stock_only);
     fetch_amendments(state, order.as_ref().map(|order| order.id))?;
+    order.iter().for_each(|order| state.orders.keep(order));
     Ok(order)
 }
 
-/// The order that the proposer has found, or else the first later one that was sold with a
-/// reference.
+/// Searches the orders that the proposer has not searched, which are usually all.
 fn continue_search(
     state: &State,
     Proposal { command, author, .. }: &Proposal,
-    reference: &str,
     mut search: ReferenceSearch,
 ) -> Result<ReferenceSearch> {
     if search.found.is_none() || search.is_reused {
-        state.walk_orders(state.history().as_deref(), (search.rows, &|_| true), &mut |order| {
-            if order.reference.as_deref() == Some(reference)
-                && state.is_same_sale(command, author, order)
-            {
-                search.offer(order, author, state.repeats_sale(command, author, order));
-            }
-            Ok(())
-        })?;
+        let (history, first) = (state.history(), search.rows);
+        let history = history.as_deref();
+        let amendment_of = &mut |order| match state.level() >= REFERENCE_INDEX {
+            true => state.read_amendment(order, history),
+            false => Ok(None),
+        };
+        let mut all = Namesakes { state, history, first, skips_imports: false, amendment_of };
+        all.search(slice::from_ref(command), author, slice::from_mut(&mut search))?;
     }
     Ok(search)
 }

@@ -153,7 +153,7 @@ impl Command {
         }
     }
 
-    /// Whether its proposer must [search](crate::query::View::search_facts) the history first.
+    /// Whether its outcome depends on a [search](crate::query::View::search_facts) of the history.
     #[doc(hidden)]
     pub fn needs_search(&self) -> bool {
         self.unique_reference().is_some() || self.stock_fact().is_some()

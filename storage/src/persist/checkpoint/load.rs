@@ -1,6 +1,6 @@
 //! Reads the newest checkpoint, which rebuilds all derived data, and compares it with its hash.
 
-use std::ops::Range;
+use std::{ops::Range, sync::Arc};
 
 use serde::de::DeserializeOwned;
 
@@ -10,11 +10,15 @@ use crate::{
     disk::{Engine, Key, blob, texts},
     model::Pool,
     packed::{CHUNK_ROWS, Chunk, Packed, Sequence, change_chunk, cold_amendments},
-    persist::{PAGE_KINDS, load_page},
+    persist::{PAGE_KINDS, load_page, references},
     state::{
         Effects, Meta, RECENT_CANCELLATIONS, RECENT_KEYS, RECENT_LEDGER, RECENT_ORDERS, State,
     },
 };
+
+/// The most chunks that a start reads for open channel orders. An order in an older chunk is read
+/// at its next call.
+const OPEN_CHUNKS_MAX: usize = 256;
 
 /// Reads the newest checkpoint. `None` if the engine has none: it is new, or an import into it was
 /// aborted. `throttle` is called after every `PAGES_PER_PAUSE` pages and every chunk.
@@ -58,7 +62,10 @@ fn read_state(
         }
     }
     state.catalog.reset_changed_items();
-    state.orders.load_cold(&meta, &cold_amendments::load_summaries(engine)?);
+    let cold_pages = cold_amendments::load_summaries(engine)?;
+    state.orders.load_cold(&meta, &cold_pages);
+    references::load(engine, &state, &cold_pages, throttle)?;
+    load_open_orders(engine, &mut state, throttle);
     // Derived fields depend on these two histories, so they are read from their start.
     for number in 0..meta.cancellations_next.div_ceil(CHUNK_ROWS) {
         state.orders.load_cancellations(Chunk::read(engine, Key::Cancellations(number))?);
@@ -84,6 +91,19 @@ fn read_state(
     }
     let packed = all_packed(&state);
     Ok(Some((state, packed)))
+}
+
+fn load_open_orders(engine: &dyn Engine, state: &mut State, throttle: &mut dyn FnMut()) {
+    let orders = &mut state.orders;
+    let open = orders.reported_rows(0..orders.sales().base());
+    let by_chunk = open.chunk_by(|one, next| one / CHUNK_ROWS == next / CHUNK_ROWS);
+    for rows in by_chunk.rev().take(OPEN_CHUNKS_MAX) {
+        // Damage in the history does not prevent a start. The next read of the chunk reports it.
+        let Ok(chunk) = Chunk::read(engine, Key::Orders(rows[0] / CHUNK_ROWS)) else { continue };
+        let chunk = orders.without_erased(Arc::new(chunk));
+        rows.iter().flat_map(|row| chunk.row(*row)).for_each(|order| orders.keep(order));
+        throttle();
+    }
 }
 
 /// Reads the idempotency records of a pool. Only the chunks with the `newest` stay in memory.

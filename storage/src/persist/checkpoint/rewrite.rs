@@ -1,12 +1,16 @@
 //! Removes erased data from the packed chunks of orders, a few with each checkpoint.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use crate::{
     Result,
     disk::{Batch, Engine, Key, Packer, Record, blob},
     model::Order,
     packed::{CHUNK_ROWS, Chunk, Replaced, SharedChunk, Summaries, order_chunk},
+    persist::references::{Hashes, hashes_of},
     state::State,
 };
 
@@ -25,26 +29,25 @@ pub(crate) struct Rewrite<'a> {
 
 impl Rewrite<'_> {
     /// Adds the rewritten chunks to the batch of a checkpoint, and a mark for each that is left.
-    /// Returns the new summaries with their places, and the number of chunks that are left.
+    /// Returns the new summaries with their places, and the references of the rewritten chunks.
     pub(crate) fn add(
         &self,
         engine: &dyn Engine,
         batch: &mut Batch,
         packer: &mut Packer,
         chunks: &BTreeSet<u64>,
-    ) -> Result<(Vec<Replaced>, usize)> {
+    ) -> Result<(Vec<Replaced>, BTreeMap<u64, Hashes>)> {
         let mut summaries = Vec::new();
-        let (mut rewritten, mut left) = (0, 0);
+        let mut rewritten = BTreeMap::new();
         for &number in chunks {
             let place = usize::try_from(number).unwrap_or(usize::MAX);
             let is_free = self.replaced.iter().all(|(other, _)| *other != place);
-            if !self.may_rewrite || !is_free || rewritten == CHUNKS_REWRITTEN_MAX {
+            if !self.may_rewrite || !is_free || rewritten.len() == CHUNKS_REWRITTEN_MAX {
                 blob::put(engine, batch, Key::ErasedData(number), &Record::of(&number))?;
-                left += 1;
                 continue;
             }
-            rewritten += 1;
             let chunk = self.chunk(engine, number)?;
+            rewritten.insert(number, hashes_of(&chunk));
             blob::put(engine, batch, Key::Orders(number), &order_chunk::encode(&chunk, packer)?)?;
             blob::delete(engine, batch, Key::ErasedData(number))?;
             if let Some(before) = self.summaries.get(place) {
@@ -53,7 +56,7 @@ impl Rewrite<'_> {
                 summaries.push((place, Arc::new(summary)));
             }
         }
-        Ok((summaries, left))
+        Ok((summaries, rewritten))
     }
 
     /// The orders of a chunk without erased data. Those in memory have none, and the chunk in the

@@ -38,6 +38,10 @@ impl<'a> OrderChecks<'a> {
         let row = FullOrder::new(Arc::clone(order), amendment, cancellation);
         self.fields.add(order);
         self.check_money(&row, derived);
+        let is_found =
+            row.reference().is_none_or(|text| self.view.state.orders.finds(text, order.id));
+        self.findings
+            .expect(is_found, || format!("the index lacks the reference of order {}", order.id));
         derived.counts.check_order(&self.view.state, &row);
         if let Some(amendment) = &row.amendment {
             self.check_amendment(&row, amendment, derived);
@@ -204,9 +208,10 @@ impl<'a> OrderChecks<'a> {
             let Some((record, summary)) = view.history.cold_record(page)? else { continue };
             let rows = cold_amendments::decode(page, &record)?;
             let is_right = rows.iter().all(|row| row.open.is_empty());
-            findings.expect(is_right && PageSummary::of(&rows) == *summary, || {
-                format!("page {page} of the archive has open orders, or a wrong summary")
-            });
+            findings.expect(
+                is_right && PageSummary::of(&rows, summary.references.is_some()) == *summary,
+                || format!("page {page} of the archive has open orders, or a wrong summary"),
+            );
         }
         let counted = format!("{} orders, {} open", self.amended, state.open_order_count());
         Ok(self.findings.into_check("amendments: returned units", counted))

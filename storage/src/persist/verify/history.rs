@@ -10,6 +10,7 @@ use crate::{
     Error, Result,
     model::{Change, ChangeAction, ChangeKind, ChangeRow, Event, Hashed, LedgerRow, StockReason},
     packed::{CHUNK_ROWS, Chunk, Indexed, Summaries},
+    persist::references,
     query::View,
     state::{Check, Findings},
 };
@@ -123,6 +124,7 @@ pub(super) fn check_orders(
     let mut reported = std::mem::take(&mut derived.changes.placed).into_iter();
     let (mut expected, mut index) = (0, 0);
     let summaries = view.history.index().orders();
+    let hashed_chunks = references::stored_chunks(&view.history, state)?;
     each_row(
         state.orders.sales(),
         |number| {
@@ -130,6 +132,10 @@ pub(super) fn check_orders(
             // A summary is replaced after its chunk.
             let is_exact = !state.orders.has_erased(number);
             check_summary(&chunk, &summaries, is_exact, summary_findings);
+            let is_right =
+                number >= hashed_chunks || references::are_of(&view.history, &chunk, is_exact)?;
+            summary_findings
+                .expect(is_right, || format!("the references of chunk {number} are wrong"));
             Ok(chunk)
         },
         |order| {

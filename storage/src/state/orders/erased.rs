@@ -19,7 +19,8 @@ impl Orders {
 
     /// Removes personal data from an order in memory. The sum over all orders is not updated.
     pub(super) fn clear(&mut self, order: OrderId, fields: PersonalFields) {
-        if let Some(row) = self.row_of(order).and_then(|row| self.sales.rows.get_mut(row))
+        let recent = self.row_of(order).and_then(|row| self.sales.rows.get_mut(row));
+        if let Some(row) = recent.or_else(|| self.kept.get_mut(&order))
             && let Some(cleared) = row.without(fields)
         {
             *row = Arc::new(cleared);
