@@ -17,24 +17,26 @@ use super::{
     },
     sales::{
         added_units::{Taking, end_of_queue},
-        orders::{check_open_orders, push_order},
+        orders::check_open_orders,
         reservations::still_held,
     },
 };
 use crate::{
     disk::codec,
     model::{
-        ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth, Metadata, Order,
-        Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale, Source,
+        Amendment, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth, Metadata,
+        Order, Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale, Source,
     },
     state::State,
 };
 
 /// What the store has of a reference.
-struct Known {
+struct Known<'a> {
     order: Option<Arc<Order>>,
     /// Without an order, it has the revision 0 and no lines.
-    report: Report,
+    report: &'a Report,
+    /// When its own system first used the reference.
+    created_ms: Option<u64>,
     hold: Option<Arc<Reservation>>,
 }
 
@@ -43,14 +45,19 @@ pub(super) fn call(
     request: &ChannelOrder,
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
-    let mut known = find(state, &request.reference, fetched)?;
-    let own_ms = request.created_ms.or(known.report.created_ms);
+    let order = fetched.and_then(|fetched| fetched.channel_order.clone());
+    let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
+    let amendment = order.as_ref().and_then(|order| state.amendment(order.id)).cloned();
+    let none = Report::default();
+    let last = amendment.as_ref().and_then(|row| row.report()).unwrap_or(&none);
+    let own_ms = request.created_ms.or(last.created_ms);
+    let mut known = Known { order, report: last, created_ms: own_ms, hold };
     let is_other = |ms: Option<u64>| ms.zip(own_ms).is_some_and(|(stored, own)| stored != own);
     // The hold of another order keeps its units, but cannot refuse a fact. Its owner can end it.
     let other_hold = known.hold.take_if(|hold| is_other(hold.order_created_ms));
     let releases = matches!(&request.call, ChannelCall::Hold { lines, .. } if lines.is_empty())
         && known.hold.as_ref().is_some_and(|hold| hold.order_created_ms == own_ms);
-    if is_other(std::mem::replace(&mut known.report.created_ms, own_ms)) && !releases {
+    if is_other(last.created_ms) && !releases {
         return Err(Rejection::ReferenceReused(()));
     }
     match &request.call {
@@ -67,11 +74,15 @@ pub(super) fn call(
 
 /// All channels share the references. If each had its own, a shop whose token gets another channel
 /// would sell its orders again. So the reference of another channel is refused.
-fn find(state: &mut State, reference: &str, fetched: Option<&Fetched>) -> Result<Known, Rejection> {
-    let order = fetched.and_then(|fetched| fetched.channel_order.clone());
+fn find_hold(
+    state: &mut State,
+    reference: &str,
+    order: Option<&Order>,
+    fetched: Option<&Fetched>,
+) -> Result<Option<Arc<Reservation>>, Rejection> {
     let hold = state.holds.of_channel_order(reference).and_then(|id| still_held(state, id));
     let own = state.source().channel.clone();
-    let channel = match &order {
+    let channel = match order {
         Some(order) => &order.source.channel,
         None => {
             check_reference(fetched)?;
@@ -83,14 +94,13 @@ fn find(state: &mut State, reference: &str, fetched: Option<&Fetched>) -> Result
         return Err(Rejection::OtherChannel(()));
     }
     state.set_source(Source { channel: channel.clone(), ..state.source().clone() });
-    let report = order.as_ref().and_then(|order| state.amendment(order.id)?.report());
-    Ok(Known { report: report.cloned().unwrap_or_default(), order, hold })
+    Ok(hold)
 }
 
 fn report(
     state: &mut State,
     request: &ChannelOrder,
-    Known { order, report: last, hold }: Known,
+    Known { order, report: last, created_ms, hold }: Known<'_>,
     (revision, lines, is_baseline): (u64, &BTreeMap<&str, ReportedUnits>, bool),
 ) -> Result<Outcome, Rejection> {
     // Without times, so that an upgraded adapter can send an old revision again.
@@ -108,7 +118,6 @@ fn report(
     // Each report repeats the old lines, so a line may have any age.
     let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
     facts::check_time(state, newest, u64::MAX)?;
-    let created_ms = last.created_ms;
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
     let Difference { report, moves } =
         Difference::of(state, (last, held), (lines, request), is_baseline)?;
@@ -118,21 +127,27 @@ fn report(
     }
 
     // Nothing is refused from here on.
-    let (order, place) = match order {
+    let (order, mut amendment, place) = match order {
         Some(order) => {
             state.push_change(ChangeKind::Order, order.id, Event::Edited);
-            (order, end_of_queue(state))
+            let amendment = state.orders.amendment_of(order.id);
+            (order, amendment, end_of_queue(state))
         }
-        None => (begin(state, request, hold.as_deref()), QueuePlace::default()),
+        None => {
+            let order = begin(state, request, hold.as_deref());
+            let amendment = Amendment::of_sale(&order).expect("it commits its units");
+            (order, amendment, QueuePlace::default())
+        }
     };
-    let mut amendment = state.orders.amendment_of(order.id);
     // Lines move up when one of a deleted item is dropped.
-    let positions: BTreeMap<_, _> =
-        moves.iter().map(|one| (one.line.item, one.line.line)).collect();
-    amendment.open.iter_mut().for_each(|open| open.line = positions[&open.item]);
+    for open in &mut amendment.open {
+        let mut all = moves.get(open.line as usize).into_iter().chain(&moves);
+        open.line = all.find(|one| one.line.item == open.item).expect("it stays").line.line;
+    }
     amendment.growth =
         Some(Arc::new(Growth::Reported(Report { revision, fingerprint, created_ms, ..report })));
-    let sale = Sale::with(&order, &amendment);
+    let is_limited = customer_limits::concern(state, order.id, moves.iter().map(|it| it.line.item));
+    let sale = is_limited.then(|| Sale::with(&order, &amendment));
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
     let (at, reference) = (state.source().spot(), order.reference.clone());
     movements::book(
@@ -141,7 +156,9 @@ fn report(
         &moves,
         Taking { hold, is_recorded: true, place, at, reference },
     );
-    customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
+    if let Some(sale) = sale {
+        customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
+    }
     Ok(Outcome::Amended(order.id))
 }
 
@@ -168,6 +185,8 @@ fn begin(state: &mut State, request: &ChannelOrder, hold: Option<&Reservation>) 
         leaves_at_booking: false,
         is_stock_only: true,
     };
-    push_order(state, order.clone());
-    Arc::new(order)
+    state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), Event::Placed);
+    let order = Arc::new(order);
+    state.orders.push(Arc::clone(&order), 0);
+    order
 }

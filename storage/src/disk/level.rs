@@ -107,6 +107,8 @@ pub(crate) const REPEATED_LINES: Level = Level(16);
 pub(crate) const DIVIDED: Level = Level(16);
 /// The index of references is stored, and `apply` itself finds corrected references, too.
 pub(crate) const REFERENCE_INDEX: Level = Level(16);
+/// Units in stock that are added to an order change only the counters of their item.
+pub(crate) const ADDED_IN_PLACE: Level = Level(16);
 
 // The rules of the crates above this one.
 

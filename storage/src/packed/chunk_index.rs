@@ -196,10 +196,12 @@ impl Summary {
     }
 
     fn keys<T: Indexed>(chunk: &Chunk<Arc<T>>, per_reference: usize) -> Vec<u64> {
-        let (mut keys, mut source) = (Vec::new(), None);
+        let (mut keys, mut source, mut last) = (Vec::new(), None, None);
         for row in &chunk.rows {
             row.add_keys(&mut keys);
-            if let Some(reference) = row.reference() {
+            if let Some(reference) =
+                row.reference().filter(|text| last.replace(*text) != Some(text))
+            {
                 keys.extend(&reference_keys(reference)[..per_reference]);
             }
             if row.source() != source {

@@ -154,6 +154,9 @@ impl View {
         };
         // Each text and the item must be that of the sale, or else that of an amendment.
         let may_match = |first, last, [has_customer, has_reference, has_item]: [bool; 3]| {
+            let in_memory = state.orders.amendments();
+            let has_item =
+                has_item || item.is_some_and(|key| in_memory.has_unswept_item(key, first, last));
             let texts = [
                 (customer, has_customer),
                 (reference, has_reference),

@@ -27,7 +27,7 @@ pub(crate) struct AmendmentSet {
     /// eviction looks at each of them once.
     closed: imbl::OrdSet<OrderId>,
     swept_below: OrderId,
-    /// By [`Amendment::keys`] and [`Amendment::item_keys`].
+    /// By [`Amendment::keys`], and those below `swept_below` by [`Amendment::item_keys`].
     texts: Index,
     /// By the items of which they have waiting units.
     waiting: Index,
@@ -66,6 +66,14 @@ impl AmendmentSet {
     /// Whether one of the orders from `first` to `last` has a text with this key.
     pub(crate) fn has_text(&self, key: u64, first: OrderId, last: OrderId) -> bool {
         self.texts.range((key, first)..=(key, last)).next().is_some()
+    }
+
+    /// Whether one of these orders has got a line with this key, which `has_text` does not know.
+    pub(crate) fn has_unswept_item(&self, key: u64, first: OrderId, last: OrderId) -> bool {
+        last >= self.swept_below
+            && self
+                .range(first.max(self.swept_below)..=last)
+                .any(|row| row.item_keys().any(|own| own == key))
     }
 
     fn added(&self, item: ItemId, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {
@@ -111,6 +119,11 @@ impl AmendmentSet {
         hash.wrapping_sub(before.map_or(0, |(_, hash)| u128::from_le_bytes(hash)))
     }
 
+    /// Lists the old orders of a loaded state, so that its first eviction need not.
+    pub(crate) fn starting_at(swept_below: OrderId) -> Self {
+        Self { swept_below, ..Self::default() }
+    }
+
     fn list_below(&mut self, end: OrderId) {
         if end > self.listed_below {
             for (order, (row, _)) in self.rows.range(self.listed_below..end) {
@@ -133,6 +146,9 @@ impl AmendmentSet {
                 evicted.push(order);
             }
         }
+        for (order, (row, _)) in self.rows.range(self.swept_below.min(end)..end) {
+            self.texts.extend(row.item_keys().map(|key| (key, *order)));
+        }
         self.swept_below = self.swept_below.max(end);
         evicted
     }
@@ -146,6 +162,7 @@ impl AmendmentSet {
                 true => self.closed.insert(order),
                 false => self.closed.remove(&order),
             };
+            update(&mut self.texts, order, rows, Amendment::item_keys);
         }
         update(&mut self.texts, order, rows, Amendment::keys);
         update(&mut self.waiting, order, rows, |row| items(row, |line| line.waiting));
@@ -153,7 +170,6 @@ impl AmendmentSet {
             update(&mut self.allocated, order, rows, allocated_items);
         }
         if after.or(before).is_some_and(|row| row.growth.is_some()) {
-            update(&mut self.texts, order, rows, Amendment::item_keys);
             for entry in before.into_iter().flat_map(added_entries) {
                 self.added.remove(&entry);
             }

@@ -211,6 +211,7 @@ impl Orders {
         refunds: Sequence<Arc<RefundRow>>,
     ) -> Self {
         Self {
+            amendments: AmendmentSet::starting_at(meta.order_numbers.of_row(sales.base())),
             sales: RowLog::new(sales, meta.hash.orders),
             numbers: meta.order_numbers.clone(),
             refunds: RowLog::new(refunds, meta.hash.refunds),

@@ -33,6 +33,9 @@ pub(super) fn compare(
     line: &mut ReportedLine,
     (sums, wanted): (ReportedUnits, DatedLines),
 ) -> Vec<DatedChange> {
+    if line.dated.is_empty() && wanted.is_empty() {
+        return Vec::new();
+    }
     let (mut pairs, mut changes) =
         (pair(state, std::mem::take(&mut line.dated), wanted), Vec::new());
     let kinds = [(1, line.units.shipped, sums.shipped), (-1, line.units.restocked, sums.restocked)];

@@ -30,7 +30,8 @@ struct Wanted {
 /// Finds the item of a SKU. A booked or held line keeps its item, even if that is renamed.
 pub(super) struct Items<'a> {
     state: &'a State,
-    booked: BTreeMap<&'a str, &'a Arc<Item>>,
+    /// Sorted by SKU. Of equal ones, the last counts.
+    booked: Vec<(&'a str, &'a Arc<Item>)>,
 }
 
 impl<'a> Items<'a> {
@@ -39,11 +40,15 @@ impl<'a> Items<'a> {
         let booked = lines
             .iter()
             .filter_map(|line| line.sold.sku().zip(state.item_since(line.sold.item, line.index)));
-        Self { state, booked: held.chain(booked).collect() }
+        let mut booked = Vec::from_iter(held.chain(booked));
+        booked.sort_by_key(|(sku, _)| *sku);
+        Self { state, booked }
     }
 
     pub(super) fn find(&self, sku: &str) -> Option<&'a Arc<Item>> {
-        self.booked.get(sku).copied().or_else(|| self.state.item_with_sku(sku))
+        let up_to = &self.booked[..self.booked.partition_point(|(own, _)| *own <= sku)];
+        let booked = up_to.last().filter(|(own, _)| *own == sku);
+        booked.map(|(_, item)| *item).or_else(|| self.state.item_with_sku(sku))
     }
 }
 
@@ -115,7 +120,7 @@ pub(super) struct Difference {
 impl Difference {
     pub(super) fn of(
         state: &State,
-        (last, held): (Report, &[OrderLine]),
+        (last, held): (&Report, &[OrderLine]),
         (reported, request): Reported<'_>,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
@@ -123,7 +128,8 @@ impl Difference {
             return Err(Rejection::Overflow);
         }
         let (mut report, wanted) = resolve(state, (last, held), (reported, request), is_baseline);
-        let (now_ms, mut moves) = (state.source().time(state.log_time_ms()), Vec::new());
+        let now_ms = state.source().time(state.log_time_ms());
+        let mut moves = Vec::with_capacity(wanted.len());
         for ((at, line), Wanted { units, gone, dated }) in (0..).zip(&mut report.lines).zip(wanted)
         {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
@@ -150,7 +156,9 @@ impl Difference {
             }
             moves.push(one);
         }
-        check_text_bytes(&Vec::from_iter(report.lines.iter().map(|line| line.sold.clone())))?;
+        if report.lines.len() > SHORT_LINES_MAX {
+            check_text_bytes(&Vec::from_iter(report.lines.iter().map(|line| line.sold.clone())))?;
+        }
         Ok(Self { report, moves })
     }
 }
@@ -158,12 +166,13 @@ impl Difference {
 /// A report with a line for each item, still with its old numbers, and the new numbers of each.
 fn resolve(
     state: &State,
-    (mut last, held): (Report, &[OrderLine]),
+    (last, held): (&Report, &[OrderLine]),
     (reported, request): Reported<'_>,
     is_baseline: bool,
 ) -> (Report, Vec<Wanted>) {
     let mut report = Report { index: state.index(), ..Report::default() };
-    report.lines = kept_lines(state, &mut last);
+    report.lines.reserve_exact(last.lines.len().max(reported.len()));
+    let unknown = keep_lines(state, last, &mut report.lines);
     let mut wanted = vec![Wanted::default(); report.lines.len()];
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
@@ -171,7 +180,7 @@ fn resolve(
     for (&sku, &units) in reported {
         let earlier = match is_baseline {
             true => UnknownUnits { units, baseline: units },
-            false => last.unknown.get(sku).copied().unwrap_or_default(),
+            false => unknown.get(sku).copied().unwrap_or_default(),
         };
         let Some(item) = items.find(sku).or_else(|| state.item_of_fact(sku)) else {
             report.unknown.insert(sku.into(), UnknownUnits { units, ..earlier });
@@ -184,7 +193,8 @@ fn resolve(
         });
         let line = &mut report.lines[at];
         if !line.sold.sku().is_some_and(|own| reported.contains_key(own)) {
-            line.sold.sku = Some(Arc::<str>::from(sku).into());
+            let shared = item.sku.clone().filter(|own| **own == *sku);
+            line.sold.sku = Some(shared.unwrap_or_else(|| sku.into()).into());
         }
         // The first stock of a new item does not have the units that had left before.
         let before = if item.created_index > last.index { earlier.units } else { earlier.baseline };
@@ -208,22 +218,26 @@ fn resolve(
     (report, wanted)
 }
 
-/// The lines that stay. Those of an item that was deleted, or has begun to count its units, become
-/// unknown ones, because its stock has never had what they have shipped.
-fn kept_lines(state: &State, last: &mut Report) -> Vec<ReportedLine> {
-    let mut kept = Vec::new();
+/// Adds the lines that stay, and returns the unknown ones. Those of an item that was deleted, or
+/// has begun to count its units, become unknown, because its stock never had what they shipped.
+fn keep_lines(
+    state: &State,
+    last: &Report,
+    kept: &mut Vec<ReportedLine>,
+) -> BTreeMap<Arc<str>, UnknownUnits> {
+    let mut all = last.unknown.clone();
     for line @ ReportedLine { sold, units, index, .. } in &last.lines {
         if state
             .item_since(sold.item, *index)
             .is_none_or(|item| sold.is_untracked && !item.is_untracked)
         {
             let unknown = UnknownUnits { units: *units, baseline: *units };
-            last.unknown.extend(sold.sku().map(|sku| (sku.into(), unknown)));
+            all.extend(sold.sku().map(|sku| (sku.into(), unknown)));
         } else if units.quantity > 0 || last.lines.len() <= SHORT_LINES_MAX {
             kept.push(line.clone());
         }
     }
-    kept
+    all
 }
 
 fn new_line(state: &State, item: &Item) -> ReportedLine {

@@ -15,7 +15,7 @@ use crate::{
 pub(super) fn hold(
     state: &mut State,
     request: &ChannelOrder,
-    known: &Known,
+    known: &Known<'_>,
     (wanted, ttl_ms): (&[(String, u64)], u64),
 ) -> Result<Outcome, Rejection> {
     let (places, lines): (Vec<_>, Vec<_>) = lacking(state, known, wanted)?.into_iter().unzip();
@@ -33,7 +33,7 @@ pub(super) fn hold(
     if customer.is_none() {
         check_limits(state, known, &lines).map_err(|refusal| at_places(refusal, &places))?;
     }
-    let order_created_ms = known.report.created_ms;
+    let order_created_ms = known.created_ms;
     let held = match known.hold.as_deref() {
         Some(hold) => {
             let expires_ms = expiry(state, ttl_ms)?.max(hold.expires_ms);
@@ -52,7 +52,11 @@ pub(super) fn hold(
 }
 
 /// Without a customer no count has the sold units, so the order itself must stay within the limits.
-fn check_limits(state: &State, known: &Known, lines: &[PlaceOrderLine]) -> Result<(), Rejection> {
+fn check_limits(
+    state: &State,
+    known: &Known<'_>,
+    lines: &[PlaceOrderLine],
+) -> Result<(), Rejection> {
     for booked in &known.report.lines {
         let item = booked.sold.item;
         let limit = state.item_since(item, booked.index).map_or(0, |item| item.customer_limit);
@@ -73,7 +77,7 @@ fn check_limits(state: &State, known: &Known, lines: &[PlaceOrderLine]) -> Resul
 /// The wanted units beyond the sold ones, each with its place in the request.
 fn lacking(
     state: &State,
-    Known { report, hold, .. }: &Known,
+    Known { report, hold, .. }: &Known<'_>,
     wanted: &[(String, u64)],
 ) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
     let items = Items::of(state, &report.lines, hold.as_ref().map_or(&[], |hold| &hold.lines));
@@ -90,7 +94,8 @@ fn lacking(
     for (line, (sku, units)) in (0..).zip(wanted) {
         let item = items.find(sku).map(|item| item.id);
         let left = item.and_then(|item| sold.get_mut(&item));
-        let left = left.unwrap_or_else(|| reported.entry(sku).or_default());
+        let mut none = 0;
+        let left = left.or_else(|| reported.get_mut(sku.as_str())).unwrap_or(&mut none);
         let quantity = units.saturating_sub(*left);
         *left -= units - quantity;
         if quantity > 0 {

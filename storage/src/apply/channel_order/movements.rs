@@ -46,8 +46,7 @@ pub(super) fn book(
     state.label_changes(common, |state| {
         taking.sell(state, &mut amendment, added().map(|one| (one.line, one.added)))
     });
-    state.amend(amendment);
-    ship(state, (order, report), &step(|one| one.shipped));
+    ship(state, (amendment, report), &step(|one| one.shipped));
     unship(state, (order, report), &step(|one| one.unshipped));
     let take_back = |state: &mut State, one: &Moves, (at, units, unshipped), reason| {
         let mut restocked = Restocked::new(order, at, taking.reference.clone());
@@ -56,8 +55,9 @@ pub(super) fn book(
         restocked.store(state, reason, true);
     };
     let cancelled = step(|one| one.cancelled);
-    for (&(one, units), closed) in cancelled.iter().zip(close(state, order, &cancelled, End::Last))
-    {
+    let amendment = (!cancelled.is_empty()).then(|| state.orders.amendment_of(order));
+    let closed = amendment.map_or_else(Vec::new, |it| close(state, it, &cancelled, End::Last));
+    for (&(one, units), closed) in cancelled.iter().zip(closed) {
         take_back(state, one, (report.clone(), units, closed), StockReason::Cancelled);
     }
     for one in moves {
@@ -84,8 +84,10 @@ fn move_unsold(state: &mut State, one: &Moves, report: &Spot, reference: Option<
     }
 }
 
-fn ship(state: &mut State, (order, report): (OrderId, &Spot), step: &Step<'_>) {
-    for (&(one, units), (_, waiting)) in step.iter().zip(close(state, order, step, End::First)) {
+fn ship(state: &mut State, (amendment, report): (Amendment, &Spot), step: &Step<'_>) {
+    let order = amendment.order;
+    for (&(one, units), (_, waiting)) in step.iter().zip(close(state, amendment, step, End::First))
+    {
         let parts: Parts =
             one.route.shipped.iter().map(|(at, units)| (at.or(report), *units)).collect();
         let at = Spot { happened_ms: parts[0].0.happened_ms, ..report.clone() };
@@ -120,27 +122,31 @@ enum End {
     Last,
 }
 
-/// Takes units out of the open lines. Returns the allocated and the waiting ones of each.
-fn close(state: &mut State, order: OrderId, step: &Step<'_>, end: End) -> Vec<(u64, u64)> {
-    if step.is_empty() {
-        return Vec::new();
-    }
-    let (mut amendment, mut closed) = (state.orders.amendment_of(order), Vec::new());
+/// Takes units out of the open lines, and stores the amendment. Returns the allocated and the
+/// waiting units of each line.
+fn close(
+    state: &mut State,
+    mut amendment: Amendment,
+    step: &Step<'_>,
+    end: End,
+) -> Vec<(u64, u64)> {
+    let mut closed = Vec::with_capacity(step.len());
     for &(one, units) in step {
-        let own = amendment.open.iter_mut().filter(|open| open.line == one.line.line);
-        let (mut counters, waiting): (Vec<_>, Vec<_>) =
-            own.map(|open| ((&mut open.allocated, true), (&mut open.waiting, false))).unzip();
-        counters.extend(waiting);
+        let mut left = units;
+        let mut take = |counter: fn(&mut OpenLine) -> &mut u64| -> u64 {
+            let own = amendment.open.iter_mut().filter(|open| open.line == one.line.line);
+            let taken = own.map(counter).map(|counter| {
+                let taken = left.min(*counter);
+                (*counter, left) = (*counter - taken, left - taken);
+                taken
+            });
+            if end == End::First { taken.sum() } else { taken.rev().sum() }
+        };
         if end == End::Last {
-            counters.reverse();
+            take(|open| &mut open.waiting);
         }
-        let (mut left, mut allocated) = (units, 0);
-        for (counter, is_allocated) in counters {
-            let taken = left.min(*counter);
-            *counter -= taken;
-            left -= taken;
-            allocated += if is_allocated { taken } else { 0 };
-        }
+        let allocated = take(|open| &mut open.allocated);
+        take(|open| &mut open.waiting);
         closed.push((allocated, units - allocated));
     }
     amendment.open.retain(OpenLine::is_open);

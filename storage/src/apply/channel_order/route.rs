@@ -42,6 +42,9 @@ impl Leaving {
 
     fn take(&mut self, mut left: u64, sign: i64) -> Parts {
         let mut parts = Parts::new();
+        if left == 0 {
+            return parts;
+        }
         for (at, units) in self.units.iter_mut().rev() {
             let taken = (sign * *units).max(0).unsigned_abs().min(left);
             parts.extend((taken > 0).then(|| (at.clone(), taken)));
@@ -62,6 +65,30 @@ impl Route {
         state: &State,
         (item, line): (&Item, &mut ReportedLine),
         (gone, dated): (GoneUnits, Vec<DatedChange>),
+        steps: [u64; 4],
+    ) -> Self {
+        let names_nothing = gone.is_empty() && line.gone.is_empty() && dated.is_empty();
+        let route = match steps {
+            [0, 0, 0, 0] if names_nothing => Self::default(),
+            [units, 0, 0, 0] if names_nothing => {
+                Self { shipped: vec![(Spot::default(), units)], ..Self::default() }
+            }
+            _ => Self::between(state, (item, line), (&gone, dated), steps),
+        };
+        if let Some((at, units)) = route.shipped.iter().find(|(at, _)| at.location.is_none()) {
+            let all = origins(item, &at.or(&state.source().spot()), *units);
+            let most = all.into_iter().max_by_key(|(_, units)| *units);
+            line.shipped_from = most.map(|(name, _)| name).filter(|name| *name != *MAIN);
+        }
+        line.gone = gone;
+        route
+    }
+
+    /// The route from the stored places and times of a line to the new ones.
+    fn between(
+        state: &State,
+        (item, line): (&Item, &ReportedLine),
+        (gone, dated): (&GoneUnits, Vec<DatedChange>),
         [shipped, unshipped, restocked, arrived]: [u64; 4],
     ) -> Self {
         let place = |name: Option<&Arc<str>>| {
@@ -70,7 +97,7 @@ impl Route {
         let net = shipped.cast_signed() - (unshipped + restocked + arrived).cast_signed();
         let mut leaving =
             Leaving { units: [(place(None), net)].into(), rest: place(gone.keys().next()) };
-        for (sign, all) in [(1, &gone), (-1, &line.gone)] {
+        for (sign, all) in [(1, gone), (-1, &line.gone)] {
             for (name, units) in all {
                 leaving.refine(place(None), place(Some(name)), sign * i64::from(*units));
             }
@@ -88,7 +115,9 @@ impl Route {
         let (mut transfers, report) = (Vec::new(), state.source().spot());
         // The units of a baseline have left no shelf of this store.
         let is_booked = |at: &Spot| line.baseline == 0 || at.happened_ms >= Some(item.created_ms);
-        leaving.units.retain(|at, _| line.index < state.index() && is_booked(at));
+        leaving
+            .units
+            .retain(|at, units| *units != 0 && line.index < state.index() && is_booked(at));
         for (from, units) in leaving.units.clone().into_iter().filter(|(_, units)| *units > 0) {
             let from = from.or(&earlier.at(report.location.as_ref()));
             let arriving = leaving.units.values().map(|units| (-units).max(0)).sum();
@@ -97,12 +126,6 @@ impl Route {
                 transfers.extend((from != to).then(|| (from.clone(), to, units)));
             }
         }
-        if let Some((at, units)) = shipped.iter().find(|(at, _)| at.location.is_none()) {
-            let all = origins(item, &at.or(&report), *units);
-            let most = all.into_iter().max_by_key(|(_, units)| *units);
-            line.shipped_from = most.map(|(name, _)| name).filter(|name| *name != *MAIN);
-        }
-        line.gone = gone;
         Self { shipped, unshipped, restocked, arrived, transfers, named: leaving.rest.location }
     }
 

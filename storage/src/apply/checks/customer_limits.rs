@@ -154,6 +154,16 @@ fn limit_of(state: &State, item: ItemId) -> u64 {
     state.item(item).map_or(0, |item| item.customer_limit)
 }
 
+/// Whether an order with these items has counts, or may get some.
+pub(crate) fn concern(
+    state: &State,
+    order: OrderId,
+    mut items: impl Iterator<Item = ItemId>,
+) -> bool {
+    items.any(|item| limit_of(state, item) > 0)
+        || state.customer_counts.of(Owner::order(order)).next().is_some()
+}
+
 /// The counts of the order that confirms a reservation, for this customer.
 pub(crate) fn plan_confirmation(
     state: &State,

@@ -7,11 +7,11 @@ use super::{
     ledger::{Rows, note_time},
     movement::{Adjustment, Held, Kind, Movement, Returned},
     one_place,
-    promises::release_units,
+    promises::{self, release_units},
     shelves, withheld,
 };
 use crate::{
-    disk::level::{EQUAL_BOOKS, FACTS},
+    disk::level::{ADDED_IN_PLACE, EQUAL_BOOKS, FACTS},
     model::{Event, Item, ItemId, RecordedSale, SaleTerms, Spot, StockReason},
     state::State,
 };
@@ -33,7 +33,24 @@ pub(crate) fn book(state: &mut State, id: ItemId, movement: &Movement, event: Ev
         update_counts(state, id, event, |item| item.close(movement.amount(), 0));
         return 0;
     }
+    // So does the payment of a channel order, like that of a checkout.
+    if let Kind::AddedSale { terms: Some(terms @ SaleTerms { commits: true, .. }), held } =
+        movement.kind
+        && state.level() >= ADDED_IN_PLACE
+        && state.item(id).is_some_and(|item| disturbs_nobody(item, movement, held))
+    {
+        movement.write(state, id, StockReason::Sold, |row| row.shelf = Some(0));
+        return promises::sell(state, id, (movement.amount(), held.units), terms);
+    }
     update_copy(state, id, event, |state, item| movement.book(state, item))
+}
+
+/// Whether a sale leaves all queues, shelves and doubts of its item as they are.
+fn disturbs_nobody(item: &Item, sale: &Movement, held: Held) -> bool {
+    item.reserved.saturating_add(sale.amount() - held.units) <= item.unsold()
+        && (item.owed, item.below_zero()) == (0, 0)
+        && item.discrepancies.is_none()
+        && item.shelves.is_some() == item.needs_shelves(&sale.at)
 }
 
 /// Announces that some of an entry's movements of an item need its shelves. They begin before the

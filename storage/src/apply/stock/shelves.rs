@@ -137,7 +137,8 @@ pub(crate) fn check_removal(
 /// count has missed, and its present ones only if no other shelf has any. An empty shelf gives
 /// none, because its goods have often gone to the branch that has sold them.
 pub(crate) fn origins(item: &Item, at: &Spot, units: u64) -> Vec<(Arc<str>, u64)> {
-    if let Some(location) = &at.location {
+    let only = (item.shelves.is_none() && units > 0).then_some(&*MAIN);
+    if let Some(location) = at.location.as_ref().or(only) {
         return vec![(Arc::clone(location), units)];
     }
     let others = || item.stored_shelves().iter().filter(|shelf| shelf.location != *MAIN);
