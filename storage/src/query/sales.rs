@@ -130,7 +130,7 @@ impl View {
     /// that have both an order and a reference.
     fn moved_in(&self, query: &SalesQuery) -> Result<BTreeMap<OrderId, Vec<Moved>>> {
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let may_match = |summary: &Summary| query.period_ms.start <= summary.last_ms;
+        let may_match = |summary: &Summary| query.may_match(summary);
         self.state.walk_ledger(Some(&self.history), (0, &may_match), &mut |row| {
             if let (Some(order), Some(_), Some(time_ms)) =
                 (row.order, &row.reference, query.time_of(&row.source, row.at_ms))
