@@ -15,6 +15,7 @@ use pygmy_client::{
     attempts::{Answered, Attempt, WriteAttempts},
 };
 use pygmy_http::{
+    changed_items,
     outcome::{Date, KeyMaker, as_unknown, is_generated},
     prefer::PREFER,
     problem::{ApiError, Code},
@@ -313,7 +314,9 @@ impl PendingWrite {
             _ if !core.cache.is_followed() => None,
             Invalidates::OrderedItems => reply.buffered().and_then(ordered_items),
             Invalidates::ShownItem => reply.buffered().and_then(shown_item),
-            Invalidates::Everything => None,
+            Invalidates::Everything => {
+                reply.headers.get(changed_items::HEADER).and_then(changed_items::decode)
+            }
         };
         match items {
             Some(items) => items.into_iter().for_each(|item| core.cache.item_changed(item, index)),

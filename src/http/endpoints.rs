@@ -57,7 +57,7 @@ pub enum Items {
     Shown,
     /// The items in the lines of the order, the reservation or the batch that the reply shows.
     Ordered,
-    /// Any item.
+    /// Any item, unless the reply to a write [lists](crate::changed_items) some.
     All,
 }
 

@@ -9,6 +9,7 @@
 pub mod access;
 pub mod app;
 pub mod audit;
+pub mod changed_items;
 pub mod chunks;
 pub mod echo;
 pub mod endpoints;

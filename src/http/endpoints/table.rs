@@ -124,7 +124,7 @@ table! {
         write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[Versioned]);
     RESERVATION_EXTEND = "/v1/reservations/{id}/extend":
         write("POST", &[Order, Checkout, Channel], NO, WithKey, &[Versioned]);
-    // The reply does not show the items that it has removed.
+    // Only a header of the reply has the items that it has removed.
     RESERVATION_LINES = "/v1/reservations/{id}/lines":
         write("PUT", &[Order, Checkout, Channel], All, WithKey, &[Versioned]);
 

@@ -163,7 +163,7 @@ fn header_name(name: &[u8]) -> Option<HeaderName> {
     }
     common!("authorization" "cache-control" "content-type" "etag" "idempotency-key" "location");
     common!("pygmy-cluster-id" "pygmy-index" "pygmy-key-made" "pygmy-node" "pygmy-since");
-    common!("pygmy-since-cluster" "pygmy-timeout-ms" "via" "x-request-id");
+    common!("pygmy-items" "pygmy-since-cluster" "pygmy-timeout-ms" "via" "x-request-id");
     HeaderName::from_bytes(name).ok()
 }
 

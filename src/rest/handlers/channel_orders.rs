@@ -20,7 +20,10 @@ use pygmy_storage::model::{
     ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits,
 };
 
-use super::{amendments::changed_order, orders::check_customer_and_reference};
+use super::{
+    amendments::changed_order, orders::check_customer_and_reference,
+    reservations::with_changed_items,
+};
 use crate::{
     blocking::read_blocking,
     errors::{self, not_applied},
@@ -70,7 +73,8 @@ pub(super) async fn hold(
         Outcome::NothingHeld(()) => None,
         _ => return Ok(refused(&reply, has_created_at)),
     };
-    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
+    let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
+    Ok(with_changed_items(&api, &reply, response))
 }
 
 /// `PUT /v1/channel-orders/{reference}`

@@ -6,6 +6,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{
+    changed_items,
     endpoints::paths,
     problem::{ApiError, Code},
 };
@@ -287,7 +288,31 @@ pub(super) async fn replace_lines(
     })?;
     replace.version = required_version(&api, &headers, id).await?;
     let reply = api.write(&headers, Command::ReplaceLines(replace)).await?;
-    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
+    let response =
+        reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers));
+    Ok(with_changed_items(&api, &reply, response))
+}
+
+/// Names the old and the new items of a reservation, for the cache of a facade.
+pub(super) fn with_changed_items(
+    api: &Api,
+    Reply { applied, .. }: &Reply,
+    mut response: Response,
+) -> Response {
+    let listed = match &applied.outcome {
+        Outcome::Rejected(_) => None,
+        Outcome::Reservation(new) if new.index == applied.index => {
+            changed_items::encode(new.lines.iter().map(|line| line.item))
+        }
+        _ => api
+            .node
+            .peek(|state| changed_items::encode(state.items_changed_by(applied.index)?))
+            .unwrap_or(None),
+    };
+    if let Some(listed) = listed {
+        response.headers_mut().insert(changed_items::HEADER, listed);
+    }
+    response
 }
 
 /// `DELETE /v1/reservations/{id}`

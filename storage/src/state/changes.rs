@@ -5,7 +5,7 @@ use std::{num::Wrapping, sync::Arc};
 use super::State;
 use crate::{
     disk::level::{CHANGE_EVENTS, FORMER_SKUS},
-    model::{Change, ChangeKind, ChangeRow, Event, LogIndex, Source},
+    model::{Change, ChangeKind, ChangeRow, Event, ItemId, LogIndex, Source},
     packed::{CHUNK_ROWS, Sequence},
 };
 
@@ -135,6 +135,16 @@ impl State {
     /// disk.
     pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
         self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
+    }
+
+    /// The items that an entry has changed; `None` if that is not in memory.
+    #[doc(hidden)]
+    pub fn items_changed_by(&self, index: LogIndex) -> Option<impl Iterator<Item = ItemId>> {
+        let rows = &self.changes.rows;
+        let first = rows.partition_point(|row| row.index < index);
+        let own = rows.from(first).take_while(move |row| row.index == index);
+        let items = own.filter(|row| row.kind == ChangeKind::Item).map(|row| row.id);
+        (first > rows.base() && index <= self.index()).then_some(items)
     }
 
     /// The lowest log index after which all changes are retained.
