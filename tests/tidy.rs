@@ -230,7 +230,14 @@ fn dependencies_point_one_way() {
     assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
     assert_eq!(
         own("tests/baselines"),
-        set(&["pygmy-bench", "pygmy-chaos", "pygmy-client", "pygmy-harness"])
+        set(&[
+            "pygmy-bench",
+            "pygmy-chaos",
+            "pygmy-client",
+            "pygmy-harness",
+            "pygmy-raft",
+            "pygmy-storage"
+        ])
     );
     let released = ["pygmy", "pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"];
     assert_eq!(own("tests/released-client"), set(&released));

@@ -276,6 +276,13 @@ pub struct StoreSession {
 }
 
 impl StoreSession {
+    /// Sends a JSON body without an idempotency key, for a load that [`Kind`] does not have.
+    #[doc(hidden)]
+    pub async fn send(&mut self, method: Method, path: &str, body: String) -> Result<(), Fault> {
+        let uri = Uri::try_from(path).map_err(|why| Fault::refusal("bad path", why.to_string()))?;
+        self.exchange(request(method, uri, None, body.into()), false).await.map(drop)
+    }
+
     fn request(&mut self, operation: &Operation<'_>) -> Request<Full<Bytes>> {
         let item = operation.item();
         match operation.kind {

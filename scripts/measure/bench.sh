@@ -4,7 +4,7 @@
 #   scripts/measure/bench.sh --rounds 1 --seconds 2              Pygmy alone
 #   scripts/measure/bench.sh --baselines etcd,postgres --rounds 5    also etcd and PostgreSQL
 #   scripts/measure/bench.sh --baselines postgres --phases checkout-64    one row
-#   BEFORE=824ff40 scripts/measure/bench.sh    also the build of a commit, or the program at a path
+#   BEFORE=bcdcb34 scripts/measure/bench.sh    also the build of a commit, or the program at a path
 #
 # All servers listen on loopback, store their data in a temporary directory, and stop with this
 # script. As root, it installs missing Debian packages of the other stores; it does not use their

@@ -47,8 +47,10 @@ const OPERATIONS: &[(&str, &str)] = &[
 
 /// The file of the chart of checkouts.
 pub(crate) const HEADLINE: &str = "bench-checkout.svg";
+/// The file of the chart of both kinds of sale.
+pub(crate) const SALES: &str = "bench-sales.svg";
 
-const CHARTS: [Chart; 4] = [
+const CHARTS: [Chart; 5] = [
     Chart {
         file: "bench-throughput.svg",
         title: "Operations per second, 64 clients",
@@ -81,6 +83,19 @@ const CHARTS: [Chart; 4] = [
         format: grouped,
         panels: &[("checkout-64", "random items"), ("hot-checkout-64", "one item in each cart")],
     },
+    Chart {
+        file: SALES,
+        title: "Sales per second with TLS, 64 clients",
+        subtitle: "longer is better; each panel has its own scale",
+        value: |summary| Some(summary.per_second),
+        format: grouped,
+        panels: &[
+            ("checkout-64", "Pygmy's own checkout"),
+            ("channel-64", "channel order, new store"),
+            ("old-channel-64", "channel order, old store"),
+            ("hot-channel-64", "channel order, hot item"),
+        ],
+    },
 ];
 
 /// A chart in a file.
@@ -92,10 +107,14 @@ pub struct Picture {
     pub title: &'static str,
 }
 
-/// Writes all charts into a directory, except those without measurements.
-pub fn write_all(directory: &Path, results: &Results) -> Result<Vec<Picture>> {
+/// Writes the charts with a wanted file name into a directory, except those without measurements.
+pub fn write(
+    directory: &Path,
+    results: &Results,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<Vec<Picture>> {
     let mut written = Vec::new();
-    for chart in &CHARTS {
+    for chart in CHARTS.iter().filter(|chart| is_wanted(chart.file)) {
         if let Some(svg) = chart.draw(results) {
             let file = directory.join(chart.file);
             fs::write(&file, svg).with_context(|| format!("cannot write {}", file.display()))?;

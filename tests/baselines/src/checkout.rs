@@ -36,6 +36,15 @@ pub(crate) struct Counts {
 }
 
 impl Books {
+    /// Checks that each of these reports has returned one unit, and has changed nothing else.
+    pub(crate) fn check_returns(self, before: Self, counts: Counts) -> Result<()> {
+        let returned = before.shipped.checked_sub(self.shipped);
+        let adds_up = Self { shipped: before.shipped, ..self } == before
+            && returned.is_some_and(|units| (counts.completed..=counts.begun).contains(&units));
+        ensure!(adds_up, "the returns do not add up: {counts:?} led from {before:?} to {self:?}");
+        Ok(())
+    }
+
     /// Checks that the changes since `before` are those of these checkouts. A failed one may have
     /// left its hold or its order.
     pub(crate) fn check(self, before: Self, counts: Counts) -> Result<()> {
@@ -112,6 +121,14 @@ impl<S: Session> Session for Counting<S> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn books_must_match_returns() {
+        let books = |(orders, shipped)| Books { orders, shipped, ..Books::default() };
+        let counts = Counts { begun: 2, completed: 2 };
+        let adds_up = |after| books(after).check_returns(books((3, 9)), counts).is_ok();
+        assert_eq!([(3, 7), (3, 8), (3, 11), (4, 7)].map(adds_up), [true, false, false, false]);
+    }
 
     #[test]
     fn books_must_match_checkouts() {

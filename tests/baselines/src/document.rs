@@ -1,50 +1,126 @@
-//! Writes the results into a document, between two marks.
+//! Writes the results into a document. Each of its parts is from one run, between two marks.
 
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
 
 use anyhow::{Context, Result, bail};
 
 use crate::{
-    chart::{HEADLINE, Picture},
+    channel::tables,
+    chart::{self, HEADLINE, Picture, SALES},
     earlier_build,
     figures::{cells, grouped},
     headline,
-    phase::{PHASES, SystemName},
+    phase::{PHASES, Phase, SystemName},
     results::Results,
 };
-
-const BEGIN: &str = "<!-- bench:begin -->";
-const END: &str = "<!-- bench:end -->";
 
 const PYGMY: &str = "pygmy";
 const OTHERS: [SystemName; 2] = [SystemName::Etcd, SystemName::Postgres];
 
-/// Replaces the text between the marks of a document with the results, and links the pictures,
-/// which are in the same directory.
-pub fn update(file: &Path, results: &Results, pictures: &[Picture]) -> Result<()> {
+/// A part of the document, which a run can replace without the other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Part {
+    /// Channel orders beside the plain checkout.
+    Sales,
+    /// All checkouts, and single operations.
+    Operations,
+}
+
+impl Part {
+    /// The name in its marks.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Sales => "sales",
+            Self::Operations => "bench",
+        }
+    }
+
+    /// The phases that it shows.
+    pub fn phases(self) -> impl Iterator<Item = &'static Phase> {
+        PHASES.iter().filter(move |phase| match self {
+            Self::Sales => phase.compares_sales(),
+            Self::Operations => !phase.work.is_channel(),
+        })
+    }
+
+    /// The parts of which the results have all phases.
+    pub fn complete(results: &Results) -> Vec<Self> {
+        let has = |phase: &Phase| results.measurements.iter().any(|one| one.phase == phase.name);
+        [Self::Sales, Self::Operations].into_iter().filter(|part| part.phases().all(has)).collect()
+    }
+
+    fn marks(self) -> [String; 2] {
+        ["begin", "end"].map(|edge| format!("<!-- {}:{edge} -->", self.name()))
+    }
+
+    fn markdown(self, results: &Results, pictures: &[Picture]) -> String {
+        let mut own = results.clone();
+        own.measurements.retain(|one| self.phases().any(|phase| phase.name == one.phase));
+        match self {
+            Self::Sales => sales(&own, pictures),
+            Self::Operations => markdown(&own, pictures),
+        }
+    }
+}
+
+/// Replaces a part of a document, and its charts in the same directory.
+pub fn update(file: &Path, results: &Results, part: Part) -> Result<()> {
     let text =
         fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let new = markdown(results, pictures);
-    let Some(text) = replace_between_marks(&text, &new) else {
-        bail!("{} has no line `{BEGIN}` followed by a line `{END}`", file.display());
+    let is_own = |chart: &str| (chart == SALES) == (part == Part::Sales);
+    let pictures = chart::write(file.parent().unwrap_or(file), results, is_own)?;
+    let Some(text) = replace_between_marks(&text, part, &part.markdown(results, &pictures)) else {
+        let [begin, end] = part.marks();
+        bail!("{} has no line `{begin}` followed by a line `{end}`", file.display());
     };
     fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
 }
 
-fn replace_between_marks(text: &str, new: &str) -> Option<String> {
-    let (before, rest) = text.split_once(BEGIN)?;
-    let (_, after) = rest.split_once(END)?;
-    Some(format!("{before}{BEGIN}\n\n{new}\n{END}{after}"))
+fn replace_between_marks(text: &str, part: Part, new: &str) -> Option<String> {
+    let [begin, end] = part.marks();
+    let (before, rest) = text.split_once(&begin)?;
+    let (_, after) = rest.split_once(&end)?;
+    Some(format!("{before}{begin}\n\n{new}\n{end}{after}"))
 }
 
-/// The results as Markdown, with links to these pictures.
-pub fn markdown(results: &Results, pictures: &[Picture]) -> String {
+/// All results as Markdown, without pictures.
+pub fn printed(results: &Results) -> String {
+    let has = |is_wanted: fn(&&Phase) -> bool| {
+        PHASES.iter().filter(is_wanted).any(|phase| results.summary(phase.name, PYGMY).is_some())
+    };
+    let of = |part: Part| part.markdown(results, &[]);
+    match (has(|phase| phase.work.is_channel()), has(|phase| !phase.compares_sales())) {
+        (false, _) => of(Part::Operations),
+        (true, false) => of(Part::Sales),
+        (true, true) => of(Part::Sales) + "\n" + &of(Part::Operations),
+    }
+}
+
+fn sales(results: &Results, pictures: &[Picture]) -> String {
+    let old_orders = grouped(results.settings.old_orders as f64);
+    let mut parts = vec![
+        "## Both kinds of sale\n".to_owned(),
+        headline::sales(results),
+        pictures.iter().map(link).collect(),
+        tables::shares(results),
+        tables::resend(results),
+        earlier_build::table(results),
+        "The tables of this section are from one run:\n".to_owned(),
+        conditions(results) + &format!("| old store | {old_orders} channel orders |\n"),
+    ];
+    parts.retain(|part| !part.is_empty());
+    parts.join("\n")
+}
+
+fn link(Picture { file, title }: &Picture) -> String {
+    format!("![{title}]({file})\n")
+}
+
+/// Checkouts and single operations, with links to these pictures.
+fn markdown(results: &Results, pictures: &[Picture]) -> String {
     let links = |is_headline: bool| {
         let shown = pictures.iter().filter(|one| (one.file == HEADLINE) == is_headline);
-        shown
-            .map(|Picture { file, title }| format!("![{title}]({file})\n"))
-            .collect::<Vec<_>>()
-            .join("\n")
+        shown.map(link).collect::<Vec<_>>().join("\n")
     };
     let sections = [
         (
@@ -147,13 +223,25 @@ mod tests {
     use crate::results::tests::results;
 
     #[test]
+    fn part_needs_all_of_its_phases() {
+        let rows: Vec<_> = Part::Sales.phases().map(|phase| (1, phase.name, PYGMY, 1.0)).collect();
+        assert_eq!(Part::complete(&results(&rows)), [Part::Sales]);
+        assert_eq!(Part::complete(&results(&rows[1..])), []);
+        let text = printed(&results(&rows));
+        assert!(text.contains("| checkout: random") && text.contains("| channel order: old"));
+        assert!(!text.contains("## A whole checkout"), "{text}");
+    }
+
+    #[test]
     fn update_replaces_only_text_between_marks() {
-        let text = format!("before\n{BEGIN}\nold\n{END}\nafter\n");
-        let once = replace_between_marks(&text, "new").unwrap();
-        assert_eq!(once, format!("before\n{BEGIN}\n\nnew\n{END}\nafter\n"));
-        assert_eq!(replace_between_marks(&once, "new").unwrap(), once);
-        assert_eq!(replace_between_marks("no marks", "new"), None);
-        assert_eq!(replace_between_marks(&format!("{END} {BEGIN}"), "new"), None);
+        let part = Part::Sales;
+        let [begin, end] = part.marks();
+        let text = format!("before\n{begin}\nold\n{end}\nafter\n");
+        let once = replace_between_marks(&text, part, "new").unwrap();
+        assert_eq!(once, format!("before\n{begin}\n\nnew\n{end}\nafter\n"));
+        assert_eq!(replace_between_marks(&once, part, "new").unwrap(), once);
+        assert_eq!(replace_between_marks("no marks", part, "new"), None);
+        assert_eq!(replace_between_marks(&format!("{end} {begin}"), part, "new"), None);
     }
 
     #[test]

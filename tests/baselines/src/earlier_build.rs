@@ -2,7 +2,7 @@
 
 use crate::{
     figures::grouped,
-    phase::{PHASES, Phase, SystemName, Work},
+    phase::{PHASES, Phase, SystemName},
     results::{Results, median, range},
 };
 
@@ -13,6 +13,9 @@ const BEFORE: &str = SystemName::Before.name();
 pub(crate) fn table(results: &Results) -> String {
     let Some(label) = results.settings.versions.get(BEFORE) else { return String::new() };
     let rows: String = PHASES.iter().filter_map(|phase| row(results, phase)).collect();
+    if rows.is_empty() {
+        return rows;
+    }
     format!(
         "| per second | now | before ({label}) | Pygmy now / before | CPU µs now | CPU µs before \
          |\n|---|--:|--:|--:|--:|--:|\n{rows}"
@@ -28,9 +31,8 @@ fn row(results: &Results, phase: &Phase) -> Option<String> {
     let ratios = results.ratios(phase.name, NOW, BEFORE);
     let (least, most) = range(&ratios);
     Some(format!(
-        "| {}{} | {now} | {before} | **{:.2}** ({least:.2} to {most:.2}) |{}\n",
-        if phase.work == Work::Checkouts { "checkout: " } else { "" },
-        phase.title,
+        "| {} | {now} | {before} | **{:.2}** ({least:.2} to {most:.2}) |{}\n",
+        phase.full_title(),
         median(ratios)?,
         cpu.concat(),
     ))

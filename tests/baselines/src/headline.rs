@@ -1,10 +1,10 @@
-//! The tables of the phases with TLS and tokens: checkouts, the expiry of holds, and the drop.
+//! The tables of the phases with TLS and tokens: sales, the expiry of holds, and the drop.
 
 use serde_json::Value;
 
 use crate::{
     figures::{cells, grouped},
-    phase::{PHASES, SystemName, Work},
+    phase::{PHASES, Phase, SystemName, Work},
     results::{Measurement, Results, median, range},
 };
 
@@ -13,8 +13,23 @@ const POSTGRES: &str = SystemName::Postgres.name();
 
 /// The checkouts beside those of PostgreSQL. Empty without measurements.
 pub(crate) fn checkouts(results: &Results) -> String {
+    let phases = PHASES.iter().filter(|phase| phase.work.sells_carts());
+    beside_postgres(results, "checkouts", phases.map(|phase| (phase, phase.title.to_owned())))
+}
+
+/// Both kinds of sale beside those of PostgreSQL. Empty without measurements.
+pub(crate) fn sales(results: &Results) -> String {
+    let phases = PHASES.iter().filter(|phase| phase.compares_sales());
+    beside_postgres(results, "orders", phases.map(|phase| (phase, phase.full_title())))
+}
+
+fn beside_postgres<'a>(
+    results: &Results,
+    unit: &str,
+    phases: impl Iterator<Item = (&'a Phase, String)>,
+) -> String {
     let mut rows = String::new();
-    for phase in PHASES.iter().filter(|phase| phase.work.sells_carts()) {
+    for (phase, title) in phases {
         let of = |system: &str| {
             let summary = results.summary(phase.name, system);
             let cpu = summary.and_then(|summary| summary.server_cpu_us);
@@ -24,12 +39,12 @@ pub(crate) fn checkouts(results: &Results) -> String {
         if results.summary(phase.name, PYGMY).is_some() {
             let ratio = spread(results.ratios(phase.name, PYGMY, POSTGRES));
             let ratio = if ratio.is_empty() { ratio } else { format!(" {ratio}") };
-            rows += &format!("| {} |{}{}{ratio} |\n", phase.title, of(PYGMY), of(POSTGRES));
+            rows += &format!("| {title} |{}{}{ratio} |\n", of(PYGMY), of(POSTGRES));
         }
     }
-    let head = "| checkouts per second | Pygmy | p50 ms | p99 ms | CPU µs | PostgreSQL | p50 ms | \
+    let head = "per second | Pygmy | p50 ms | p99 ms | CPU µs | PostgreSQL | p50 ms | \
                 p99 ms | CPU µs | Pygmy is |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
-    if rows.is_empty() { rows } else { format!("{head}{rows}") }
+    if rows.is_empty() { rows } else { format!("| {unit} {head}{rows}") }
 }
 
 /// The expiry of holds and the drop. Empty without measurements.

@@ -3,12 +3,13 @@
 //!
 //! Each store has three processes, and confirms a write after a majority has synced it to disk. A
 //! bare HTTP server shows the limit of the load generator itself.
-//! Whole checkouts go to second instances of the stores, with TLS on every connection.
+//! Checkouts and channel orders go to further instances of the stores, with TLS everywhere.
 //!
 //! Only one system is under load at a time. The measurements of all systems are interleaved within
 //! each round, so that other load on the machine affects all of them. Ratios are computed within
 //! one round.
 
+mod channel;
 pub mod chart;
 mod checkout;
 pub mod cost;
@@ -34,5 +35,6 @@ pub mod run;
 mod secured_cluster;
 mod system;
 
+pub use channel::old_store;
 pub use drop_sale::UNITS as DROP_UNITS;
-pub use phase::{PHASES, Phase, Route, SystemName, Work};
+pub use phase::{ChannelWork, PHASES, Phase, Route, SystemName, Work};

@@ -5,7 +5,9 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use anyhow::{Result, bail};
 use clap::Parser;
 use pygmy_baselines::{
-    DROP_UNITS, PHASES, SystemName, chart, cost, document,
+    DROP_UNITS, PHASES, SystemName, cost,
+    document::{self, Part},
+    old_store,
     results::Results,
     run::{EarlierBuild, RunSpec, measure},
 };
@@ -43,7 +45,7 @@ struct Cli {
     // `--peers` is the released name.
     #[arg(long, alias = "peers", value_enum, value_delimiter = ',')]
     baselines: Vec<SystemName>,
-    /// Run only these rows, such as checkout-64, hot-checkout-64, expiry, drop, buy-64
+    /// Run only these rows, such as checkout-64, channel-64, drop, buy-64, or the group sales
     #[arg(long, value_delimiter = ',', value_parser = phase)]
     phases: Vec<String>,
     /// Number of rounds, each with all phases
@@ -70,6 +72,13 @@ struct Cli {
     /// Checkouts per second while they expire
     #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rate: u32,
+    /// Number of channel orders in the old store
+    #[arg(long, default_value_t = 3_000_000,
+        value_parser = clap::value_parser!(u64).range(2..=50_000_000))]
+    old_orders: u64,
+    /// Keep the backups of old stores in this directory, and use those that it has
+    #[arg(long, value_name = "DIR")]
+    backups: Option<PathBuf>,
     /// Store the data in this directory on a disk [default: the directory for temporary files]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -88,10 +97,12 @@ struct Cli {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     Cost(cost::Options),
+    /// Write the backup of the old store into --backups, and print its path
+    Fill,
 }
 
 fn phase(text: &str) -> Result<String, String> {
-    if PHASES.iter().any(|phase| phase.name == text) {
+    if text == Part::Sales.name() || PHASES.iter().any(|phase| phase.name == text) {
         return Ok(text.to_owned());
     }
     let names: Vec<_> = PHASES.iter().map(|phase| phase.name).collect();
@@ -132,27 +143,33 @@ async fn act(cli: Cli) -> Result<()> {
     if let Some(Command::Cost(options)) = &cli.command {
         return cost::run(&cli.bin, options).await;
     }
+    if let Some(Command::Fill) = &cli.command {
+        let Some(directory) = &cli.backups else { bail!("fill needs --backups DIR before it") };
+        let file = old_store::backup(&cli.bin, directory, cli.items, cli.old_orders).await?;
+        println!("{}", file.display());
+        return Ok(());
+    }
     let results = match &cli.from {
         Some(file) => Results::read(file)?,
         None => measure(&spec(&cli)?).await?,
     };
-    println!("\n{}", document::markdown(&results, &[]));
+    println!("\n{}", document::printed(&results));
     if cli.from.is_none() {
         println!("The results are in {}.", cli.out.display());
     }
     let Some(file) = &cli.document else { return Ok(()) };
     let settings = &results.settings;
     let is_short = settings.rounds < DOCUMENT_ROUNDS_MIN || settings.seconds < DOCUMENT_SECONDS_MIN;
-    if is_short || !cli.phases.is_empty() {
+    let parts = Part::complete(&results);
+    if is_short || parts.is_empty() {
         println!(
-            "{} is unchanged: a document needs all phases, in at least {DOCUMENT_ROUNDS_MIN} \
-             rounds of {DOCUMENT_SECONDS_MIN} s.",
+            "{} is unchanged: a document needs all phases or `--phases sales`, in at least \
+             {DOCUMENT_ROUNDS_MIN} rounds of {DOCUMENT_SECONDS_MIN} s.",
             file.display()
         );
         return Ok(());
     }
-    let charts = chart::write_all(file.parent().unwrap_or(file), &results)?;
-    document::update(file, &results, &charts)?;
+    parts.into_iter().try_for_each(|part| document::update(file, &results, part))?;
     println!("The table is in {}, and the charts are in the same directory.", file.display());
     Ok(())
 }
@@ -165,12 +182,16 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
         let file = program.file_name().unwrap_or_default().display().to_string();
         EarlierBuild { name: cli.before_name.clone().unwrap_or(file), program }
     });
+    let mut phases = cli.phases.clone();
+    if phases.iter().any(|name| name == Part::Sales.name()) {
+        phases.extend(Part::Sales.phases().map(|phase| phase.name.to_owned()));
+    }
     Ok(RunSpec {
         before,
         program: cli.bin.clone(),
         name: cli.name.clone(),
         baselines: cli.baselines.clone(),
-        phases: cli.phases.clone(),
+        phases,
         rounds: cli.rounds,
         length: Duration::from_secs(cli.seconds),
         warm_up: Duration::from_secs(cli.warmup),
@@ -178,6 +199,8 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
         customers: cli.customers,
         holds: cli.holds,
         rate: cli.rate,
+        old_orders: cli.old_orders,
+        backups: cli.backups.clone(),
         parent: cli.dir.clone(),
         out: cli.out.clone(),
     })

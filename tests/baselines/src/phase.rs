@@ -70,13 +70,66 @@ pub enum Work {
     MinimalCheckouts,
     /// Orders of a sales channel, each of a hold and a report.
     ChannelOrders,
+    /// Channel orders of three calls, or reports of old ones.
+    Channel(ChannelWork),
     /// Whole checkouts at a fixed rate, while many holds expire.
     Expiry,
     /// The sale of few units to many customers, through a fail-over.
     Drop,
 }
 
+/// What a sales channel sends, and to which store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChannelWork {
+    /// Orders in a new store.
+    New,
+    /// Orders in a store that has many.
+    Old,
+    /// Orders with dated lines, in a new store with three locations.
+    Branches,
+    /// Returns of old orders.
+    Returns,
+    /// Orders in the old store, while a till resends old reports.
+    Resend,
+}
+
+/// The purpose of one running copy of a system. All but the first have TLS.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Instance {
+    Operations,
+    Checkouts,
+    NewChannel,
+    OldChannel,
+    Branches,
+}
+
+impl Instance {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Operations => "operations",
+            Self::Checkouts => "checkouts",
+            Self::NewChannel => "channel",
+            Self::OldChannel => "old-channel",
+            Self::Branches => "branches",
+        }
+    }
+}
+
 impl Work {
+    pub(crate) fn instance(self) -> Instance {
+        match self {
+            Self::Operations(_) => Instance::Operations,
+            Self::Channel(ChannelWork::New) => Instance::NewChannel,
+            Self::Channel(ChannelWork::Branches) => Instance::Branches,
+            Self::Channel(_) => Instance::OldChannel,
+            _ => Instance::Checkouts,
+        }
+    }
+
+    pub(crate) fn is_channel(self) -> bool {
+        matches!(self, Self::Channel(_))
+    }
+
     /// Whether it needs the systems with TLS.
     pub(crate) fn is_secured(self) -> bool {
         !matches!(self, Self::Operations(_))
@@ -106,9 +159,20 @@ pub struct Phase {
 }
 
 impl Phase {
+    /// Whether it belongs to the comparison of both kinds of sale.
+    pub(crate) fn compares_sales(&self) -> bool {
+        self.work.is_channel() || self.name == "checkout-64"
+    }
+
+    /// The name in a table that has several kinds of work.
+    pub(crate) fn full_title(&self) -> String {
+        format!("{}{}", if self.work == Work::Checkouts { "checkout: " } else { "" }, self.title)
+    }
+
     /// Whether an earlier build takes part. It does in few phases, to keep a run short.
     pub(crate) fn compares_builds(&self) -> bool {
         self.work == Work::Checkouts
+            || matches!(self.work.instance(), Instance::NewChannel | Instance::OldChannel)
             || ["get-64", "buy-64", "any-node-buy-64", "facade-buy-64"].contains(&self.name)
     }
 }
@@ -121,7 +185,7 @@ const SHOPS: &[SystemName] = &[SystemName::Pygmy, SystemName::Postgres];
 const PYGMY: &[SystemName] = &[SystemName::Pygmy];
 
 /// All phases in the order of the table.
-pub const PHASES: [Phase; 18] = [
+pub const PHASES: [Phase; 24] = [
     secured("checkout-64", "random items, 64 clients", Mix::Buy, 64, Work::Checkouts),
     secured(
         "hot-checkout-64",
@@ -143,6 +207,48 @@ pub const PHASES: [Phase; 18] = [
         Mix::Buy,
         64,
         Work::ChannelOrders,
+    ),
+    secured(
+        "branch-channel-64",
+        "channel order: dated lines, three locations",
+        Mix::Buy,
+        64,
+        Work::Channel(ChannelWork::Branches),
+    ),
+    secured(
+        "channel-64",
+        "channel order: new store",
+        Mix::Buy,
+        64,
+        Work::Channel(ChannelWork::New),
+    ),
+    secured(
+        "old-channel-64",
+        "channel order: old store",
+        Mix::Buy,
+        64,
+        Work::Channel(ChannelWork::Old),
+    ),
+    secured(
+        "resend",
+        "channel order: old store, while a till resends",
+        Mix::Buy,
+        64,
+        Work::Channel(ChannelWork::Resend),
+    ),
+    secured(
+        "hot-channel-64",
+        "channel order: one item is in each cart",
+        Mix::Hot,
+        64,
+        Work::Channel(ChannelWork::New),
+    ),
+    secured(
+        "old-reports-16",
+        "return of a random old order, 16 clients",
+        Mix::Buy,
+        16,
+        Work::Channel(ChannelWork::Returns),
     ),
     secured("expiry", "holds expire together", Mix::Buy, 256, Work::Expiry),
     secured("drop", "a drop", Mix::Hot, 64, Work::Drop),
@@ -206,6 +312,9 @@ const fn secured(
     clients: u32,
     work: Work,
 ) -> Phase {
-    let systems = if matches!(work, Work::Checkouts) { SHOPS } else { PYGMY };
+    let systems = match work {
+        Work::Checkouts | Work::Channel(ChannelWork::New | ChannelWork::Old) => SHOPS,
+        _ => PYGMY,
+    };
     Phase { name, title, mix, clients, work, systems }
 }

@@ -4,6 +4,7 @@
 //! A purchase is one statement in one round trip: it decrements the stock if there is any and
 //! inserts the order, whose idempotency key is unique. Each connection prepares its statement once.
 
+mod channel;
 mod checkout;
 mod tls;
 
@@ -23,7 +24,11 @@ use tokio::task::AbortHandle;
 use tokio_postgres::{Client, Config, NoTls, Statement, config::SslMode};
 use tokio_rustls::TlsConnector;
 
-use crate::process::{self, Process, User, is_root};
+pub(crate) use self::channel::PostgresChannel;
+use crate::{
+    phase::Instance,
+    process::{self, Process, User, is_root},
+};
 
 const STANDBYS: usize = 2;
 /// The account for the servers if this process runs as root, because PostgreSQL refuses to.
@@ -76,10 +81,11 @@ pub(crate) struct Postgres {
 }
 
 impl Postgres {
-    /// With `is_secured`, all connections have TLS, and the tables are those for checkouts.
+    /// Starts the servers with the tables of an instance. Only the old store has the `old_orders`.
     pub(crate) async fn start(
         directory: &Path,
-        is_secured: bool,
+        instance: Instance,
+        old_orders: u64,
         items: Items,
         timeout: Duration,
     ) -> Result<Self> {
@@ -105,10 +111,10 @@ impl Postgres {
         let init = ["-D", &path, "-U", ROLE, "-A", "trust", "-E", "UTF8", "--locale=C", "-N"];
         run("initdb", &init).await?;
         append(&home.join("postgresql.conf"), SETTINGS)?;
-        let (mut tls, mut schema, mut ssl) = (None, SCHEMA, String::new());
-        if is_secured {
+        let (mut tls, mut ssl) = (None, String::new());
+        if instance != Instance::Operations {
             append(&home.join("postgresql.conf"), checkout::SETTINGS)?;
-            (tls, schema) = (Some(tls::set_up(&home, user)?), checkout::SCHEMA);
+            tls = Some(tls::set_up(&home, user)?);
             ssl = format!(" sslmode=verify-ca sslrootcert={path}/{}", tls::CERTIFICATE);
         }
         let start = |name: &str, home: &Path, port: u16| {
@@ -124,7 +130,14 @@ impl Postgres {
         };
         let mut primary = start("primary", &home, ports[0])?;
         let admin = await_connection(ports[0], tls.as_ref(), &mut primary).await?;
-        admin.client.batch_execute(schema).await?;
+        match instance {
+            Instance::Operations => admin.client.batch_execute(SCHEMA).await?,
+            Instance::Checkouts => admin.client.batch_execute(checkout::SCHEMA).await?,
+            Instance::OldChannel => channel::create(&admin.client, items, old_orders).await?,
+            Instance::NewChannel | Instance::Branches => {
+                channel::create(&admin.client, items, 0).await?
+            }
+        }
 
         let mut standbys = Vec::new();
         for (number, port) in (1..).zip(&ports[1..]) {

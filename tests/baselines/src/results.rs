@@ -19,6 +19,9 @@ pub struct Settings {
     pub warm_up_seconds: u64,
     /// The number of items to which the operations are distributed.
     pub items: u32,
+    /// The number of channel orders in the old store.
+    #[serde(default)]
+    pub old_orders: u64,
     /// The versions of the systems, by name.
     pub versions: BTreeMap<String, String>,
     /// The machine of all systems and of the load generator.
@@ -141,8 +144,17 @@ impl Results {
 
     /// The ratio within each round.
     pub(crate) fn ratios(&self, phase: &str, system: &str, other: &str) -> Vec<f64> {
+        self.ratios_between((phase, system), (phase, other))
+    }
+
+    /// The ratio within each round, between two pairs of a phase and a system.
+    pub(crate) fn ratios_between(
+        &self,
+        (phase, system): (&str, &str),
+        (other_phase, other): (&str, &str),
+    ) -> Vec<f64> {
         let ratios = self.of(phase, system).filter_map(|one| {
-            let other = self.of(phase, other).find(|other| other.round == one.round)?;
+            let other = self.of(other_phase, other).find(|other| other.round == one.round)?;
             (other.per_second > 0.0).then(|| one.per_second / other.per_second)
         });
         ratios.collect()
@@ -205,7 +217,15 @@ pub(crate) mod tests {
                 figures: json!({}),
             })
             .collect();
-        let settings = Settings { rounds, seconds, warm_up_seconds, items, versions, machine };
+        let settings = Settings {
+            rounds,
+            seconds,
+            warm_up_seconds,
+            items,
+            old_orders: 1000,
+            versions,
+            machine,
+        };
         Results { settings, measurements }
     }
 

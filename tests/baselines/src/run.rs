@@ -15,7 +15,7 @@ use pygmy_bench::{End, Items, Mix, Outcome, Plan};
 use crate::{
     machine::{Machine, Ticks},
     measured::Measured,
-    phase::{BATCH, PHASES, Phase, SystemName, Work},
+    phase::{BATCH, Instance, PHASES, Phase, SystemName, Work},
     results::{Line, Measurement, Results, Settings},
     system::{StartSettings, System},
 };
@@ -59,6 +59,10 @@ pub struct RunSpec {
     pub holds: u32,
     /// The checkouts per second while they expire.
     pub rate: u32,
+    /// The number of channel orders in the old store.
+    pub old_orders: u64,
+    /// The directory that keeps the backups of old stores between runs.
+    pub backups: Option<PathBuf>,
     /// The parent of the data directory. By default, the directory for temporary files.
     pub parent: Option<PathBuf>,
     /// The file of results.
@@ -91,12 +95,28 @@ impl RunSpec {
     }
 
     /// The phases of all rounds. Those that compare two builds come first, so that neither build
-    /// has had any other load.
+    /// has had any other load. Channel orders stay together, because their phases are compared.
     fn schedule(&self) -> Vec<(u32, &'static Phase)> {
         let of_round = |round| self.selected_phases().map(move |phase| (round, phase));
         let mut all: Vec<_> = (1..=self.rounds).flat_map(of_round).collect();
-        all.sort_by_key(|(_, phase)| !self.compares_builds(phase));
+        all.sort_by_key(|(_, phase)| !self.compares_builds(phase) && !phase.work.is_channel());
         all
+    }
+
+    /// The systems that take part in these phases.
+    fn needed<'a>(
+        &self,
+        phases: impl Iterator<Item = &'a Phase>,
+    ) -> BTreeSet<(SystemName, Instance)> {
+        let mut needed = BTreeSet::new();
+        for phase in phases {
+            needed.extend(phase.systems.iter().map(|name| (*name, phase.work.instance())));
+            if self.compares_builds(phase) {
+                needed.insert((SystemName::Before, phase.work.instance()));
+            }
+        }
+        needed.retain(|(name, _)| !name.is_baseline() || self.baselines.contains(name));
+        needed
     }
 
     fn selected_phases(&self) -> impl Iterator<Item = &'static Phase> {
@@ -113,9 +133,13 @@ pub async fn measure(spec: &RunSpec) -> Result<Results> {
         program: spec.program.clone(),
         directory: directory.path().to_owned(),
         timeout: TIMEOUT,
+        old_orders: spec.old_orders,
+        backups: spec.backups.clone().unwrap_or_else(|| directory.path().to_owned()),
         items: Items { count: spec.items },
     };
     let mut systems = Systems::start(spec, &settings).await?;
+    // Otherwise the kernel would write the old stores during the first measurements.
+    rustix::fs::sync();
     let measured = systems.measure_all(spec, machine).await;
     let stopped = systems.stop().await;
     let results = measured?;
@@ -137,40 +161,31 @@ fn directory(parent: Option<&Path>) -> Result<tempfile::TempDir> {
 
 /// The running systems.
 struct Systems {
-    /// By their names, and whether they have TLS.
-    running: BTreeMap<(SystemName, bool), System>,
+    running: BTreeMap<(SystemName, Instance), System>,
 }
 
 impl Systems {
     /// Starts the systems of the selected phases. A baseline that cannot start is skipped.
     async fn start(spec: &RunSpec, settings: &StartSettings) -> Result<Self> {
         let mut running = BTreeMap::new();
-        let mut needed = BTreeSet::new();
-        for phase in spec.selected_phases() {
-            needed.extend(phase.systems.iter().map(|name| (*name, phase.work.is_secured())));
-            if spec.compares_builds(phase) {
-                needed.insert((SystemName::Before, phase.work.is_secured()));
-            }
-        }
-        needed.retain(|(name, _)| !name.is_baseline() || spec.baselines.contains(name));
-        for (name, is_secured) in needed {
+        for (name, instance) in spec.needed(spec.selected_phases()) {
             let program = spec.earlier(name).map_or(&settings.program, |build| &build.program);
             let settings = &StartSettings { program: program.clone(), ..settings.clone() };
             let started = async {
-                let system = System::start((name, is_secured), settings).await?;
-                system.prepare(settings.items).await?;
+                let system = System::start((name, instance), settings).await?;
+                system.prepare(instance, settings.items).await?;
                 anyhow::Ok(system)
             };
             match started.await {
                 Ok(system) => {
                     eprintln!(
-                        "{} {} is running with {} items{}",
+                        "{} {} is running with {} items ({})",
                         name.title(),
                         spec.version(name, &system),
                         spec.items,
-                        if is_secured { " and TLS" } else { "" },
+                        instance.name(),
                     );
-                    running.insert((name, is_secured), system);
+                    running.insert((name, instance), system);
                 }
                 Err(error) if matches!(name, SystemName::Pygmy | SystemName::Before) => {
                     return Err(error.context(name.title()));
@@ -187,6 +202,7 @@ impl Systems {
             seconds: spec.length.as_secs(),
             warm_up_seconds: spec.warm_up.as_secs(),
             items: spec.items,
+            old_orders: spec.old_orders,
             versions: self
                 .running
                 .iter()
@@ -204,15 +220,14 @@ impl Systems {
         let mut results = Results { settings, measurements: Vec::new() };
         let mut skipped = Vec::new();
         let mut last = None;
-        for (round, phase) in spec.schedule() {
-            if !phase.compares_builds() {
-                self.stop_earlier_build().await?;
-            }
+        let schedule = spec.schedule();
+        for (done, &(round, phase)) in schedule.iter().enumerate() {
+            self.keep_only(&spec.needed(schedule[done..].iter().map(|(_, phase)| *phase))).await?;
             for name in self.interleaved(round, phase) {
                 if skipped.contains(&(phase.name, name)) {
                     continue;
                 }
-                let instance = (name, phase.work.is_secured());
+                let instance = (name, phase.work.instance());
                 let Some(system) = self.running.get_mut(&instance) else { continue };
                 if last.replace(instance) == Some(instance) {
                     tokio::time::sleep(PAUSE_OF_SYSTEM).await;
@@ -249,7 +264,7 @@ impl Systems {
     /// take turns at going first.
     fn interleaved(&self, round: u32, phase: &Phase) -> Vec<SystemName> {
         let is_running =
-            |name: &SystemName| self.running.contains_key(&(*name, phase.work.is_secured()));
+            |name: &SystemName| self.running.contains_key(&(*name, phase.work.instance()));
         let mut names: Vec<_> = phase.systems.iter().copied().filter(is_running).collect();
         if !names.is_empty() {
             let first = round as usize % names.len();
@@ -264,9 +279,10 @@ impl Systems {
     }
 
     /// Even an idle cluster takes some CPU time from the others.
-    async fn stop_earlier_build(&mut self) -> Result<()> {
-        for is_secured in [false, true] {
-            if let Some(system) = self.running.remove(&(SystemName::Before, is_secured)) {
+    async fn keep_only(&mut self, needed: &BTreeSet<(SystemName, Instance)>) -> Result<()> {
+        let running: BTreeSet<_> = self.running.keys().copied().collect();
+        for unused in running.difference(needed) {
+            if let Some(system) = self.running.remove(unused) {
                 system.stop().await?;
             }
         }
@@ -337,7 +353,7 @@ fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String 
     let millis = |micros: Option<u64>| micros.unwrap_or(0) as f64 / 1e3;
     let generator = outcome.processor_per_operation().unwrap_or_default();
     let mut text = format!(
-        "{} of {}  {:15} {:12} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
+        "{} of {}  {:19} {:12} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
         one.round,
         spec.rounds,
         one.phase,

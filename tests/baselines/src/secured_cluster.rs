@@ -21,7 +21,7 @@ use rustix::process::Signal;
 use crate::{
     checkout::{Books, Shop},
     cpu_time::Servers,
-    process::Process,
+    process::{self, Process},
 };
 
 const NODES: [&str; 3] = ["node1", "node2", "node3"];
@@ -31,21 +31,21 @@ const FACADE: &str = "facade";
 #[derive(Debug)]
 pub(crate) struct SecuredCluster {
     machines: Machines,
-    items: Items,
+    pub(crate) items: Items,
     /// At the facade, with the scope `admin`.
     pub(crate) admin: Client,
     /// At the facade, with the token of a web shop.
     pub(crate) shop: Client,
     /// For creating the items.
     pub(crate) catalog: Store,
-    checkouts: Store,
+    pub(crate) checkouts: Store,
     /// Of one request.
     timeout: Duration,
     has_channel_items: bool,
 }
 
 /// A cluster that sells carts by other calls than those of its checkouts.
-pub(crate) struct OtherSales<'a>(&'a SecuredCluster, Store);
+pub(crate) struct OtherSales<'a, T = Store>(pub(crate) &'a SecuredCluster, pub(crate) T);
 
 /// The processes, each with its own directory.
 #[derive(Debug)]
@@ -69,6 +69,37 @@ impl Machines {
 
     /// Runs `cluster init`, or `cluster join` with a line that it has printed. Returns the URL.
     fn set_up(&mut self, name: &str, line: Option<&str>) -> Result<(String, &mut Process)> {
+        let (url, args) = self.set_up_args(name, line)?;
+        Ok((url, self.start(name, &args)?))
+    }
+
+    /// Starts the first member. Returns its URL, and the lines with which the others join.
+    async fn create(&mut self, backup: Option<&Path>) -> Result<(String, [String; 2])> {
+        let Some(backup) = backup else {
+            let (url, first) = self.set_up(NODES[0], None)?;
+            let lines = async |log: &str| join_lines(log);
+            return Ok((url, first.until("has printed the lines for joining", lines).await?));
+        };
+        let home = self.path(NODES[0], "");
+        let command =
+            [vec![format!("PYGMY_DIR={}", home.display())], self.command.clone()].concat();
+        let run = async |args: &[String]| {
+            let output = process::run(Path::new("env"), &[&command, args].concat(), None).await?;
+            anyhow::Ok(String::from_utf8(output.stdout)?)
+        };
+        let (url, mut init) = self.set_up_args(NODES[0], None)?;
+        init.push("--no-start".into());
+        run(&init).await?;
+        let config = format!("--config={}", home.join("node.toml").display());
+        run(&["restore".into(), config.clone(), backup.display().to_string()]).await?;
+        let line = async |flag| run(&["cluster", "join-token", flag].map(str::to_owned)).await.ok();
+        let lines =
+            async |_: &str| join_lines(&(line("--uses=2").await? + &line("--facade").await?));
+        let first = self.start(NODES[0], &["serve".into(), config])?;
+        Ok((url, first.until("has issued the lines for joining", lines).await?))
+    }
+
+    fn set_up_args(&self, name: &str, line: Option<&str>) -> Result<(String, Vec<String>)> {
         let ports = free_ports(2)?;
         let verb = if line.is_some() { "join" } else { "init" };
         let mut args = ["cluster", verb, "--address=127.0.0.1"].map(str::to_owned).to_vec();
@@ -80,7 +111,7 @@ impl Machines {
             fs::write(&file, line).with_context(|| format!("cannot write {}", file.display()))?;
             args.push(format!("--token-file={}", file.display()));
         }
-        Ok((format!("https://127.0.0.1:{}", ports[0]), self.start(name, &args)?))
+        Ok((format!("https://127.0.0.1:{}", ports[0]), args))
     }
 }
 
@@ -90,6 +121,7 @@ impl SecuredCluster {
         prefix: Vec<String>,
         program: &Path,
         directory: &Path,
+        backup: Option<&Path>,
         items: Items,
         timeout: Duration,
     ) -> Result<Self> {
@@ -98,9 +130,7 @@ impl SecuredCluster {
         let directory = directory.canonicalize()?;
         let command = [prefix, vec![program.display().to_string()]].concat();
         let mut machines = Machines { command, directory, running: BTreeMap::new() };
-        let (first_url, first) = machines.set_up(NODES[0], None)?;
-        let lines = first.until("has printed the lines for joining", async |log| join_lines(log));
-        let [member_line, facade_line] = lines.await?;
+        let (first_url, [member_line, facade_line]) = machines.create(backup).await?;
         let credentials = machines.path(NODES[0], "").join("node-credentials");
         let trust = Trust::from_file(credentials.join("ca.pem"))?;
         let token = Bearer::read(&credentials.join("token"))?;
@@ -200,7 +230,7 @@ async fn has_voters(client: &Client, count: usize) -> Option<()> {
     (voters.count() == count).then_some(())
 }
 
-impl Shop for OtherSales<'_> {
+impl<T: Target> Shop for OtherSales<'_, T> {
     fn target(&self) -> &impl Target {
         &self.1
     }

@@ -6,16 +6,20 @@ use anyhow::Result;
 use pygmy_bench::{Fault, Items, Plan, prepare};
 
 use crate::{
+    channel::{cluster::ChannelCluster, old_store, orders::OldOrders},
     checkout::measure_checked,
     drop_sale, expiry,
     hello::Hello,
     measured::{Measured, measure},
-    phase::{Route, SystemName, Work},
+    phase::{Instance, Route, SystemName, Work},
     pygmy_cluster::PygmyCluster,
     secured_cluster::SecuredCluster,
 };
 #[cfg(feature = "baselines")]
-use crate::{etcd::Etcd, postgres::Postgres};
+use crate::{
+    etcd::Etcd,
+    postgres::{Postgres, PostgresChannel},
+};
 
 /// The settings with which all systems are started.
 #[derive(Debug, Clone)]
@@ -27,12 +31,16 @@ pub(crate) struct StartSettings {
     /// The timeout of one operation.
     pub(crate) timeout: Duration,
     pub(crate) items: Items,
+    pub(crate) old_orders: u64,
+    /// The directory for the backups of old stores.
+    pub(crate) backups: PathBuf,
 }
 
 /// A running system.
 pub(crate) enum System {
     Pygmy(Box<PygmyCluster>),
     SecuredPygmy(Box<SecuredCluster>),
+    ChannelPygmy(Box<ChannelCluster>, OldOrders),
     Hello(Hello),
     #[cfg(feature = "baselines")]
     Etcd(Box<Etcd>),
@@ -42,19 +50,36 @@ pub(crate) enum System {
 
 impl System {
     pub(crate) async fn start(
-        (name, is_secured): (SystemName, bool),
+        (name, instance): (SystemName, Instance),
         settings: &StartSettings,
     ) -> Result<Self> {
-        let StartSettings { program, directory, timeout, items } = settings;
-        let directory =
-            directory.join(name.name().to_owned() + if is_secured { "-tls" } else { "" });
+        let StartSettings { program, directory, timeout, items, old_orders, backups } = settings;
+        let directory = directory.join(format!("{}-{}", name.name(), instance.name()));
         std::fs::create_dir_all(&directory)?;
         match name {
-            SystemName::Pygmy | SystemName::Before if is_secured => {
-                let cluster =
-                    SecuredCluster::start(Vec::new(), program, &directory, *items, *timeout)
-                        .await?;
-                Ok(Self::SecuredPygmy(Box::new(cluster)))
+            SystemName::Pygmy | SystemName::Before if instance != Instance::Operations => {
+                let mut backup = None;
+                if instance == Instance::OldChannel {
+                    backup =
+                        Some(old_store::backup(program, backups, items.count, *old_orders).await?);
+                }
+                let backup = backup.as_deref();
+                let cluster = SecuredCluster::start(
+                    Vec::new(),
+                    program,
+                    &directory,
+                    backup,
+                    *items,
+                    *timeout,
+                )
+                .await?;
+                if instance == Instance::Checkouts {
+                    return Ok(Self::SecuredPygmy(Box::new(cluster)));
+                }
+                Ok(Self::ChannelPygmy(
+                    Box::new(ChannelCluster::new(cluster)),
+                    OldOrders(*old_orders),
+                ))
             }
             SystemName::Pygmy | SystemName::Before => {
                 let cluster = PygmyCluster::start(program, &directory, *timeout).await?;
@@ -65,7 +90,8 @@ impl System {
             SystemName::Etcd => Ok(Self::Etcd(Box::new(Etcd::start(&directory, *timeout).await?))),
             #[cfg(feature = "baselines")]
             SystemName::Postgres => {
-                let postgres = Postgres::start(&directory, is_secured, *items, *timeout).await?;
+                let postgres =
+                    Postgres::start(&directory, instance, *old_orders, *items, *timeout).await?;
                 Ok(Self::Postgres(Box::new(postgres)))
             }
             #[cfg(not(feature = "baselines"))]
@@ -79,7 +105,7 @@ impl System {
     /// The version that the system reports.
     pub(crate) fn version(&self) -> String {
         match self {
-            Self::Pygmy(_) | Self::SecuredPygmy(_) | Self::Hello(_) => {
+            Self::Pygmy(_) | Self::SecuredPygmy(_) | Self::ChannelPygmy(..) | Self::Hello(_) => {
                 env!("CARGO_PKG_VERSION").to_owned()
             }
             #[cfg(feature = "baselines")]
@@ -89,8 +115,22 @@ impl System {
         }
     }
 
-    pub(crate) async fn prepare(&self, items: Items) -> Result<()> {
+    pub(crate) async fn prepare(&self, instance: Instance, items: Items) -> Result<()> {
         let prepared = match self {
+            Self::ChannelPygmy(..) if instance == Instance::OldChannel => Ok(()),
+            Self::ChannelPygmy(pygmy, _) => {
+                pygmy.create_items().await?;
+                if instance == Instance::Branches {
+                    pygmy.open_branches().await?;
+                }
+                Ok(())
+            }
+            #[cfg(feature = "baselines")]
+            Self::Postgres(_)
+                if matches!(instance, Instance::NewChannel | Instance::OldChannel) =>
+            {
+                Ok(())
+            }
             Self::Pygmy(pygmy) => prepare(&pygmy.direct, items, |_| {}).await,
             Self::SecuredPygmy(pygmy) => prepare(&pygmy.catalog, items, |_| {}).await,
             Self::Hello(_) => Ok(()),
@@ -126,13 +166,18 @@ impl System {
                 Work::ChannelOrders => measure_checked(&pygmy.channel_orders().await?, plan).await,
                 _ => measure_checked(&**pygmy, plan).await,
             },
+            Self::ChannelPygmy(pygmy, old) => match work {
+                Work::Channel(work) => pygmy.measure(work, plan, *old).await,
+                _ => anyhow::bail!("this cluster takes only channel orders"),
+            },
             Self::Hello(hello) => measure(&hello.target, plan).await,
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => measure(&etcd.target, plan).await,
             #[cfg(feature = "baselines")]
-            Self::Postgres(postgres) => match work.is_secured() {
-                true => measure_checked(&**postgres, plan).await,
-                false => measure(&postgres.target, plan).await,
+            Self::Postgres(postgres) => match work {
+                Work::Operations(_) => measure(&postgres.target, plan).await,
+                Work::Channel(_) => measure_checked(&PostgresChannel(postgres), plan).await,
+                _ => measure_checked(&**postgres, plan).await,
             },
         }
     }
@@ -141,6 +186,7 @@ impl System {
         match self {
             Self::Pygmy(pygmy) => pygmy.stop().await,
             Self::SecuredPygmy(pygmy) => pygmy.stop().await,
+            Self::ChannelPygmy(pygmy, _) => pygmy.cluster.stop().await,
             Self::Hello(_) => Ok(()),
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => etcd.stop().await,

@@ -130,7 +130,8 @@ async fn count<T>(
     let mut prefix = SETTINGS.map(str::to_owned).to_vec();
     prefix.push(format!("PYGMY_STORAGE_CHECKPOINT_ENTRIES={}", 3 * PERIOD));
     prefix.extend(preload.variables().into_iter().chain(command));
-    let cluster = SecuredCluster::start(prefix, program, directory.path(), ITEMS, TIMEOUT).await?;
+    let cluster =
+        SecuredCluster::start(prefix, program, directory.path(), None, ITEMS, TIMEOUT).await?;
 
     let prepared = prepare(&cluster.catalog, ITEMS, |_| {}).await;
     prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))?;

@@ -49,21 +49,28 @@ impl Target for Postgres {
     }
 }
 
+impl Postgres {
+    /// `query` returns the orders, and the shipped, promised and committed units.
+    pub(super) async fn read_books(&self, query: &str) -> Result<Books> {
+        let PostgresSession { primary, tls, .. } = self.target.session(0);
+        let admin = Connection::open(primary, tls.as_ref()).await?;
+        // Autovacuum would take a minute to find the new items.
+        admin.client.batch_execute("ANALYZE item").await?;
+        let row = admin.client.query_one(query, &[&signed(STOCK)]).await?;
+        let sum = |column| u64::try_from(row.get::<_, i64>(column)).context("a sum is negative");
+        let (orders, shipped, promised, committed) = (sum(0)?, sum(1)?, sum(2)?, sum(3)?);
+        let reserved = promised.checked_sub(committed).context("sold units are not promised")?;
+        Ok(Books { orders, shipped, committed, reserved })
+    }
+}
+
 impl Shop for Postgres {
     fn target(&self) -> &impl Target {
         self
     }
 
     async fn books(&self) -> Result<Books> {
-        let PostgresSession { primary, tls, .. } = self.target.session(0);
-        let admin = Connection::open(primary, tls.as_ref()).await?;
-        // Autovacuum would take a minute to find the new items.
-        admin.client.batch_execute("ANALYZE item").await?;
-        let row = admin.client.query_one(BOOKS, &[&signed(STOCK)]).await?;
-        let sum = |column| u64::try_from(row.get::<_, i64>(column)).context("a sum is negative");
-        let (orders, shipped, promised, committed) = (sum(0)?, sum(1)?, sum(2)?, sum(3)?);
-        let reserved = promised.checked_sub(committed).context("sold units are not promised")?;
-        Ok(Books { orders, shipped, committed, reserved })
+        self.read_books(BOOKS).await
     }
 
     async fn servers(&self) -> Result<Servers> {
