@@ -86,7 +86,7 @@ help:
 	@echo "Measure:"
 	@echo "make instructions                       count instructions with valgrind and compare them"
 	@echo "make instructions-record                record the instruction counts"
-	@echo "make cost                               count the work of a whole checkout and compare it"
+	@echo "make cost [SALE=checkout|channel]       count the work of a whole sale and compare it"
 	@echo "make cost-record                        record those counts"
 	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
 	@echo "    [BEFORE=COMMIT]                     measure Pygmy and other stores; docs/benchmarks.md"

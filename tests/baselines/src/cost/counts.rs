@@ -1,4 +1,4 @@
-//! The counts of one checkout: their file, their table, and their comparison.
+//! The counts of one sale: their file, their table, and their comparison.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -15,7 +15,7 @@ const ALLOWED_PERCENT: f64 = 10.0;
 pub(super) const WAKE_UPS: &str = "wake-ups";
 const WAKE_UPS_ALLOWED_PERCENT: f64 = 35.0;
 
-/// The counts of one checkout, by their name and then by process.
+/// The counts of one sale, by their name and then by process.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Counts(BTreeMap<String, BTreeMap<String, f64>>);
 
@@ -65,7 +65,7 @@ impl Counts {
             let allowed = if name == WAKE_UPS { WAKE_UPS_ALLOWED_PERCENT } else { ALLOWED_PERCENT };
             ensure!(
                 percent <= allowed,
-                "a checkout needs {percent:.1} % more {name} than recorded, and {allowed} \
+                "a sale needs {percent:.1} % more {name} than recorded, and {allowed} \
                  % are allowed. Find the cause in the profiles. If it is justified, run `make \
                  cost-record`, and give the reason in the commit message"
             );

@@ -1,4 +1,4 @@
-//! Counts what one secured checkout costs each process. docs/internals/cost.md has the method.
+//! Counts what one secured sale costs each process. docs/internals/cost.md has the method.
 
 mod callgrind;
 mod counts;
@@ -15,15 +15,19 @@ use futures_util::future::try_join_all;
 use pygmy_bench::{Items, Mix, Picker, Session, Target, prepare};
 
 use self::{counts::Counts, preload::Preload};
-use crate::{checkout::Shop, secured_cluster::SecuredCluster};
+use crate::{
+    channel::{calls::Calls, cluster::ChannelCluster},
+    checkout::Shop,
+    secured_cluster::SecuredCluster,
+};
 
 /// As in the benchmark.
 const CLIENTS: u32 = 64;
-/// The checkouts between two checkpoints. They fill one chunk of the history.
+/// The sales between two checkpoints. They fill one chunk of the history.
 const PERIOD: u32 = 1024;
-/// As in the benchmark, a checkpoint writes about one item for each checkout.
+/// As in the benchmark, a checkpoint writes about one item for each sale.
 const ITEMS: Items = Items { count: PERIOD };
-/// After the items and these checkouts, the next checkpoint is early in the counted period.
+/// After the items and these sales, the next checkpoint is early in the counted period.
 const WARM_UP: u32 = PERIOD * 3 / 2;
 /// Wake-ups vary more than the other counts, and are quick to count.
 const WAKE_UP_PERIODS: u32 = 16;
@@ -40,9 +44,21 @@ const SETTINGS: [&str; 5] = [
 /// Of one request.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Count instructions, allocations, system calls and wake-ups of one checkout
+/// A kind of sale. Both have three writes.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+enum Sale {
+    /// Read a cart, reserve, confirm and ship
+    Checkout,
+    /// Hold, report as paid, and report as shipped
+    Channel,
+}
+
+/// Count instructions, allocations, system calls and wake-ups of one sale
 #[derive(Debug, clap::Args)]
 pub struct Options {
+    /// Count this kind of sale
+    #[arg(long, value_enum, default_value = "checkout")]
+    sale: Sale,
     /// Compare with the counts in this file, and fail if they are exceeded
     #[arg(long, value_name = "FILE")]
     check: Option<PathBuf>,
@@ -59,15 +75,20 @@ pub async fn run(program: &Path, options: &Options) -> Result<()> {
     let recorded = options.check.as_deref().map(Counts::read).transpose()?;
     fs::create_dir_all(&options.profiles)?;
     let mut counts = Counts::default();
-    count_wake_ups(program, &mut counts).await?;
-    count_work(program, &options.profiles, &mut counts).await?;
+    count_wake_ups(program, options.sale, &mut counts).await?;
+    count_work(program, options.sale, &options.profiles, &mut counts).await?;
     print!("{}", counts.table(recorded.as_ref().unwrap_or(&Counts::default())));
     println!("The profiles are in {}.", options.profiles.display());
     options.record.iter().try_for_each(|file| counts.write(file))?;
     recorded.map_or(Ok(()), |recorded| counts.check(&recorded))
 }
 
-async fn count_work(program: &Path, profiles: &Path, counts: &mut Counts) -> Result<()> {
+async fn count_work(
+    program: &Path,
+    sale: Sale,
+    profiles: &Path,
+    counts: &mut Counts,
+) -> Result<()> {
     eprintln!("counting under valgrind, which takes about a minute");
     let preload = Preload::compile().await?;
     let begin = async |id| callgrind::begin(id).await.and_then(|()| preload.allocations(id));
@@ -82,11 +103,11 @@ async fn count_work(program: &Path, profiles: &Path, counts: &mut Counts) -> Res
             ("system calls", totals.system_calls),
         ])
     };
-    count(program, &preload, callgrind::command(&preload), PERIOD, counts, begin, end).await
+    count(program, &preload, callgrind::command(&preload), (sale, PERIOD), counts, begin, end).await
 }
 
 /// Runs without valgrind, whose threads wake each other to pass on its lock.
-async fn count_wake_ups(program: &Path, counts: &mut Counts) -> Result<()> {
+async fn count_wake_ups(program: &Path, sale: Sale, counts: &mut Counts) -> Result<()> {
     eprintln!("counting wake-ups");
     let end = async |_: &str, id, before| {
         Ok(vec![(counts::WAKE_UPS, sleeps(id)?.saturating_sub(before))])
@@ -96,7 +117,7 @@ async fn count_wake_ups(program: &Path, counts: &mut Counts) -> Result<()> {
         program,
         &preload,
         Vec::new(),
-        WAKE_UP_PERIODS * PERIOD,
+        (sale, WAKE_UP_PERIODS * PERIOD),
         counts,
         async |id| sleeps(id),
         end,
@@ -120,7 +141,7 @@ async fn count<T>(
     program: &Path,
     preload: &Preload,
     command: Vec<String>,
-    checkouts: u32,
+    (sale, sales): (Sale, u32),
     counts: &mut Counts,
     begin: impl AsyncFn(u32) -> Result<T>,
     end: impl AsyncFn(&str, u32, T) -> Result<Vec<(&'static str, u64)>>,
@@ -133,39 +154,57 @@ async fn count<T>(
     let cluster =
         SecuredCluster::start(prefix, program, directory.path(), None, ITEMS, TIMEOUT).await?;
 
-    let prepared = prepare(&cluster.catalog, ITEMS, |_| {}).await;
-    prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))?;
+    match sale {
+        Sale::Checkout => {
+            let prepared = prepare(&cluster.catalog, ITEMS, |_| {}).await;
+            prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))?;
+            count_at(&cluster, preload, sales, counts, begin, end).await
+        }
+        Sale::Channel => {
+            let cluster = ChannelCluster::new(cluster);
+            cluster.create_items().await?;
+            count_at(&cluster.shop(Calls::Sale), preload, sales, counts, begin, end).await
+        }
+    }
+}
+
+async fn count_at<T>(
+    cluster: &impl Shop,
+    preload: &Preload,
+    sales: u32,
+    counts: &mut Counts,
+    begin: impl AsyncFn(u32) -> Result<T>,
+    end: impl AsyncFn(&str, u32, T) -> Result<Vec<(&'static str, u64)>>,
+) -> Result<()> {
     tokio::time::sleep(INDEXING).await;
     preload.slow_down()?;
     let client =
         |number| (cluster.target().session(number), Picker::new(Mix::Buy, ITEMS, 1, 0, number));
     let mut clients: Vec<_> = (0..CLIENTS).map(client).collect();
-    check_out(&mut clients, WARM_UP).await?;
+    sell(&mut clients, WARM_UP).await?;
 
     let servers = cluster.servers().await?;
     let begun = try_join_all(servers.values().map(|id| begin(*id))).await?;
 
-    check_out(&mut clients, checkouts).await?;
+    sell(&mut clients, sales).await?;
 
     let ended = servers.iter().zip(begun).map(|((name, id), begun)| end(name, *id, begun));
     for (server, totals) in servers.keys().zip(try_join_all(ended).await?) {
         let process = if server.starts_with("node") { "followers" } else { server };
         for (name, total) in totals {
-            counts.add(name, process, total as f64 / f64::from(checkouts));
+            counts.add(name, process, total as f64 / f64::from(sales));
         }
     }
     ensure!(cluster.servers().await? == servers, "the leader has changed; count again");
     Ok(())
 }
 
-/// In each round, all clients begin a checkout together.
-async fn check_out(clients: &mut [(impl Session, Picker)], checkouts: u32) -> Result<()> {
-    for _ in 0..checkouts / CLIENTS {
+/// In each round, all clients begin a sale together.
+async fn sell(clients: &mut [(impl Session, Picker)], sales: u32) -> Result<()> {
+    for _ in 0..sales / CLIENTS {
         let round =
             clients.iter_mut().map(async |(session, picker)| session.perform(&picker.pick()).await);
-        try_join_all(round)
-            .await
-            .map_err(|fault| anyhow!("a checkout failed: {}", fault.detail))?;
+        try_join_all(round).await.map_err(|fault| anyhow!("a sale failed: {}", fault.detail))?;
     }
     Ok(())
 }
