@@ -53,6 +53,16 @@ async fn hold_reserves_what_the_order_lacks() {
 }
 
 #[tokio::test]
+async fn hold_names_its_old_and_new_items() {
+    let store = clothes().await;
+    let none = json!([]);
+    for (lines, items) in [(&some("M", 2), "1"), (&some("L", 1), "1,2"), (&none, "2"), (&none, "")]
+    {
+        assert_eq!(store.send(hold(lines)).await.headers["pygmy-items"], items);
+    }
+}
+
+#[tokio::test]
 async fn lost_units_refuse_hold_but_no_report() {
     let store = clothes().await;
     ok(&store, hold(&some("M", 2))).await;

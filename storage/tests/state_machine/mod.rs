@@ -30,6 +30,7 @@ mod policy;
 mod purge;
 mod random_commands;
 mod recovery;
+mod references;
 mod released_rules;
 mod reservations;
 mod restore;

@@ -64,6 +64,7 @@ fn writes() -> Vec<(Method, &'static str, u16, Value, Invalidated)> {
             ] }),
             Invalidated::Both,
         ),
+        (put.clone(), "/v1/channel-orders/a/hold", 200, json!({}), Invalidated::Both),
         // The reply does not name the changed items.
         (post.clone(), "/restock", 200, json!({ "restocked": 2 }), Invalidated::All),
         (post.clone(), "/v1/import", 200, json!({ "rows": 2, "created": 2 }), Invalidated::All),

@@ -21,6 +21,7 @@ use http::{HeaderMap, HeaderName, Method, StatusCode, header::HOST};
 use pygmy_client::api::{Change, ChangePage, Cluster, Member, Problem, WriteOutcome, header};
 use pygmy_http::{
     app::App,
+    changed_items,
     frames::{Frames, with_frames},
     problem::{ApiError, Code},
     serve::{Limits, serve},
@@ -390,8 +391,13 @@ impl Node {
         let Script { status, body, sets } =
             state.scripts.get(&(seen.method.clone(), path.to_owned()))?.clone();
         state.index += 1;
+        let mut response = reply(&self.name, state.index, status, body);
+        if path.ends_with("/hold") {
+            let items = changed_items::encode(sets.iter().map(|(item, _)| *item));
+            response.headers_mut().insert(changed_items::HEADER, items.unwrap());
+        }
         state.stock.extend(sets);
-        Some(reply(&self.name, state.index, status, body))
+        Some(response)
     }
 
     fn read(&self, path: &str, seen: &SeenRequest) -> Response {

@@ -89,7 +89,9 @@ impl Books {
     }
 
     fn run(&mut self, mut command: Command) -> Result<Outcome, Rejection> {
-        self.m.view().search_reference(&mut command).unwrap();
+        if self.m.state().reference_index().needs_search(&command, self.m.state().level()) {
+            self.m.view().search_reference(&mut command).unwrap();
+        }
         match self.m.apply(&at(self.now * EVENT_MS, command)).outcome {
             Outcome::Rejected(reason) => Err(reason),
             outcome => Ok(outcome),
