@@ -26,7 +26,7 @@ IMAGE ?= localhost/pygmy
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
-	medusa-lint-check medusa-check shops-check systemd-check
+	medusa-lint-check medusa-check shops-check systemd-check routes
 
 help:
 	@echo "Run a cluster:"
@@ -90,6 +90,7 @@ help:
 	@echo "make cost-record                        record those counts"
 	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
 	@echo "    [BEFORE=COMMIT]                     measure Pygmy and other stores; docs/benchmarks.md"
+	@echo "make routes                             time each everyday call in a small and a large store"
 	@echo "make endurance [ORDERS=10000000]        limit the growth of a store's memory, measure it and an"
 	@echo "    [NODES=3] [GROWTH_ONLY=1]           offline follower; deletes the data of this checkout"
 	@echo "make followers                          measure writes beside a thousand live change feeds;"
@@ -226,6 +227,9 @@ upgrade-check:
 bench:
 	scripts/measure/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) \
 		--seconds $(SECONDS) --out $(OUT) --document docs/benchmarks.md $(ARGS)
+
+routes:
+	scripts/measure/routes.sh
 
 endurance:
 	scripts/measure/endurance.sh
