@@ -46,3 +46,24 @@ pub(crate) fn channel_key(channel: &str) -> u64 {
 pub(crate) fn location_key(location: &str) -> u64 {
     codec::hash64(19, location.as_bytes())
 }
+
+/// Rows that a listing would otherwise search among all those of channel orders.
+#[derive(Clone, Copy)]
+pub(crate) enum RareRow {
+    /// An order that is a sale in the journal of its log time.
+    JournalSale,
+    /// A movement of an item, other than a sale or its shipment.
+    NoSale(ItemId),
+    /// A row of a deleted item.
+    Deletion,
+}
+
+impl RareRow {
+    pub(crate) fn key(self) -> u64 {
+        match self {
+            Self::JournalSale => codec::hash64(20, &[]),
+            Self::NoSale(item) => codec::hash64(21, &item.to_le_bytes()),
+            Self::Deletion => codec::hash64(22, &[]),
+        }
+    }
+}

@@ -131,6 +131,11 @@ impl LedgerRow {
         }
     }
 
+    /// Whether it sells or ships units.
+    pub(crate) fn is_of_sale(&self) -> bool {
+        matches!(self.reason, StockReason::Sold | StockReason::Shipped)
+    }
+
     /// The change of the shelf at its location.
     pub(crate) fn moved(&self) -> i64 {
         self.shelf.unwrap_or(self.delta)

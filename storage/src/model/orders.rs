@@ -110,6 +110,11 @@ pub struct Credit {
 }
 
 impl Order {
+    /// Whether the journal has it as a sale at its log time.
+    pub(crate) fn is_journal_sale(&self) -> bool {
+        self.imported.is_none() && self.credit.is_none() && !self.is_stock_only
+    }
+
     /// The date of the sale.
     pub fn date_ms(&self) -> LogTimeMs {
         self.imported.as_ref().map_or(self.placed_ms, |imported| imported.placed_ms)

@@ -11,15 +11,17 @@ pub(crate) mod order_chunk;
 mod reference_index;
 mod sequence;
 mod shelf_periods;
+mod summary;
 mod undo_log;
 
 pub(crate) use self::{
     chunk_index::*, history::*, history_scan::*, sequence::*, shelf_periods::*, undo_log::*,
 };
 pub use self::{
-    chunk_index::{ChunkIndex, ImportedSpan, Indexed, Summaries, Summary},
+    chunk_index::{ChunkIndex, Summaries},
     history::{History, Pin},
     history_scan::CHUNKS_READ_MAX,
     reference_index::ReferenceIndex,
     sequence::{CHUNK_ROWS, Chunk, Packed, Sequence, SharedChunk},
+    summary::{ImportedSpan, Indexed, Summary},
 };

@@ -16,7 +16,7 @@ use crate::{
     Error, Result,
     model::{
         Cancellation, Currency, EntryKind, FullOrder, LogIndex, LogTimeMs, Money, Order, OrderId,
-        RefundRow, Source,
+        RareRow, RefundRow, Source,
     },
     packed::CHUNK_ROWS,
 };
@@ -105,7 +105,7 @@ impl View {
             imported: None,
             period_ms: period_ms.clone(),
         };
-        reader.sales.skip(|row| row.placed_ms < period_ms.start)?;
+        reader.sales.skip_until(&self.history.index().orders(), period_ms.start)?;
         reader.returns.skip(|row| row.at_ms < period_ms.start)?;
         reader.cancellations.skip(|row| row.at_ms < period_ms.start)?;
         Ok(reader)
@@ -133,17 +133,19 @@ impl JournalReader<'_> {
     /// Skips the records that are no rows, such as imported orders, up to the end of the period.
     fn skip_imported(&mut self) -> Result<()> {
         let (sales, end_ms) = (&mut self.sales, self.period_ms.end);
-        let is_skipped = |row: Arc<Order>| {
-            (row.imported.is_some() || row.credit.is_some() || row.is_stock_only)
-                && row.placed_ms < end_ms
-        };
+        let is_skipped = |row: Arc<Order>| !row.is_journal_sale() && row.placed_ms < end_ms;
         while sales.peek()?.is_some_and(is_skipped) {
             sales.next += 1;
             if sales.next.is_multiple_of(CHUNK_ROWS) {
                 let first = usize::try_from(sales.next / CHUNK_ROWS).unwrap_or(usize::MAX);
                 let summaries = self.view.history.index().orders();
-                let spans = (first..).map_while(|chunk| summaries.get(chunk)?.imported);
-                let whole = spans.take_while(|span| span.is_whole()).count() as u64;
+                let later = (first..).map_while(|chunk| summaries.get(chunk));
+                let whole = later
+                    .take_while(|it| {
+                        it.imported.is_some_and(|span| span.is_whole())
+                            || !it.may_have_kind(RareRow::JournalSale)
+                    })
+                    .count() as u64;
                 // The summaries may be newer than the view.
                 sales.next = sales.sequence.next().min(sales.next + whole * CHUNK_ROWS);
             }

@@ -6,10 +6,10 @@ use super::{View, ledger_selection::Selection, rows::Rows};
 use crate::{
     Result,
     model::{
-        ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, Source,
+        ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, RareRow, ReservationId, Source,
         SourceFilter, StockReason, item_key, tracked_units,
     },
-    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step},
+    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step, Summary},
 };
 
 /// A change of an item's stock, including sales.
@@ -148,11 +148,12 @@ impl View {
             ScanOrder::NewestFirst,
             0..before.orders,
         ));
+        let may_match = |summary: &Summary| selection.may_have(item, summary);
         let mut changes = Head::new(HistoryScan::new(
             state.catalog.ledger(),
             history.index().ledger(),
             |number| history.ledger_chunk(number),
-            criteria,
+            Criteria { chunks: Some(&may_match), ..criteria },
             ScanOrder::NewestFirst,
             0..before.ledger,
         ));
@@ -209,7 +210,7 @@ impl View {
         let mut found = BTreeMap::new();
         self.state.walk_ledger(
             Some(&self.history),
-            (0, &|summary| summary.last_ms >= since_ms),
+            (0, &|summary| summary.last_ms >= since_ms && summary.may_have_kind(RareRow::Deletion)),
             &mut |row| {
                 if row.reason == StockReason::Deleted {
                     found.insert((row.item, row.index), row.reference.clone());
@@ -236,8 +237,8 @@ impl View {
             |view, chunk| view.history.ledger_chunk(chunk),
             ledger,
         );
-        sales.skip(|order| order.placed_ms < period_ms.start)?;
-        changes.skip(|row| row.at_ms < period_ms.start)?;
+        sales.skip_until(&self.history.index().orders(), period_ms.start)?;
+        changes.skip_until(&self.history.index().ledger(), period_ms.start)?;
         let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
         let (selection, mut read) = (Selection::of(self, filter), 0);
         while read < limit && sales.next < last_sale {

@@ -5,8 +5,8 @@ use std::{cell::OnceCell, sync::PoisonError};
 use super::View;
 use crate::{
     Result,
-    model::{ItemId, LedgerRow, LogIndex, MAIN, Order, SourceFilter, StockReason},
-    packed::ShelfPeriods,
+    model::{ItemId, LedgerRow, LogIndex, MAIN, Order, RareRow, SourceFilter},
+    packed::{ShelfPeriods, Summary},
 };
 
 pub(super) struct Selection<'a> {
@@ -32,6 +32,13 @@ impl<'a> Selection<'a> {
         Self { has_sales: false, ..self }
     }
 
+    /// Whether a chunk of the ledger may have a selected row of an item.
+    pub(super) fn may_have(&self, item: ItemId, summary: &Summary) -> bool {
+        self.has_sales
+            || self.location == Some(&**MAIN)
+            || summary.may_have_kind(RareRow::NoSale(item))
+    }
+
     /// Whether the item's ordinary rows stand for the entry with this index.
     fn is_ordinary(&self, item: ItemId, index: LogIndex) -> bool {
         let has_shelves = || match self.view.state.item_since(item, index) {
@@ -55,7 +62,7 @@ impl<'a> Selection<'a> {
 
     /// The units with which it has a row.
     pub(super) fn delta(&self, row: &LedgerRow) -> Option<i64> {
-        if !self.has_sales && matches!(row.reason, StockReason::Sold | StockReason::Shipped) {
+        if !self.has_sales && row.is_of_sale() {
             return None;
         }
         let (delta, is_here) = match self.is_ordinary(row.item, row.index) {

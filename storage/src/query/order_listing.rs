@@ -2,7 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{AmendmentReader, Page, View, search::fold};
+use super::{AmendmentReader, Page, View, orders::AmendedKeys, search::fold};
 use crate::{
     Result,
     model::{
@@ -143,7 +143,7 @@ impl View {
             false => (ScanOrder::OldestFirst, numbers.rows_up_to(after.unwrap_or(0))..u64::MAX),
         };
         let mut amendments = AmendmentReader::new(self);
-        let is_amended_to = amendments.text_test();
+        let amended = AmendedKeys::of(self);
         let customer = filter.customer.as_deref().map(customer_key);
         let reference = filter.reference.as_deref().map(reference_key);
         let both_keys = filter.reference.as_deref().map(reference_keys);
@@ -154,18 +154,10 @@ impl View {
         };
         // Each text and the item must be that of the sale, or else that of an amendment.
         let may_match = |first, last, [has_customer, has_reference, has_item]: [bool; 3]| {
-            let in_memory = state.orders.amendments();
-            let has_item =
-                has_item || item.is_some_and(|key| in_memory.has_unswept_item(key, first, last));
-            let texts = [
-                (customer, has_customer),
-                (reference, has_reference),
-                (label, false),
-                (item, has_item),
-            ];
+            let texts = [(customer, has_customer), (reference, has_reference), (label, false)];
             texts.into_iter().all(|(key, is_sold_with)| {
-                key.is_none_or(|key| is_sold_with || is_amended_to(key, first, last))
-            })
+                key.is_none_or(|key| is_sold_with || amended.may_have_text(key, first, last))
+            }) && item.is_none_or(|key| has_item || amended.may_have_item(key, first, last))
         };
         let period_ms = filter.from_ms.unwrap_or(0)..filter.to_ms.unwrap_or(LogTimeMs::MAX);
         let is_in_period = |Summary { first_ms, imported, .. }: &Summary| {
@@ -187,12 +179,20 @@ impl View {
             row.fulfillment() == listing.fulfillment
                 && (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
         };
+        let has_list = reference.is_some()
+            || listing.fulfillment.is_some()
+            || filter.status == Some(OrderStatus::Cancelled);
         let first_row = |rows: Range<u64>| {
             if let Some(reference) = &filter.reference {
                 let (first, last) = state.orders.bounds_of(reference, rows)?;
                 return Some(if listing.newest_first { last } else { first });
             }
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
+            if listing.fulfillment.is_none() {
+                let mut all = state.orders.cancelled().range(ids);
+                let found = if listing.newest_first { all.next_back() } else { all.next() };
+                return found.map(|(order, _)| rows_below(*order));
+            }
             let mut open = state.orders.amendments().range(ids).filter(|row| is_open(row));
             let found = if listing.newest_first { open.next_back() } else { open.next() };
             found.map(|row| rows_below(row.order))
@@ -203,7 +203,7 @@ impl View {
             // The date of an imported order is before its log time.
             to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
             chunks: Some(&chunk_may_match),
-            rows: (listing.fulfillment.is_some() || reference.is_some()).then_some(&first_row),
+            rows: has_list.then_some(&first_row),
         };
         let read = |number| self.order_chunk(number);
         let summaries = self.history.index().orders();

@@ -92,13 +92,12 @@ impl View {
 /// Reads the amendments of a view. Keeps the last ones, because callers read neighbouring orders.
 pub(crate) struct AmendmentReader<'a> {
     view: &'a View,
-    summaries: PageSummaries,
     last: Option<(RangeInclusive<OrderId>, ColdPage)>,
 }
 
 impl<'a> AmendmentReader<'a> {
     pub(crate) fn new(view: &'a View) -> Self {
-        Self { view, summaries: view.history.cold_summaries(), last: None }
+        Self { view, last: None }
     }
 
     /// The amendment of an order. May wait for the disk.
@@ -116,18 +115,34 @@ impl<'a> AmendmentReader<'a> {
         };
         Ok(rows.binary_search_by_key(&order, |row| row.order).ok().map(|at| rows[at].clone()))
     }
+}
 
-    /// A test whether an amendment of the orders from `first` to `last` may have a text or an item
-    /// with this key. `false` is certain.
-    pub(crate) fn text_test(&self) -> impl Fn(u64, OrderId, OrderId) -> bool + use<'a> {
-        let (view, summaries) = (self.view, self.summaries.clone());
-        move |key, first, last| {
-            view.state.orders.amendments().has_text(key, first, last)
-                || summaries.range(cold_page_of(first)..=cold_page_of(last)).any(|(_, summary)| {
-                    summary.index > view.index()
-                        || summary.texts.may_contain(key)
-                        || summary.items.as_ref().is_some_and(|items| items.may_contain(key))
-                })
-        }
+/// Tells whether an amendment of the orders from `first` to `last` may have a key. `false` is
+/// certain.
+pub(super) struct AmendedKeys<'a> {
+    view: &'a View,
+    summaries: PageSummaries,
+}
+
+impl<'a> AmendedKeys<'a> {
+    pub(super) fn of(view: &'a View) -> Self {
+        Self { view, summaries: view.history.cold_summaries() }
+    }
+
+    pub(super) fn may_have_text(&self, key: u64, first: OrderId, last: OrderId) -> bool {
+        self.view.state.orders.amendments().has_text(key, first, last)
+            || self.any_page(first, last, |page| page.texts.may_contain(key))
+    }
+
+    pub(super) fn may_have_item(&self, key: u64, first: OrderId, last: OrderId) -> bool {
+        self.view.state.orders.amendments().has_item(key, first, last)
+            || self.any_page(first, last, |page| {
+                page.items.as_ref().is_some_and(|it| it.may_contain(key))
+            })
+    }
+
+    fn any_page(&self, first: OrderId, last: OrderId, has: impl Fn(&PageSummary) -> bool) -> bool {
+        let mut pages = self.summaries.range(cold_page_of(first)..=cold_page_of(last));
+        pages.any(|(_, page)| page.index > self.view.index() || has(page))
     }
 }

@@ -1,11 +1,12 @@
 //! Reads a history from a position on, row by row.
 
-use std::sync::Arc;
+use std::{cmp::Ordering, sync::Arc};
 
 use super::View;
 use crate::{
     Result,
-    packed::{CHUNK_ROWS, Sequence, SharedChunk},
+    model::LogTimeMs,
+    packed::{CHUNK_ROWS, Indexed, Sequence, SharedChunk, Summaries},
 };
 
 /// A position in a history, with the packed chunk that was read last.
@@ -44,10 +45,27 @@ impl<'a, T> Rows<'a, T> {
 
     /// Skips the rows for which `is_earlier` holds, by binary search. They precede all others.
     pub(super) fn skip(&mut self, is_earlier: impl Fn(&T) -> bool) -> Result<()> {
+        self.skip_below(self.sequence.next(), is_earlier)
+    }
+
+    /// Skips the rows before a log time. With their summaries, that reads one chunk.
+    pub(super) fn skip_until(&mut self, summaries: &Summaries, ms: LogTimeMs) -> Result<()>
+    where
+        T: Indexed,
+    {
+        let (Ok(place) | Err(place)) =
+            summaries.binary_search_by(|it| it.last_ms.cmp(&ms).then(Ordering::Greater));
+        // The summaries may be newer than the view.
+        let start = |place: usize| self.sequence.next().min(place as u64 * CHUNK_ROWS);
+        let end = if place < summaries.len() { start(place + 1) } else { self.sequence.next() };
+        self.next = self.next.max(start(place));
+        self.skip_below(end, |row| row.at_ms() < ms)
+    }
+
+    fn skip_below(&mut self, mut end: u64, is_earlier: impl Fn(&T) -> bool) -> Result<()> {
         if !self.peek()?.is_some_and(|row| is_earlier(&row)) {
             return Ok(());
         }
-        let mut end = self.sequence.next();
         while self.next < end {
             let middle = self.next.midpoint(end);
             match self.get(middle)?.is_some_and(|row| is_earlier(&row)) {

@@ -75,7 +75,7 @@ impl View {
         };
         // A page has no times, but it is older than the last sale before the count.
         let mut sales = Rows::new(self, self.state.orders.sales(), Self::order_chunk, 0);
-        sales.skip(|order| order.placed_ms < count_ms)?;
+        sales.skip_until(&self.history.index().orders(), count_ms)?;
         sales.next = sales.next.saturating_sub(1);
         let index = sales.peek()?.map_or(0, |order| order.index);
         for (page, _) in

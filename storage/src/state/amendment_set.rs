@@ -68,12 +68,12 @@ impl AmendmentSet {
         self.texts.range((key, first)..=(key, last)).next().is_some()
     }
 
-    /// Whether one of these orders has got a line with this key, which `has_text` does not know.
-    pub(crate) fn has_unswept_item(&self, key: u64, first: OrderId, last: OrderId) -> bool {
-        last >= self.swept_below
-            && self
-                .range(first.max(self.swept_below)..=last)
-                .any(|row| row.item_keys().any(|own| own == key))
+    /// The same for the item of a line that an order has got after its sale.
+    pub(crate) fn has_item(&self, key: u64, first: OrderId, last: OrderId) -> bool {
+        let unswept = || self.range(first.max(self.swept_below)..=last);
+        self.has_text(key, first, last)
+            || last >= self.swept_below
+                && unswept().any(|row| row.item_keys().any(|own| own == key))
     }
 
     fn added(&self, item: ItemId, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {

@@ -21,6 +21,7 @@ mod items;
 mod judge;
 mod late_parcels;
 mod locations;
+mod long_history;
 mod maintenance;
 mod old_keys;
 mod orders;

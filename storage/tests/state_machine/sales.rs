@@ -1,17 +1,11 @@
 //! The report of sales against the journal, and the chunks that it reads.
 
 use pygmy_storage::{
-    disk::{Batch, Key, blob},
     model::{Command, EntryKind, PlaceOrder, RecordedSale},
-    packed::CHUNK_ROWS,
     query::{SalesQuery, SalesSums, View},
 };
 
-use super::{
-    Machine, at, cancel,
-    channel_orders::{put_with_sku, report},
-    order, plain_order, put,
-};
+use super::{Machine, at, cancel, order, plain_order, put};
 
 fn sums(view: &View, period_ms: std::ops::Range<u64>) -> SalesSums {
     let (mut query, mut all) = (SalesQuery::default(), SalesSums::default());
@@ -57,18 +51,4 @@ fn report_reads_only_chunks_of_its_period() {
     );
     // The cancelled order with its amendment, the chunk around the period, and the late sale.
     assert_eq!(m.history.chunks_read() - before, 4);
-}
-
-#[test]
-fn report_of_old_period_needs_no_later_ledger() {
-    let mut m = Machine::latest();
-    m.run(put_with_sku(1, 10_000));
-    for order in 0..4 * CHUNK_ROWS {
-        m.apply(&at(2000 + order, report(order, 1, &[(1, [1, 0, 0])].into(), false)));
-    }
-    m.checkpoint();
-    let (engine, mut batch) = (m.history.engine(), Batch::default());
-    blob::delete(&**engine, &mut batch, Key::Ledger(1)).unwrap();
-    engine.write(batch).unwrap();
-    assert_eq!(sums(&m.view(), 2000..2010).sold, 10);
 }
