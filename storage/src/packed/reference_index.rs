@@ -62,6 +62,7 @@ fn make_room(part: &mut Part) {
     }
 }
 
+#[doc(hidden)]
 impl ReferenceIndex {
     fn parts(&self) -> &[Mutex<Part>] {
         self.parts.get_or_init(|| (0..PARTS).map(|_| Mutex::default()).collect())

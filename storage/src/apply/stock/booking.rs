@@ -37,7 +37,7 @@ pub(crate) fn book(state: &mut State, id: ItemId, movement: &Movement, event: Ev
     if let Kind::AddedSale { terms: Some(terms @ SaleTerms { commits: true, .. }), held } =
         movement.kind
         && state.level() >= ADDED_IN_PLACE
-        && state.item(id).is_some_and(|item| disturbs_nobody(item, movement, held))
+        && state.item(id).is_some_and(|item| is_from_free_stock(item, movement, held))
     {
         movement.write(state, id, StockReason::Sold, |row| row.shelf = Some(0));
         return promises::sell(state, id, (movement.amount(), held.units), terms);
@@ -46,7 +46,7 @@ pub(crate) fn book(state: &mut State, id: ItemId, movement: &Movement, event: Ev
 }
 
 /// Whether a sale leaves all queues, shelves and doubts of its item as they are.
-fn disturbs_nobody(item: &Item, sale: &Movement, held: Held) -> bool {
+fn is_from_free_stock(item: &Item, sale: &Movement, held: Held) -> bool {
     item.reserved.saturating_add(sale.amount() - held.units) <= item.unsold()
         && (item.owed, item.below_zero()) == (0, 0)
         && item.discrepancies.is_none()

@@ -89,9 +89,10 @@ impl Namesakes<'_> {
         })?;
         for (at, id) in others {
             if searches[at].is_reused
+                && let Some(amendment) = (self.amendment_of)(id)?
                 && let Some(order) = state.read_order(id, self.history)?
             {
-                let row = FullOrder::new(order, (self.amendment_of)(id)?, None);
+                let row = FullOrder::new(order, Some(amendment), None);
                 let is_repeated = state.repeats_changed_sale(&commands[at], author, &row);
                 searches[at].offer(&row.order, author, is_repeated);
             }
