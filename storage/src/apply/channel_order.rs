@@ -7,7 +7,7 @@ mod hold;
 mod movements;
 mod route;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use self::difference::Difference;
 use super::{
@@ -65,7 +65,7 @@ pub(super) fn call(
         ChannelCall::Hold { lines, ttl_ms } => hold::hold(state, request, &known, (lines, *ttl_ms)),
         ChannelCall::Report { revision, lines, is_baseline } => {
             let lines = lines.iter().filter(|(_, units)| **units != ReportedUnits::default());
-            let lines = lines.map(|(sku, units)| (sku.as_str(), *units)).collect();
+            let lines: Vec<_> = lines.map(|(sku, units)| (sku.as_str(), *units)).collect();
             let is_baseline = *is_baseline && known.order.is_none();
             report(state, request, known, (*revision, &lines, is_baseline))
         }
@@ -101,7 +101,7 @@ fn report(
     state: &mut State,
     request: &ChannelOrder,
     Known { order, report: last, created_ms, hold }: Known<'_>,
-    (revision, lines, is_baseline): (u64, &BTreeMap<&str, ReportedUnits>, bool),
+    (revision, lines, is_baseline): (u64, &[(&str, ReportedUnits)], bool),
 ) -> Result<Outcome, Rejection> {
     // Without times, so that an upgraded adapter can send an old revision again.
     let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));

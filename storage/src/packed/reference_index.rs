@@ -62,6 +62,20 @@ fn make_room(part: &mut Part) {
     }
 }
 
+/// The number of lower slots. Hashes are spread evenly, so the search begins where the slot should
+/// be. In a large store, each step of a plain binary search would miss the CPU's cache.
+fn position(part: &[u64], slot: u64) -> usize {
+    let guess = (u128::from(slot) * part.len() as u128) >> u64::BITS;
+    let (guess, mut reach) = (usize::try_from(guess).expect("it is below the length"), 16);
+    loop {
+        let (start, end) = (guess.saturating_sub(reach), part.len().min(guess + reach));
+        if (start == 0 || part[start] < slot) && (end == part.len() || part[end] >= slot) {
+            return start + part[start..end].partition_point(|own| *own < slot);
+        }
+        reach *= 4;
+    }
+}
+
 #[doc(hidden)]
 impl ReferenceIndex {
     fn parts(&self) -> &[Mutex<Part>] {
@@ -77,7 +91,8 @@ impl ReferenceIndex {
     pub(crate) fn insert(&self, hash: u64, row: u64) {
         let (part, tag) = self.place(hash);
         let mut part = lock(&self.parts()[part]);
-        if let Err(at) = part.binary_search(&(tag | row)) {
+        let at = position(&part, tag | row);
+        if part.get(at) != Some(&(tag | row)) {
             make_room(&mut part);
             part.insert(at, tag | row);
         }
@@ -111,7 +126,7 @@ impl ReferenceIndex {
         let (part, tag) = self.place(hash);
         let part = lock(&self.parts()[part]);
         let [start, end] = [rows.start, rows.end.max(rows.start)]
-            .map(|row| part.partition_point(|slot| *slot < (tag | row.min(ROW_MASK))));
+            .map(|row| position(&part, tag | row.min(ROW_MASK)));
         read(&mut part[start..end].iter().map(|slot| slot & ROW_MASK))
     }
 
@@ -158,6 +173,19 @@ mod tests {
         let rows = |hash, rows| index.rows(hash, rows, |rows| Vec::from_iter(rows));
         assert_eq!(rows(1, 0..u64::MAX), [0, 4, 9]);
         assert_eq!([rows(1, 4..9), rows(2, 0..6), rows(3, 0..10)], [&[4][..], &[5], &[]]);
+    }
+
+    /// The namesakes of one reference can fill most of a part.
+    #[test]
+    fn position_is_right_in_uneven_parts() {
+        for (even, namesakes) in [(0, 0), (1, 0), (300, 0), (0, 300), (300, 2000)] {
+            let spread = (0..even).map(|at| u64::MAX / even * at);
+            let mut part = Vec::from_iter(spread.chain((0..namesakes).map(|row| 1 << 62 | row)));
+            part.sort_unstable();
+            for slot in part.iter().flat_map(|own| [*own, own + 1]).chain([0, u64::MAX]) {
+                assert_eq!(position(&part, slot), part.partition_point(|own| *own < slot));
+            }
+        }
     }
 
     #[test]

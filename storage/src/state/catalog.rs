@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, stocked::Stocked,
-    table::RowLog,
+    table::RowLog, text_map::TextMap,
 };
 use crate::{
     disk::{
@@ -41,7 +41,7 @@ pub(crate) struct Catalog {
     /// Derived: the items of each topic.
     topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
     /// Derived: the item of each SKU.
-    skus: imbl::OrdMap<Arc<str>, ItemId>,
+    skus: TextMap,
     /// Derived: the item that remembers each former SKU.
     former_skus: imbl::OrdMap<Arc<str>, ItemId>,
     /// Derived: the items without stock.
@@ -139,7 +139,7 @@ impl Catalog {
         &self.topics
     }
 
-    pub(crate) fn skus(&self) -> &imbl::OrdMap<Arc<str>, ItemId> {
+    pub(crate) fn skus(&self) -> &TextMap {
         &self.skus
     }
 
@@ -223,7 +223,7 @@ impl Catalog {
                 self.skus.remove(sku);
             }
             if let Some(sku) = &item.sku {
-                self.skus.insert(sku.clone(), id);
+                self.skus.insert(sku, id);
             }
         }
         let former_skus = before.as_deref().map_or(&[][..], Item::former_skus);

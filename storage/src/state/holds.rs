@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Effects, Findings, State, Table};
+use super::{Effects, Findings, State, Table, text_map::TextMap};
 use crate::model::{ChangeKind, Event, ItemId, LogIndex, LogTimeMs, Reservation, ReservationId};
 
 /// The newest reservations are searched one by one. Under load most of them end before they would
@@ -46,7 +46,7 @@ pub(crate) struct Holds {
     /// Derived: those with units of each item on the shelf, except for the [`UNLISTED`] newest.
     holding: ByItem,
     /// Derived: the held reservations of channel orders, by their reference.
-    by_reference: imbl::OrdMap<Arc<str>, ReservationId>,
+    by_reference: TextMap,
     /// The items whose reserved units the current entry has yet to share again.
     unshared: Vec<ItemId>,
 }
@@ -169,7 +169,7 @@ impl Holds {
 
     fn list(&mut self, row: &Reservation) {
         if let Some(reference) = listed_reference(row) {
-            self.by_reference.insert(Arc::clone(reference), row.id);
+            self.by_reference.insert(reference, row.id);
         }
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),

@@ -23,6 +23,7 @@ mod repetition;
 mod source;
 mod stocked;
 mod table;
+mod text_map;
 mod walk;
 
 use std::sync::{Arc, Weak};

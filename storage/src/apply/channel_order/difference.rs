@@ -16,8 +16,8 @@ use crate::{
 /// The most units of an item. Sums and differences of such numbers cannot overflow.
 const UNITS_MAX: u64 = 1 << 48;
 
-/// The units of each SKU, and the request that has their places and times.
-type Reported<'a> = (&'a BTreeMap<&'a str, ReportedUnits>, &'a ChannelOrder);
+/// The units of each SKU, sorted by it, and the request that has their places and times.
+type Reported<'a> = (&'a [(&'a str, ReportedUnits)], &'a ChannelOrder);
 
 /// The new state of a line.
 #[derive(Clone, Default)]
@@ -124,7 +124,7 @@ impl Difference {
         (reported, request): Reported<'_>,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
-        if reported.values().any(|units| !units.is_consistent() || units.quantity > UNITS_MAX) {
+        if reported.iter().any(|(_, units)| !units.is_consistent() || units.quantity > UNITS_MAX) {
             return Err(Rejection::Overflow);
         }
         let (mut report, wanted) = resolve(state, (last, held), (reported, request), is_baseline);
@@ -177,7 +177,8 @@ fn resolve(
     let mut positions: BTreeMap<_, _> =
         report.lines.iter().enumerate().map(|(at, line)| (line.sold.item, at)).collect();
     let items = Items::of(state, &last.lines, held);
-    for (&sku, &units) in reported {
+    let is_reported = |sku: &str| reported.binary_search_by_key(&sku, |(own, _)| *own).is_ok();
+    for &(sku, units) in reported {
         let earlier = match is_baseline {
             true => UnknownUnits { units, baseline: units },
             false => unknown.get(sku).copied().unwrap_or_default(),
@@ -192,7 +193,7 @@ fn resolve(
             wanted.len() - 1
         });
         let line = &mut report.lines[at];
-        if !line.sold.sku().is_some_and(|own| reported.contains_key(own)) {
+        if !line.sold.sku().is_some_and(|own| own == sku || is_reported(own)) {
             let shared = item.sku.clone().filter(|own| **own == *sku);
             line.sold.sku = Some(shared.unwrap_or_else(|| sku.into()).into());
         }
