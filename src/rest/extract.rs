@@ -7,6 +7,7 @@ use std::{collections::BTreeMap, time::Duration};
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
 use http::{HeaderMap, HeaderName, header::CONTENT_TYPE, request::Parts};
 use jiff::tz::TimeZone;
+use percent_encoding::percent_decode_str;
 use pygmy_client::api::{
     Consistency, FieldError, Object, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, header,
 };
@@ -175,13 +176,27 @@ impl<S: Send + Sync> FromRequestParts<S> for PathText {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
         let text = Path::<String>::from_request_parts(parts, state).await;
-        text.map(|Path(text)| Self(text)).map_err(|_| {
-            let error = ApiError::new(Code::Malformed, "The path is not UTF-8.");
-            match is_write(&parts.method, parts.uri.path()) {
-                true => not_applied(error),
-                false => error,
-            }
-        })
+        text.map(|Path(text)| Self(text)).map_err(|_| not_utf8(parts))
+    }
+}
+
+/// The text in a path that begins with `/v1/{kind}/{reference}`. It needs no router.
+pub(super) struct Reference(pub(super) String);
+
+impl<S: Send + Sync> FromRequestParts<S> for Reference {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
+        let text = percent_decode_str(parts.uri.path().split('/').nth(3).unwrap_or_default());
+        text.decode_utf8().map(|text| Self(text.into_owned())).map_err(|_| not_utf8(parts))
+    }
+}
+
+fn not_utf8(parts: &Parts) -> ApiError {
+    let error = ApiError::new(Code::Malformed, "The path is not UTF-8.");
+    match is_write(&parts.method, parts.uri.path()) {
+        true => not_applied(error),
+        false => error,
     }
 }
 

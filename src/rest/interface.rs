@@ -24,7 +24,7 @@ use tower::Service;
 
 use crate::{
     Settings, authentication, body, conditions, extract,
-    handlers::{self, amendments, items, orders, reservations},
+    handlers::{self, amendments, channel_orders, items, orders, reservations},
     node_api::Api,
 };
 
@@ -136,7 +136,7 @@ fn route(api: &Api, router: &Router, request: Request) -> BoxFuture<'static, Res
     let mut segments = request.uri().path().strip_prefix("/v1/").unwrap_or_default().splitn(3, '/');
     let [kind, id, action] = std::array::from_fn(|_| segments.next());
     let is_number = id.map(|id| extract::number(id).is_some());
-    let api = api.clone();
+    let (api, has_text) = (api.clone(), id.is_some_and(|id| !id.is_empty()));
     match (request.method(), kind, is_number, action) {
         (&Method::GET, Some("items"), None, None) => items::list.call(request, api),
         (&Method::GET, Some("items"), Some(true), None) => items::get.call(request, api),
@@ -150,6 +150,12 @@ fn route(api: &Api, router: &Router, request: Request) -> BoxFuture<'static, Res
         }
         (&Method::POST, Some("reservations"), Some(true), Some("confirm")) => {
             reservations::confirm.call(request, api)
+        }
+        (&Method::PUT, Some("channel-orders"), _, None) if has_text => {
+            channel_orders::report.call(request, api)
+        }
+        (&Method::PUT, Some("channel-orders"), _, Some("hold")) if has_text => {
+            channel_orders::hold.call(request, api)
         }
         // A `Router` is always ready, so `poll_ready` is not needed.
         _ => {

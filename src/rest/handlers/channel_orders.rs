@@ -27,7 +27,7 @@ use super::{
 use crate::{
     blocking::read_blocking,
     errors::{self, not_applied},
-    extract::{Json, Params, PathText, parse_write},
+    extract::{Json, Params, Reference, parse_write},
     node_api::Api,
     openapi,
     render::{self, json_reply, with_write_headers},
@@ -56,9 +56,9 @@ use crate::{
         openapi::WriteErrors,
     ),
 )]
-pub(super) async fn hold(
+pub(crate) async fn hold(
     State(api): State<Api>,
-    PathText(reference): PathText,
+    Reference(reference): Reference,
     headers: HeaderMap,
     params: Params,
     body: Result<Json<api::ChannelHold>, ApiError>,
@@ -98,9 +98,9 @@ pub(super) async fn hold(
         openapi::WriteErrors,
     ),
 )]
-pub(super) async fn report(
+pub(crate) async fn report(
     State(api): State<Api>,
-    PathText(reference): PathText,
+    Reference(reference): Reference,
     headers: HeaderMap,
     params: Params,
     body: Result<Json<api::ChannelReport>, ApiError>,
@@ -135,7 +135,7 @@ pub(super) async fn report(
 )]
 pub(super) async fn get(
     State(api): State<Api>,
-    PathText(reference): PathText,
+    Reference(reference): Reference,
     headers: HeaderMap,
     mut params: Params,
 ) -> Result<Response, ApiError> {

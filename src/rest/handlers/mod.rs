@@ -15,7 +15,7 @@ pub(crate) mod amendments;
 mod backup;
 mod batch;
 mod changes;
-mod channel_orders;
+pub(crate) mod channel_orders;
 mod cluster;
 mod cluster_settings;
 mod customers;

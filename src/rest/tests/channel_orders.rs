@@ -254,3 +254,24 @@ async fn wrong_times_name_their_fields() {
     let refused = clothes().await.send(put(PATH, &body)).await.json();
     assert_eq!(table(&refused["errors"], "pointer"), ["/lines/0/happened_at", "/created_at"]);
 }
+
+/// Holds and reports bypass the router, and must read a path as it does for `GET`.
+#[tokio::test]
+async fn encoded_reference_names_one_order() {
+    let store = clothes().await;
+    let (lines, paid) = (json!({ "lines": some("M", 1) }), state(1, "M", [1, 0, 0]));
+    for (encoded, text) in [("a%2Fb+%C3%A4%25", "a/b+\u{e4}%"), ("hold", "hold"), ("7%", "7%")] {
+        let path = format!("/v1/channel-orders/{encoded}");
+        for call in [put(&format!("{path}/hold"), &lines), put(&path, &paid)] {
+            assert_eq!(store.send(call).await.json()["reference"], text);
+        }
+        assert_eq!(store.send(request("GET", &path)).await.json()["reference"], text);
+    }
+    let paths = ["%FF", "%FF/hold", "", "a/", "a/hold/", "a/other"];
+    let codes = ["malformed", "malformed", "not_found", "not_found", "not_found", "not_found"];
+    for (path, code) in paths.into_iter().zip(codes) {
+        let refused = store.send(put(&format!("/v1/channel-orders/{path}"), &paid)).await.json();
+        assert_eq!([&refused["code"], &refused["outcome"]], [code, "not_applied"], "{path}");
+    }
+    assert_eq!(units(&store, 1).await, [10, 3, 0, 7]);
+}
