@@ -109,7 +109,7 @@ pub(crate) const DIVIDED: Level = Level(16);
 pub(crate) const REFERENCE_INDEX: Level = Level(16);
 /// Units in stock that are added to an order change only the counters of their item.
 pub(crate) const ADDED_IN_PLACE: Level = Level(16);
-/// A summary tells whether its chunk has the kinds of rows that are rare among channel orders.
+/// A summary has the rare kinds of rows, the span of the items, and the references of deliveries.
 pub(crate) const SUMMARIZED_KINDS: Level = Level(16);
 
 // The rules of the crates above this one.

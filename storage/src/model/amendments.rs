@@ -279,9 +279,13 @@ impl Amendment {
 
     /// The keys by which listings find the items of its later lines.
     pub(crate) fn item_keys(&self) -> impl Iterator<Item = u64> {
+        self.later_items().map(item_key)
+    }
+
+    pub(crate) fn later_items(&self) -> impl Iterator<Item = ItemId> {
         let reported = self.report().into_iter().flat_map(|report| &report.lines);
         let added = self.additions().iter().flat_map(|one| &one.lines);
-        added.chain(reported.map(|line| &line.sold)).map(|line| item_key(line.item))
+        added.chain(reported.map(|line| &line.sold)).map(|line| line.item)
     }
 }
 

@@ -69,6 +69,11 @@ impl StockReason {
             .into_iter()
             .find(|reason| reason.as_str() == name)
     }
+
+    /// Whether it sells or ships units.
+    pub(crate) fn is_of_sale(self) -> bool {
+        matches!(self, Self::Sold | Self::Shipped)
+    }
 }
 
 /// A change of stock other than a sale. A sale has no row of its own: the line of the order *is*
@@ -129,11 +134,6 @@ impl LedgerRow {
             shelf,
             other_location,
         }
-    }
-
-    /// Whether it sells or ships units.
-    pub(crate) fn is_of_sale(&self) -> bool {
-        matches!(self.reason, StockReason::Sold | StockReason::Shipped)
     }
 
     /// The change of the shelf at its location.

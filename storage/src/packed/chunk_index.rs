@@ -10,15 +10,19 @@
 
 use std::{
     cmp::Ordering,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
     sync::{Arc, Mutex, PoisonError},
 };
 
-use super::{CHUNK_ROWS, Chunk, Indexed, Packed, Sequence, Summary, summary::Detail};
+use super::{
+    CHUNK_ROWS, Chunk, Indexed, Packed, Sequence, Summary, stock_references::StockReferences,
+    summary::Detail,
+};
 use crate::{
     Error, Result,
     disk::{Batch, Engine, Key, Level, Record, blob},
-    model::{LedgerRow, Order},
+    model::{LedgerRow, LogTimeMs, Order},
 };
 
 /// Bytes of rebuilt summaries in one batch.
@@ -30,6 +34,13 @@ const DETAILED_MAX: usize = 16;
 /// pointers.
 pub type Summaries = imbl::Vector<Arc<Summary>>;
 
+/// The number of chunks that end before a log time.
+pub(crate) fn chunks_before(summaries: &Summaries, ms: LogTimeMs) -> u64 {
+    let (Ok(place) | Err(place)) =
+        summaries.binary_search_by(|summary| summary.last_ms.cmp(&ms).then(Ordering::Greater));
+    place as u64
+}
+
 /// The summaries of all full chunks. They are only appended, or replaced by ones with more keys or
 /// without erased data, so one index serves every view: a view needs those of the chunks that left
 /// its memory.
@@ -37,6 +48,7 @@ pub type Summaries = imbl::Vector<Arc<Summary>>;
 pub struct ChunkIndex {
     orders: Mutex<Summaries>,
     ledger: Mutex<Summaries>,
+    stock_references: StockReferences,
 }
 
 impl ChunkIndex {
@@ -50,7 +62,8 @@ impl ChunkIndex {
     ) -> Result<Self> {
         let orders = load::<Order>(engine, packed.orders, level, throttle)?;
         let ledger = load::<LedgerRow>(engine, packed.ledger, level, throttle)?;
-        Ok(Self { orders: Mutex::new(orders), ledger: Mutex::new(ledger) })
+        let stock_references = StockReferences::of(&ledger);
+        Ok(Self { orders: Mutex::new(orders), ledger: Mutex::new(ledger), stock_references })
     }
 
     /// The summaries of the orders.
@@ -61,6 +74,12 @@ impl ChunkIndex {
     /// The summaries of the ledger.
     pub fn ledger(&self) -> Summaries {
         self.ledger.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Those of some summarized chunks of the ledger in which a row that is no sale may have a
+    /// reference.
+    pub(crate) fn ledger_chunks_with(&self, reference: &str, chunks: Range<u64>) -> BTreeSet<u64> {
+        self.stock_references.find(reference, &self.ledger(), chunks)
     }
 
     /// Adds the summaries of newly completed chunks to the batch of a checkpoint, and more keys to
@@ -93,6 +112,9 @@ impl ChunkIndex {
     /// Adds summaries that a checkpoint has made durable.
     pub(crate) fn extend(&self, new_summaries: NewSummaries) {
         let NewSummaries { orders, ledger, replaced, replaced_in_ledger } = new_summaries;
+        for summary in ledger.iter().chain(replaced_in_ledger.iter().map(|(_, summary)| summary)) {
+            self.stock_references.add(summary);
+        }
         for (all, new, replaced) in
             [(&self.orders, orders, replaced), (&self.ledger, ledger, replaced_in_ledger)]
         {

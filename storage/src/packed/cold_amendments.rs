@@ -9,13 +9,14 @@ use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
+use super::summary::span_of;
 use crate::{
     Error, Result,
     disk::{
         Engine, Filter, Key, Packer, Record, Since, blob,
         level::{COLD_AMENDMENTS, REFERENCE_INDEX},
     },
-    model::{Amendment, LogIndex, OrderId, PersonalFields, reference_hash},
+    model::{Amendment, ItemId, LogIndex, OrderId, PersonalFields, item_key, reference_hash},
 };
 
 /// Orders on one page. A change of an old order rewrites its page.
@@ -127,7 +128,7 @@ fn update_parts(
 fn have_same_keys(old: &Amendment, new: &Amendment) -> bool {
     (old.erased, &old.reference) == (new.erased, &new.reference)
         && old.keys().eq(new.keys())
-        && old.item_keys().eq(new.item_keys())
+        && old.later_items().eq(new.later_items())
 }
 
 /// The facts about a page that are known without reading it.
@@ -146,6 +147,9 @@ pub(crate) struct PageSummary {
     /// The hashes of corrected references, for the index. `None` before its level.
     #[serde(with = "Since::<16>")]
     pub(crate) references: Option<Vec<(OrderId, u64)>>,
+    /// The lowest and the highest of the items. `None` before that level, too.
+    #[serde(with = "Since::<16>")]
+    item_span: Option<RangeInclusive<ItemId>>,
 }
 
 impl PageSummary {
@@ -159,7 +163,14 @@ impl PageSummary {
             items: Some(Filter::of(rows.iter().flat_map(|row| row.item_keys()).collect()))
                 .filter(|items| !items.is_empty()),
             references: has_references.then(|| rows.iter().filter_map(hashed).collect()),
+            item_span: span_of(rows.iter().flat_map(|row| row.later_items()))
+                .filter(|_| has_references),
         }
+    }
+
+    pub(crate) fn may_have_item(&self, item: ItemId) -> bool {
+        self.item_span.as_ref().is_none_or(|span| span.contains(&item))
+            && self.items.as_ref().is_some_and(|items| items.may_contain(item_key(item)))
     }
 
     /// Whether only the page itself tells which references were corrected.

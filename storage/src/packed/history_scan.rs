@@ -3,7 +3,7 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{CHUNK_ROWS, Indexed, Sequence, SharedChunk, Summaries, Summary};
+use super::{CHUNK_ROWS, Indexed, Sequence, SharedChunk, Summaries, Summary, chunks_before};
 use crate::{Error, Result, model::LogTimeMs};
 
 /// Packed chunks that one page may read in addition to those that its rows fill. A page that needs
@@ -69,7 +69,7 @@ impl Criteria<'_> {
                 })
                 .unwrap_or_else(|place| place)
         };
-        let first = place(&|summary| summary.last_ms < self.from_ms) as u64 * CHUNK_ROWS;
+        let first = chunks_before(summaries, self.from_ms) * CHUNK_ROWS;
         let end = match self.to_ms {
             Some(to_ms) => match place(&|summary| summary.first_ms < to_ms) {
                 // Rows after the last full chunk have no summary.

@@ -11,6 +11,7 @@ pub(crate) mod order_chunk;
 mod reference_index;
 mod sequence;
 mod shelf_periods;
+mod stock_references;
 mod summary;
 mod undo_log;
 

@@ -1,6 +1,10 @@
 //! What is known of a chunk without reading it: its times, and a filter of its keys.
 
-use std::{ops::Range, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    ops::{Range, RangeInclusive},
+    sync::Arc,
+};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
@@ -11,8 +15,8 @@ use crate::{
         level::{FACTS, INDEXED_REFERENCES, SUMMARIZED_KINDS},
     },
     model::{
-        Imported, LedgerRow, LogTimeMs, MAIN, Order, RareRow, Source, StockReason, customer_key,
-        item_key, reference_keys,
+        Imported, ItemId, LedgerRow, LogTimeMs, MAIN, Order, RareRow, Source, StockReason,
+        customer_key, item_key, reference_keys, short_reference_hash,
     },
 };
 
@@ -36,6 +40,18 @@ pub trait Indexed: DeserializeOwned {
     /// Adds the keys of its kinds.
     #[doc(hidden)]
     fn add_kinds(&self, _keys: &mut Vec<u64>) {}
+
+    /// The items that it names.
+    #[doc(hidden)]
+    fn items(&self) -> impl Iterator<Item = ItemId> {
+        std::iter::empty()
+    }
+
+    /// Its reference, if a delivery, a count or a transfer may look for it.
+    #[doc(hidden)]
+    fn stock_reference(&self) -> Option<&str> {
+        None
+    }
 
     /// The client's reference.
     fn reference(&self) -> Option<&str>;
@@ -77,6 +93,10 @@ impl Indexed for Order {
         keys.extend(self.is_journal_sale().then(|| RareRow::JournalSale.key()));
     }
 
+    fn items(&self) -> impl Iterator<Item = ItemId> {
+        self.lines.iter().map(|line| line.item)
+    }
+
     fn imported(&self) -> Option<&Imported> {
         self.imported.as_deref()
     }
@@ -112,8 +132,17 @@ impl Indexed for LedgerRow {
     fn add_kinds(&self, keys: &mut Vec<u64>) {
         // A shipment from `main` can have a row without units, which only dates it.
         let is_shown = self.delta != 0 || self.counted.is_some() || *self.source.shelf() != *MAIN;
-        keys.extend((is_shown && !self.is_of_sale()).then(|| RareRow::NoSale(self.item).key()));
+        let is_rare = is_shown && !self.reason.is_of_sale();
+        keys.extend(is_rare.then(|| RareRow::NoSale(self.item).key()));
         keys.extend((self.reason == StockReason::Deleted).then(|| RareRow::Deletion.key()));
+    }
+
+    fn items(&self) -> impl Iterator<Item = ItemId> {
+        std::iter::once(self.item)
+    }
+
+    fn stock_reference(&self) -> Option<&str> {
+        self.reference.as_deref().filter(|_| !self.reason.is_of_sale())
     }
 
     fn reference(&self) -> Option<&str> {
@@ -150,13 +179,29 @@ pub struct Summary {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub happened_ms: Option<LogTimeMs>,
-    /// Whether `filter` has the kinds of the rows.
+    /// Whether `filter` has the kinds of the rows, and the following fields are filled.
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub has_kinds: bool,
+    /// The lowest and the highest item.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub item_span: Option<RangeInclusive<ItemId>>,
+    /// The sorted hashes of the references that are no sales. In the ledger, they replace the
+    /// references in `filter`.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub stock_references: Box<[u32]>,
 }
 
-/// The keys that a summary has. Each step includes the earlier ones.
+/// A search for an item that is newer or older than all of these need not trust a filter, which
+/// errs once in a thousand times.
+pub(super) fn span_of(items: impl Iterator<Item = ItemId>) -> Option<RangeInclusive<ItemId>> {
+    let spans = items.map(|item| item..=item);
+    spans.reduce(|one, other| *one.start().min(other.start())..=*one.end().max(other.end()))
+}
+
+/// What a summary knows. Each step includes the earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Detail {
     NoReferences,
@@ -204,7 +249,21 @@ impl Summary {
         !self.has_kinds || self.filter.may_contain(kind.key())
     }
 
-    /// Whether a row may have the reference with these keys.
+    pub(crate) fn may_have_item(&self, item: ItemId) -> bool {
+        (!self.has_kinds || self.item_span.as_ref().is_some_and(|span| span.contains(&item)))
+            && self.filter.may_contain(item_key(item))
+    }
+
+    /// Whether a row of the ledger that is no sale may have the reference with this hash and these
+    /// keys.
+    pub(super) fn may_have_stock_reference(&self, hash: u32, keys: [u64; 2]) -> bool {
+        match self.has_kinds {
+            true => self.stock_references.binary_search(&hash).is_ok(),
+            false => self.may_have_reference(keys),
+        }
+    }
+
+    /// Whether an order may have the reference with these keys.
     pub(crate) fn may_have_reference(&self, keys: [u64; 2]) -> bool {
         keys[..self.detail().per_reference()].iter().all(|key| self.filter.may_contain(*key))
     }
@@ -222,21 +281,24 @@ impl Summary {
     /// Whether a scan finds all rows of a chunk with this summary. It may have further keys.
     pub(crate) fn covers<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
         let keys = Self::keys(chunk, self.detail());
-        let Self { first, first_ms, last_ms, imported, .. } = self.rebuilt(chunk);
+        let Self { first, first_ms, last_ms, imported, item_span, stock_references, .. } =
+            self.rebuilt(chunk);
         (self.first, self.first_ms, self.last_ms) == (first, first_ms, last_ms)
-            && self.imported == imported
+            && (self.imported, &self.item_span) == (imported, &item_span)
+            && self.stock_references == stock_references
             && keys.iter().all(|key| self.filter.may_contain(*key))
     }
 
     fn keys<T: Indexed>(chunk: &Chunk<Arc<T>>, detail: Detail) -> Vec<u64> {
         let (mut keys, mut source, mut last) = (Vec::new(), None, None);
+        let has_references = T::HAS_REFERENCES || detail < Detail::Kinds;
         for row in &chunk.rows {
             row.add_keys(&mut keys);
             if detail >= Detail::Kinds {
                 row.add_kinds(&mut keys);
             }
             if let Some(reference) =
-                row.reference().filter(|text| last.replace(*text) != Some(text))
+                row.reference().filter(|text| has_references && last.replace(*text) != Some(text))
             {
                 keys.extend(&reference_keys(reference)[..detail.per_reference()]);
             }
@@ -250,7 +312,13 @@ impl Summary {
 
     fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, detail: Detail) -> Self {
         let at_ms = |row: Option<&Arc<T>>| row.map_or(0, |row| row.at_ms());
+        let detailed = if detail >= Detail::Kinds { &chunk.rows[..] } else { &[] };
+        let mut references = Vec::from_iter(detailed.iter().filter_map(|it| it.stock_reference()));
+        references.dedup();
+        let hashes: BTreeSet<_> = references.into_iter().map(short_reference_hash).collect();
         Self {
+            item_span: span_of(detailed.iter().flat_map(|row| row.items())),
+            stock_references: hashes.into_iter().collect(),
             first: chunk.first,
             first_ms: at_ms(chunk.rows.first()),
             last_ms: at_ms(chunk.rows.last()),

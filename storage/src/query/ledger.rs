@@ -7,9 +7,12 @@ use crate::{
     Result,
     model::{
         ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, RareRow, ReservationId, Source,
-        SourceFilter, StockReason, item_key, tracked_units,
+        SourceFilter, StockReason, tracked_units,
     },
-    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step, Summary},
+    packed::{
+        CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step,
+        Summary, chunks_before,
+    },
 };
 
 /// A change of an item's stock, including sales.
@@ -135,8 +138,10 @@ impl View {
         limit: usize,
     ) -> Result<LedgerPage<MovementRow>> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
+        let has_item = |summary: &Summary| summary.may_have_item(item);
         let criteria = Criteria {
-            keys: selection.source.keys().chain([item_key(item)]).collect(),
+            keys: selection.source.keys().collect(),
+            chunks: Some(&has_item),
             ..Criteria::default()
         };
         let (state, history) = (&self.state, &*self.history);
@@ -208,9 +213,10 @@ impl View {
     #[doc(hidden)]
     pub fn deleted_skus(&self, since_ms: LogTimeMs) -> Result<DeletedSkus> {
         let mut found = BTreeMap::new();
+        let first = chunks_before(&self.history.index().ledger(), since_ms) * CHUNK_ROWS;
         self.state.walk_ledger(
             Some(&self.history),
-            (0, &|summary| summary.last_ms >= since_ms && summary.may_have_kind(RareRow::Deletion)),
+            (first..u64::MAX, &|summary| summary.may_have_kind(RareRow::Deletion)),
             &mut |row| {
                 if row.reason == StockReason::Deleted {
                     found.insert((row.item, row.index), row.reference.clone());

@@ -34,9 +34,9 @@ impl<'a> Selection<'a> {
 
     /// Whether a chunk of the ledger may have a selected row of an item.
     pub(super) fn may_have(&self, item: ItemId, summary: &Summary) -> bool {
-        self.has_sales
-            || self.location == Some(&**MAIN)
-            || summary.may_have_kind(RareRow::NoSale(item))
+        let needs_rare_row = !self.has_sales && self.location != Some(&**MAIN);
+        summary.may_have_item(item)
+            && (!needs_rare_row || summary.may_have_kind(RareRow::NoSale(item)))
     }
 
     /// Whether the item's ordinary rows stand for the entry with this index.
@@ -62,7 +62,7 @@ impl<'a> Selection<'a> {
 
     /// The units with which it has a row.
     pub(super) fn delta(&self, row: &LedgerRow) -> Option<i64> {
-        if !self.has_sales && row.is_of_sale() {
+        if !self.has_sales && row.reason.is_of_sale() {
             return None;
         }
         let (delta, is_here) = match self.is_ordinary(row.item, row.index) {
@@ -81,7 +81,7 @@ impl View {
         if periods.rows() < self.state.catalog.ledger().next() {
             self.state.walk_ledger(
                 Some(&self.history),
-                (periods.rows(), &|_| true),
+                (periods.rows()..u64::MAX, &|_| true),
                 &mut |row| periods.add(row, |id| Ok(self.order(id)?.map(|order| order.index))),
             )?;
         }

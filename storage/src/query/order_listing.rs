@@ -7,7 +7,7 @@ use crate::{
     Result,
     model::{
         Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
-        SourceFilter, customer_key, item_key, label_key, reference_key, reference_keys,
+        SourceFilter, customer_key, label_key, reference_key, reference_keys,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
@@ -148,7 +148,7 @@ impl View {
         let reference = filter.reference.as_deref().map(reference_key);
         let both_keys = filter.reference.as_deref().map(reference_keys);
         let label = filter.label.as_deref().map(label_key);
-        let item = filter.item.map(item_key);
+        let item = filter.item;
         let has_item = |order: &Order| {
             filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
         };
@@ -157,7 +157,7 @@ impl View {
             let texts = [(customer, has_customer), (reference, has_reference), (label, false)];
             texts.into_iter().all(|(key, is_sold_with)| {
                 key.is_none_or(|key| is_sold_with || amended.may_have_text(key, first, last))
-            }) && item.is_none_or(|key| has_item || amended.may_have_item(key, first, last))
+            }) && item.is_none_or(|item| has_item || amended.may_have_item(item, first, last))
         };
         let period_ms = filter.from_ms.unwrap_or(0)..filter.to_ms.unwrap_or(LogTimeMs::MAX);
         let is_in_period = |Summary { first_ms, imported, .. }: &Summary| {
@@ -165,11 +165,10 @@ impl View {
                 || *first_ms < period_ms.end && !imported.is_some_and(|span| span.is_whole())
         };
         let chunk_may_match = |summary: &Summary| {
-            let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
             let sold_with = [
-                has(customer),
+                customer.is_some_and(|key| summary.filter.may_contain(key)),
                 both_keys.is_some_and(|keys| summary.may_have_reference(keys)),
-                has(item),
+                item.is_some_and(|item| summary.may_have_item(item)),
             ];
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)

@@ -5,7 +5,7 @@ use std::{ops::RangeInclusive, sync::Arc};
 use super::View;
 use crate::{
     Result,
-    model::{Amendment, Cancellation, FullOrder, Order, OrderId},
+    model::{Amendment, Cancellation, FullOrder, ItemId, Order, OrderId, item_key},
     packed::{
         Chunk, SharedChunk,
         cold_amendments::{ColdPage, PageSummaries, PageSummary, cold_page_of, orders_of},
@@ -134,11 +134,9 @@ impl<'a> AmendedKeys<'a> {
             || self.any_page(first, last, |page| page.texts.may_contain(key))
     }
 
-    pub(super) fn may_have_item(&self, key: u64, first: OrderId, last: OrderId) -> bool {
-        self.view.state.orders.amendments().has_item(key, first, last)
-            || self.any_page(first, last, |page| {
-                page.items.as_ref().is_some_and(|it| it.may_contain(key))
-            })
+    pub(super) fn may_have_item(&self, item: ItemId, first: OrderId, last: OrderId) -> bool {
+        self.view.state.orders.amendments().has_item(item_key(item), first, last)
+            || self.any_page(first, last, |page| page.may_have_item(item))
     }
 
     fn any_page(&self, first: OrderId, last: OrderId, has: impl Fn(&PageSummary) -> bool) -> bool {

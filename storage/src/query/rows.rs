@@ -1,12 +1,12 @@
 //! Reads a history from a position on, row by row.
 
-use std::{cmp::Ordering, sync::Arc};
+use std::sync::Arc;
 
 use super::View;
 use crate::{
     Result,
     model::LogTimeMs,
-    packed::{CHUNK_ROWS, Indexed, Sequence, SharedChunk, Summaries},
+    packed::{CHUNK_ROWS, Indexed, Sequence, SharedChunk, Summaries, chunks_before},
 };
 
 /// A position in a history, with the packed chunk that was read last.
@@ -53,11 +53,11 @@ impl<'a, T> Rows<'a, T> {
     where
         T: Indexed,
     {
-        let (Ok(place) | Err(place)) =
-            summaries.binary_search_by(|it| it.last_ms.cmp(&ms).then(Ordering::Greater));
+        let place = chunks_before(summaries, ms);
         // The summaries may be newer than the view.
-        let start = |place: usize| self.sequence.next().min(place as u64 * CHUNK_ROWS);
-        let end = if place < summaries.len() { start(place + 1) } else { self.sequence.next() };
+        let start = |place: u64| self.sequence.next().min(place * CHUNK_ROWS);
+        let is_summarized = place < summaries.len() as u64;
+        let end = if is_summarized { start(place + 1) } else { self.sequence.next() };
         self.next = self.next.max(start(place));
         self.skip_below(end, |row| row.at_ms() < ms)
     }

@@ -97,7 +97,7 @@ impl View {
                     .is_some()
         };
         let mut amendments = AmendmentReader::new(self);
-        self.state.walk_orders(Some(&self.history), (0, &may_match), &mut |order| {
+        self.state.walk_orders(Some(&self.history), (0..u64::MAX, &may_match), &mut |order| {
             if let Some(time_ms) = query.time_of(&order.source, order.date_ms())
                 && !order.is_credit_note()
             {
@@ -131,7 +131,7 @@ impl View {
     fn moved_in(&self, query: &SalesQuery) -> Result<BTreeMap<OrderId, Vec<Moved>>> {
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let may_match = |summary: &Summary| query.may_match(summary);
-        self.state.walk_ledger(Some(&self.history), (0, &may_match), &mut |row| {
+        self.state.walk_ledger(Some(&self.history), (0..u64::MAX, &may_match), &mut |row| {
             if let (Some(order), Some(_), Some(time_ms)) =
                 (row.order, &row.reference, query.time_of(&row.source, row.at_ms))
             {

@@ -1,6 +1,6 @@
-//! Visits the rows of a history from a number on, packed ones and those in memory.
+//! Visits a range of the rows of a history, packed ones and those in memory.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use super::State;
 use crate::{
@@ -9,9 +9,9 @@ use crate::{
     packed::{CHUNK_ROWS, History, Sequence, SharedChunk, Summaries, Summary},
 };
 
-/// The first row, and the test for the summaries of the chunks that are visited.
-/// It also skips chunks in memory.
-type Walk<'a> = (u64, &'a dyn Fn(&Summary) -> bool);
+/// The rows, and the test for the summaries of the chunks that are visited. It also skips chunks in
+/// memory.
+type Walk<'a> = (Range<u64>, &'a dyn Fn(&Summary) -> bool);
 
 impl State {
     pub(crate) fn walk_orders(
@@ -40,10 +40,10 @@ impl State {
 fn walk<T>(
     rows: &Sequence<Arc<T>>,
     (summaries, read): (Option<Summaries>, impl Fn(u64) -> Result<SharedChunk<T>>),
-    (first, may_match): Walk<'_>,
+    (wanted, may_match): Walk<'_>,
     visit: &mut dyn FnMut(&Arc<T>) -> Result<()>,
 ) -> Result<()> {
-    for number in rows.chunks_from(first) {
+    for number in rows.chunks_from(wanted.start).take_while(|it| it * CHUNK_ROWS < wanted.end) {
         let summary = summaries.as_ref().and_then(|all| all.get(usize::try_from(number).ok()?));
         if summary.is_some_and(|summary| !may_match(summary)) {
             continue;
@@ -52,10 +52,11 @@ fn walk<T>(
             let chunk = read(number)?;
             (chunk.first..)
                 .zip(&chunk.rows)
-                .filter(|(at, _)| *at >= first)
+                .filter(|(at, _)| wanted.contains(at))
                 .try_for_each(|(_, row)| visit(row))?;
         } else {
-            let numbers = first.max(number * CHUNK_ROWS)..(number + 1) * CHUNK_ROWS;
+            let numbers =
+                wanted.start.max(number * CHUNK_ROWS)..wanted.end.min((number + 1) * CHUNK_ROWS);
             numbers.clone().zip(rows.from(numbers.start)).try_for_each(|(_, row)| visit(row))?;
         }
     }
@@ -78,16 +79,17 @@ mod tests {
         let summaries: Summaries = (0..3).map(summary).map(Arc::new).collect();
         let read =
             |_| Ok(Arc::new(Chunk { first: 0, rows: (0..CHUNK_ROWS).map(Arc::new).collect() }));
-        for first in [0, 5, CHUNK_ROWS + 5, 2 * CHUNK_ROWS + 5, END - 1, END] {
+        let bounds = [0, 5, CHUNK_ROWS + 5, 2 * CHUNK_ROWS + 5, END - 1, END, u64::MAX];
+        for (first, end) in bounds.into_iter().flat_map(|first| bounds.map(|end| (first, end))) {
             let mut visited = Vec::new();
             let may_match = |summary: &Summary| summary.first != CHUNK_ROWS;
-            walk(&rows, (Some(summaries.clone()), read), (first, &may_match), &mut |row| {
+            walk(&rows, (Some(summaries.clone()), read), (first..end, &may_match), &mut |row| {
                 visited.push(**row);
                 Ok(())
             })
             .unwrap();
-            let expected = (first..END).filter(|number| number / CHUNK_ROWS != 1);
-            assert!(visited.into_iter().eq(expected), "from {first}");
+            let expected = (first..end.min(END)).filter(|number| number / CHUNK_ROWS != 1);
+            assert!(visited.into_iter().eq(expected), "from {first} to {end}");
         }
     }
 }

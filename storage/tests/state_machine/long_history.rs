@@ -2,7 +2,9 @@
 
 use pygmy_storage::{
     disk::{Batch, Key, blob},
-    model::{DeleteItem, OrderStatus, SourceFilter},
+    model::{
+        BookStock, DeleteItem, OrderStatus, SourceFilter, StockChange, StockFact, StockReason,
+    },
     query::{OrderFilter, SalesQuery},
 };
 
@@ -60,4 +62,70 @@ fn short_answers_read_no_other_chunks() {
     query.period_ms = 2001..2011;
     view.walk_sales(&query, &mut |_, sums| sold += sums.sold).unwrap();
     assert_eq!(sold, 10);
+}
+
+/// The filters of the deleted chunks claim about one in a thousand of these items.
+#[test]
+fn new_item_reads_no_old_chunk() {
+    let view = store_without_its_middle().view();
+    for item in 3..5000 {
+        let filter = OrderFilter { item: Some(item), ..OrderFilter::default() };
+        assert!(view.ledger(item, None, 9).unwrap().rows.is_empty());
+        assert!(view.orders(&filter, None, 9).unwrap().rows.is_empty());
+    }
+}
+
+/// The delivery of one unit of item 1, with the search of a node that has this view.
+fn delivery(view: &View, note: u64) -> Command {
+    let (reference, fact) = (Some(format!("note {note}")), StockFact::new(None, true));
+    let mut sheet = BookStock::new(StockReason::Received, reference, fact);
+    sheet.lines.insert((1, None), StockChange::Delta(1));
+    let mut command = Command::BookStock(sheet);
+    view.search_reference(&mut command).unwrap();
+    command
+}
+
+/// A checkpoint extends 16 summaries, so some notes are in the index while others are in filters.
+/// Each is also sent with a search from before it was booked, which `apply` must continue.
+#[test]
+fn delivery_is_booked_once_throughout_upgrade() {
+    const NOTES: u64 = 20;
+    let mut m = Machine::memory();
+    m.run(Command::RaiseLevel(Level::new(15)));
+    m.run(put_with_sku(1, 0));
+    m.run(put_with_sku(2, 99_999));
+    let (first, mut orders) = (m.view(), 0..);
+    let mut deliver = |m: &mut Machine, note| {
+        m.run(delivery(&m.view(), note));
+        for order in orders.by_ref().take(512) {
+            m.run(report(order, 1, &[(2, [1, 1, 0])].into(), false));
+        }
+    };
+    let repeat = |m: &mut Machine, notes| {
+        for note in 0..notes {
+            m.run(delivery(&m.view(), note));
+            m.run(delivery(&first, note));
+        }
+        assert_eq!(m.state().item(1).unwrap().stock, notes);
+    };
+    let extended =
+        |m: &Machine| m.history.index().ledger().iter().filter(|it| it.has_kinds).count();
+    (0..NOTES).for_each(|note| deliver(&mut m, note));
+    m.checkpoint();
+    repeat(&mut m, NOTES);
+
+    m.run(Command::RaiseLevel(Level::LATEST));
+    m.checkpoint();
+    assert_eq!((extended(&m), m.history.index().ledger().len()), (16, 20));
+    repeat(&mut m, NOTES);
+    m.install_own_snapshot();
+    repeat(&mut m, NOTES);
+
+    deliver(&mut m, NOTES);
+    m.checkpoint();
+    assert_eq!(extended(&m), 21);
+    repeat(&mut m, NOTES + 1);
+    let mut m = m.restarted();
+    repeat(&mut m, NOTES + 1);
+    m.assert_consistent();
 }

@@ -11,9 +11,9 @@ use crate::{
     disk::level::COMPARED_REPETITIONS,
     model::{
         BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
-        StockChange, StockReason, StockSearch, reference_keys,
+        StockChange, StockReason, StockSearch,
     },
-    packed::{History, Summary},
+    packed::{CHUNK_ROWS, History, Summaries, chunks_before},
     state::State,
 };
 
@@ -70,7 +70,9 @@ impl<'a> Question<'a> {
                 }
                 _ => None,
             },
-            unique: reference.as_deref().filter(|_| fact.is_unique).map(|text| (reason, text)),
+            // No request has the reason of a sale, so the index leaves those rows out.
+            unique: (reference.as_deref().map(|text| (reason, text)))
+                .filter(|_| fact.is_unique && !reason.is_of_sale()),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
     }
@@ -83,19 +85,29 @@ impl<'a> Question<'a> {
         replay: Replay,
         search: &mut StockSearch,
     ) -> Result<()> {
-        let has_movements = |summary: &Summary| {
-            self.count_ms.is_some_and(|ms| replay == Replay::Forward || summary.last_ms >= ms)
+        // The chunks from this one on are read whole. Earlier ones matter only for the reference.
+        let first_whole = |summaries: Summaries| match (self.count_ms, replay) {
+            (Some(_), Replay::Forward) => 0,
+            (Some(ms), Replay::Backward) => chunks_before(&summaries, ms),
+            (None, _) => summaries.len() as u64,
         };
-        let keys = self.unique.map(|(_, reference)| reference_keys(reference));
-        let may_match = |summary: &Summary| {
-            has_movements(summary) || keys.is_some_and(|keys| summary.may_have_reference(keys))
-        };
-        state.walk_ledger(history, (search.ledger, &may_match), &mut |row| {
-            self.add_row(state, row, replay, search);
-            Ok(())
-        })?;
+        let (index, first) = (history.map(History::index), search.ledger);
+        let whole = index.map_or(0, |index| first_whole(index.ledger()));
+        let earlier = self.unique.zip(index).into_iter().flat_map(|((_, reference), index)| {
+            index.ledger_chunks_with(reference, first / CHUNK_ROWS..whole)
+        });
+        let earlier = earlier.map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
+        for (chunk, end) in earlier.chain([(whole, u64::MAX)]) {
+            let rows = first.max(chunk * CHUNK_ROWS)..end;
+            state.walk_ledger(history, (rows, &|_| true), &mut |row| {
+                self.add_row(state, row, replay, search);
+                Ok(())
+            })?;
+        }
         if let Some(count_ms) = self.count_ms {
-            state.walk_orders(history, (search.orders, &has_movements), &mut |order| {
+            let whole = index.map_or(0, |index| first_whole(index.orders()));
+            let rows = search.orders.max(whole * CHUNK_ROWS)..u64::MAX;
+            state.walk_orders(history, (rows, &|_| true), &mut |order| {
                 let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
                 let sign = replay.sign(own_ms.unwrap_or(order.placed_ms) >= count_ms);
                 leaving_at_sale(order).for_each(|(item, units)| {
