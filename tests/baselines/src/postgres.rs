@@ -149,7 +149,8 @@ impl Postgres {
                 ports[0]
             );
             let copy = ["-d", &source, "-D", &path, "-R", "-X", "stream", "-c", "fast", "-N"];
-            run("pg_basebackup", &copy).await?;
+            // Without a slot, the checkpoint of the next copy can remove WAL that this one needs.
+            run("pg_basebackup", &[&copy[..], &["-C", "-S", &name]].concat()).await?;
             // This later entry replaces the one of `pg_basebackup`, and sets the standby's name.
             let info = format!("primary_conninfo = '{source}'\n");
             append(&home.join("postgresql.auto.conf"), &info)?;

@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 /// For the shutdown of a process. Afterwards it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// For each step of a start, such as copying a store of ten million orders.
-pub(crate) const START_TIMEOUT: Duration = Duration::from_secs(300);
+pub(crate) const START_TIMEOUT: Duration = Duration::from_secs(900);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The error for an ended process contains this many lines from the end of its log.
 const LOG_LINES: usize = 15;
