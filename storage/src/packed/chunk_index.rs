@@ -16,8 +16,8 @@ use std::{
 };
 
 use super::{
-    CHUNK_ROWS, Chunk, Indexed, Packed, Sequence, Summary, stock_references::StockReferences,
-    summary::Detail,
+    CHUNK_ROWS, Chunk, Indexed, Packed, Sequence, Summaries, Summary,
+    stock_references::StockReferences, summary::Detail,
 };
 use crate::{
     Error, Result,
@@ -29,10 +29,6 @@ use crate::{
 const REBUILD_BATCH_BYTES: usize = 1 << 20;
 /// The most old summaries that one checkpoint builds again.
 const DETAILED_MAX: usize = 16;
-
-/// The summaries of one history, from the first chunk on without gaps. A clone costs a few
-/// pointers.
-pub type Summaries = imbl::Vector<Arc<Summary>>;
 
 /// The number of chunks that end before a log time.
 pub(crate) fn chunks_before(summaries: &Summaries, ms: LogTimeMs) -> u64 {

@@ -15,14 +15,14 @@ mod stock_references;
 mod summary;
 mod undo_log;
 
-pub(crate) use self::{
-    chunk_index::*, history::*, history_scan::*, sequence::*, shelf_periods::*, undo_log::*,
-};
 pub use self::{
-    chunk_index::{ChunkIndex, Summaries},
+    chunk_index::ChunkIndex,
     history::{History, Pin},
     history_scan::CHUNKS_READ_MAX,
     reference_index::ReferenceIndex,
     sequence::{CHUNK_ROWS, Chunk, Packed, Sequence, SharedChunk},
-    summary::{ImportedSpan, Indexed, Summary},
+    summary::{ImportedSpan, Indexed, Summaries, Summary},
+};
+pub(crate) use self::{
+    chunk_index::*, history::*, history_scan::*, sequence::*, shelf_periods::*, undo_log::*,
 };

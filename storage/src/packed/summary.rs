@@ -194,6 +194,10 @@ pub struct Summary {
     pub stock_references: Box<[u32]>,
 }
 
+/// The summaries of one history, from the first chunk on without gaps. A clone costs a few
+/// pointers.
+pub type Summaries = imbl::Vector<Arc<Summary>>;
+
 /// A search for an item that is newer or older than all of these need not trust a filter, which
 /// errs once in a thousand times.
 pub(super) fn span_of(items: impl Iterator<Item = ItemId>) -> Option<RangeInclusive<ItemId>> {
