@@ -31,10 +31,13 @@ pub struct ItemFilter {
     pub active: Option<bool>,
     /// Only items at or below their reorder point, or only the others.
     pub reorder: Option<bool>,
-    /// Only items with units or a safety stock at this location.
+    /// Only items with units or a safety stock at this location. With a filter for available
+    /// units, that filter judges this location instead.
     pub location: Option<String>,
     /// Only items with a shelf below zero or with withheld units, or only the others.
     pub below_zero: Option<bool>,
+    /// With `location`: only items that are low there, and that this one can send; `*` for any.
+    pub refill_from: Option<String>,
 }
 
 impl ItemFilter {
@@ -101,6 +104,8 @@ pub struct OrderFilter {
     pub time_zone: Option<String>,
     /// Only those of an actor or a channel.
     pub source: SourceFilter,
+    /// Only open orders that are bound to this location.
+    pub pickup_location: Option<String>,
 }
 
 impl OrderFilter {
@@ -148,6 +153,8 @@ pub struct ReservationFilter {
     pub short: Option<bool>,
     /// Only those of an actor or a channel.
     pub source: SourceFilter,
+    /// Only held reservations that are bound to this location.
+    pub pickup_location: Option<String>,
 }
 
 impl From<ReservationQuery> for ReservationFilter {

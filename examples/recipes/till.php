@@ -36,6 +36,12 @@ function put(string $path, array $body, array $dated, string $advice): array {
     return $mayBeOlder ? put($path, $body, [], $advice) : $reply;
 }
 
+/** The field for the reservation that has put the goods of a receipt aside, if there is one. */
+function aside(array $rows): array {
+    $numbers = array_column($rows, 'aside');
+    return $numbers ? ['reservation' => end($numbers)] : [];
+}
+
 /**
  * Sends the rows of one receipt, and returns why they are not booked. It begins at revision 1 each
  * time, so that a reply shows another till's report before this till overwrites that report.
@@ -44,7 +50,7 @@ function report(array $rows, string $advice): ?string {
     ['reference' => $reference, 'created_at' => $createdAt] = $rows[0];
     $reports = array_column(array_filter($rows, fn (array $row) => $row['at']), null, 'revision');
     if ($reports) $reports = [1 => reset($reports)] + $reports;
-    $movements = $totals = [];
+    [$movements, $totals, $aside] = [[], [], aside($rows)];
     foreach ($reports as $revision => ['lines' => $lines, 'at' => $at]) {
         foreach ($lines as $line) {
             [$sku, $moved] = [$line['sku'], NO_UNITS];
@@ -53,7 +59,7 @@ function report(array $rows, string $advice): ?string {
             $totals[$sku] = $line;
         }
         $body = ['revision' => $revision, 'lines' => $lines, 'happened_at' => $at];
-        $dated = ['created_at' => $createdAt, 'lines' => $movements];
+        $dated = ['created_at' => $createdAt, 'lines' => $movements] + $aside;
         $reply = put(rawurlencode($reference), $body, $dated, $advice);
         $code = $reply['code'] ?? null;
         if ($code && $code !== 'revision_conflict') return $reply['detail'];
@@ -66,9 +72,10 @@ function report(array $rows, string $advice): ?string {
 }
 
 $args = implode(' ', array_slice($argv, 1));
-preg_match('/^(sync|resend|(hold|sell|return) [!-~]{1,99}( [!-<>-~]{1,99}=[1-9]\d{0,3})*)$/', $args)
-    or fail(2, 'usage: till.php hold|sell|return RECEIPT [SKU=UNITS]... | sync | resend');
-[$action, $receipt] = [$argv[1], $argv[2] ?? null];
+$entry = '(hold|sell|return) [!-~]{1,99}( [!-<>-~]{1,99}=[1-9]\d{0,3})*';
+preg_match("/^(sync|resend|$entry( aside:(?<aside>\\d{1,18}))?)$/", $args, $given)
+    or fail(2, 'usage: till.php hold|sell|return RECEIPT [SKU=UNITS]... [aside:N] | sync | resend');
+[$action, $receipt, $aside] = [$argv[1], $argv[2] ?? null, (int) ($given['aside'] ?? 0)];
 
 // Read the book. The defaults are for the rows that version 0.6.0 has written.
 flock($book = fopen('till.jsonl', 'a+'), LOCK_EX);
@@ -88,12 +95,15 @@ if ($action === 'resend' || $sent > count($receipts)) save('till.sent', $sent = 
 if ($receipt !== null) {
     $last = array_slice($rowsOf[$receipt] ?? [], -1)[0] ?? null;
     $lines = array_column($last['lines'] ?? [], null, 'sku');
-    foreach (array_slice($argv, 3) as $argument) {
+    foreach (preg_grep('/=/', array_slice($argv, 3)) as $argument) {
         [$sku, $units] = explode('=', $argument);
         $line = $lines[$sku] ?? ['sku' => $sku] + NO_UNITS;
         if ($action === 'return') $line['restocked'] += $units;
         else $line['shipped'] = $line['quantity'] += $units;
-        if ($line['restocked'] > $line['shipped']) fail(1, "$receipt has fewer $sku to return.");
+        if ($line['restocked'] > $line['shipped']) {
+            $advice = $last ? '' : ' Return a web order in its own shop, with this location.';
+            fail(1, "$receipt has fewer $sku to return.$advice");
+        }
         $lines[$sku] = $line;
     }
     [$lines, $now] = [array_values($lines), date_create()->format(DATE_RFC3339_EXTENDED)];
@@ -102,6 +112,7 @@ if ($receipt !== null) {
     if ($action === 'hold') $row = ['receipt' => $receipt, 'lines' => [], 'at' => null];
     $prefix = 'till:' . bin2hex(random_bytes(6));
     if (!$last) $row += ['reference' => "$prefix:$receipt", 'created_at' => $now];
+    if ($aside) $row['aside'] = $aside;
     if (!$last || $action !== 'hold') {
         fwrite($book, json_encode($row) . "\n") && fsync($book) or fail(1, 'Cannot save it.');
         $receipts[] = $receipt;
@@ -128,6 +139,7 @@ if ($action === 'hold') {
     ['reference' => $reference, 'created_at' => $createdAt] = $rowsOf[$receipt][0];
     $wanted = fn (array $line): array => ['sku' => $line['sku'], 'quantity' => $line['quantity']];
     $body = ['lines' => array_map($wanted, $lines)];
-    $reply = put(rawurlencode($reference) . '/hold', $body, ['created_at' => $createdAt], $advice);
+    $newer = ['created_at' => $createdAt, 'in_hand' => true] + aside([...$rowsOf[$receipt], $row]);
+    $reply = put(rawurlencode($reference) . '/hold', $body, $newer, $advice);
     if (isset($reply['code'])) fail(1, "$receipt: $reply[detail] $advice");
 }

@@ -102,6 +102,7 @@ fn writes_are_classified_by_path() {
     for (method, path) in [
         (Method::POST, "/v1/orders"),
         (Method::POST, "/v1/orders/batch"),
+        (Method::PATCH, "/v1/orders/7"),
         (Method::POST, "/v1/orders/7/cancel"),
         (Method::POST, "/v1/orders/7/return"),
         (Method::POST, "/v1/reservations"),
@@ -123,7 +124,6 @@ fn writes_are_classified_by_path() {
     for (method, path) in [
         (Method::PUT, "/v1/policy"),
         (Method::PUT, "/v1/policy/currency"),
-        (Method::PATCH, "/v1/orders/7"),
         (Method::POST, "/v1/reservations/7/extend"),
         (Method::POST, "/v1/customers/erase"),
         (Method::POST, "/v1/cluster/maintenance"),

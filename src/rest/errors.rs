@@ -249,8 +249,17 @@ fn advice(why: &LocationRefusal) -> &'static str {
         }
         LocationRefusal::OfToken { .. } => " Revoke the token first.",
         LocationRefusal::Unnamed { .. } => " Send a count with `location`.",
-        LocationRefusal::Lacks { .. } | LocationRefusal::Claimed { .. } => {
+        LocationRefusal::Lacks { .. }
+        | LocationRefusal::Claimed { .. }
+        | LocationRefusal::Bound { .. } => {
             " If the units have left already, report that with `happened_at`."
+        }
+        LocationRefusal::HasPromises { .. } => {
+            " `pygmy orders` and `pygmy reservations` list them with --pickup-location. Move, \
+             ship, cancel or release them first."
+        }
+        LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
+            " To use another location, first change the order's `pickup_location`."
         }
         _ => "",
     }
@@ -336,7 +345,8 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::Location(why) => match why {
             LocationRefusal::Unknown(_) => ApiError::new(Code::Invalid, detail),
             LocationRefusal::Lacks { item, requested, on_hand: units, .. }
-            | LocationRefusal::Claimed { item, requested, free: units, .. } => {
+            | LocationRefusal::Claimed { item, requested, free: units, .. }
+            | LocationRefusal::Bound { item, requested, spare: units, .. } => {
                 ApiError::new(Code::OutOfStock, detail)
                     .shortage(0, *item, *requested, *units)
                     .without_line()

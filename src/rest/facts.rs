@@ -25,6 +25,10 @@ impl Validator {
         self.check_name(name, place, "location");
     }
 
+    pub(super) fn check_pickup(&mut self, name: Option<&str>, place: &str) {
+        self.check_name(name, place, "pickup_location");
+    }
+
     pub(super) fn check_name(&mut self, name: Option<&str>, place: &str, field: &str) {
         let detail = "must be 1 to 64 letters, digits, - or _";
         self.check(name.is_none_or(is_name), format_args!("{place}/{field}"), detail);
@@ -83,8 +87,16 @@ pub(super) fn confine(
     Ok(())
 }
 
-/// Keeps a listing within the channel of a confined author.
-pub(super) fn confine_filter(author: &Author, filter: &mut SourceFilter) -> Result<(), ApiError> {
+/// Keeps a listing within the channel of a confined author, unless it has only the promises that
+/// are open at the author's location.
+pub(super) fn confine_filter(
+    author: &Author,
+    filter: &mut SourceFilter,
+    pickup_location: Option<&Arc<str>>,
+) -> Result<(), ApiError> {
+    if author.serves(pickup_location) {
+        return Ok(());
+    }
     check_own(author, filter.channel.as_deref())?;
     if author.is_confined {
         filter.channel = author.channel.as_ref().map(Arc::clone);

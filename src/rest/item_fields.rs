@@ -71,7 +71,7 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.topic = String::from(&*item.topic);
     details.price_cents = item.price_cents;
     details.stock = item.on_hand();
-    details.reserved = item.reserved;
+    details.reserved = item.held();
     details.available = item.available();
     details.version = item.version;
     details.created_at = time(item.created_ms);
@@ -92,18 +92,20 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     if level >= SHOWN_UNBOOKED {
         (details.unbooked, details.withheld) = (item.below_zero(), item.withheld());
     }
-    let is_unusual = |one: &Shelf| one.safety > 0 || one.units != 0 && one.location != *MAIN;
+    let is_unusual =
+        |one: &Shelf| one.safety > 0 || one.bound() > 0 || one.units != 0 && one.location != *MAIN;
     if item.stored_shelves().iter().any(is_unusual) {
-        details.locations = item.used_shelves().map(|shelf| location(&shelf)).collect();
+        details.locations = item.used_shelves().map(|shelf| location(item, &shelf)).collect();
     }
     details
 }
 
-fn location(shelf: &Shelf) -> api::ItemLocation {
+pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {
     let mut shown = api::ItemLocation::default();
     (shown.location, shown.pooled) = (shelf.location.to_string(), shelf.is_pooled);
     (shown.on_hand, shown.unbooked) = (shelf.on_hand(), shelf.unbooked());
     shown.safety_stock = shelf.safety.into();
+    (shown.available, shown.bound) = (Some(item.available_on(shelf)), shelf.bound());
     shown
 }
 

@@ -33,6 +33,7 @@ mod pause;
 pub mod registry;
 mod render;
 mod settings;
+mod shelf_filter;
 #[cfg(test)]
 mod tests;
 pub mod timestamp;

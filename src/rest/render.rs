@@ -38,7 +38,7 @@ const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
 /// An item, an order or a cart fits.
 const OBJECT_BYTES: usize = 1024;
 /// The JSON size of an entry in the `locations` of an item, without its name.
-const SHELF_BYTES: usize = 70;
+const SHELF_BYTES: usize = 90;
 /// Enough for the headers that handler and middleware add to a reply.
 const HEADERS: usize = 12;
 

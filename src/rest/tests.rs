@@ -37,6 +37,7 @@ mod order_search;
 mod orders;
 mod origins;
 mod outcomes;
+mod pickup;
 mod policy;
 mod prefer;
 mod rate_limit;

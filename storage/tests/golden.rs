@@ -9,7 +9,7 @@ use pygmy_storage::{
         ChannelCall, ChannelOrder, Charged, ChargedLine, Command, Currency, ImportOutcome,
         ImportRefusal, Item, KeyHash, KeyRecord, LedgerRow, Metadata, Order, OrderCharge,
         OrderLine, Outcome, PriceHistory, PriceSpan, RefusedLine, Rejection, ReportedUnits,
-        Reservation, ReservationStatus, Return, StockReason, WrongState,
+        Reservation, ReservationStatus, Return, Shelf, StockReason, WrongState,
     },
     packed::{Chunk, Summary},
     state::ItemPage,
@@ -88,13 +88,30 @@ fn times_of_channel_orders_have_golden_bytes() {
     let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
     call.created_ms = Some(7);
     call.add_dated("S", Some("t"), 9, ReportedUnits::new(3, 2, 1));
-    check_sealed(&call, "1001720000000001000000000000010701015301010901017402010000");
+    check_sealed(&call, "1001720000000001000000000000010701015301010901017402010000000000");
     check_sealed(&Rejection::ReferenceReused(()), "1031");
     let hold = reservation(ReservationStatus::Held, None);
     check_sealed(
         &Reservation { order_created_ms: Some(7), ..hold },
-        "10010102015403040000000c0001016300050607000000000000000000000107",
+        "10010102015403040000000c000101630005060700000000000000000000010700",
     );
+}
+
+#[test]
+fn bound_promises_have_golden_bytes() {
+    let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
+    (call.pickup_location, call.is_in_hand) = (Some(Some("t".into())), true);
+    call.reservation = Some(9);
+    check_sealed(&call, "1001720000000001000000000000000001010174010109");
+    let pickup = Some(codec::decode(b"\x01t\x01", "in hand at t").unwrap());
+    check_sealed(
+        &Reservation { pickup, ..reservation(ReservationStatus::Held, None) },
+        "10010102015403040000000c0001016300050607000000000000000000000001017401",
+    );
+    let bytes = b"\x01t\x01\x0a\x00\x00\x00\x01\x01\x02\x02\x03\x04";
+    let shelf: Shelf = codec::decode_form(Level::LATEST, bytes, "a shelf").unwrap();
+    assert_eq!((shelf.units, shelf.bound()), (5, 10));
+    check_sealed(&shelf, &format!("10{}", hex(bytes)));
 }
 
 #[test]
@@ -151,6 +168,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         source: Default::default(),
         leaves_at_booking: false,
         is_stock_only: false,
+        pickup_location: None,
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -208,6 +226,7 @@ fn order_with_amounts_needs_level_4() {
         source: Default::default(),
         leaves_at_booking: false,
         is_stock_only: false,
+        pickup_location: None,
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -277,6 +296,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         changed: None,
         missing: Vec::new(),
         order_created_ms: None,
+        pickup: None,
         is_stock_only: false,
         source: Default::default(),
     }
@@ -453,6 +473,7 @@ fn chunk_summaries_have_golden_bytes() {
         source: Default::default(),
         leaves_at_booking: false,
         is_stock_only: false,
+        pickup_location: None,
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

@@ -65,6 +65,18 @@ pub struct PatchOrder {
         pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
     ))]
     pub reference: Option<Option<String>>,
+    /// Moves the unshipped units to this location, or with null to the pool, if they are available
+    /// there.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, pattern = "^[A-Za-z0-9_-]{1,64}$")
+    )]
+    pub pickup_location: Option<Option<String>>,
 }
 
 impl PatchOrder {

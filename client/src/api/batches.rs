@@ -103,6 +103,10 @@ pub struct NewBatchOrderBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// Binds all units to this location, where the customer gets them; without it, to the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub pickup_location: Option<String>,
 }
 
 impl NewBatchOrderBody {
@@ -126,6 +130,7 @@ impl NewBatchOrderBody {
             channel: order.channel,
             happened_at: order.happened_at,
             location: order.location,
+            pickup_location: order.pickup_location,
         }
     }
 
@@ -148,6 +153,7 @@ impl NewBatchOrderBody {
             channel: self.channel,
             happened_at: self.happened_at,
             location: self.location,
+            pickup_location: self.pickup_location,
         };
         (order, self.idempotency_key)
     }

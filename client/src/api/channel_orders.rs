@@ -29,6 +29,26 @@ pub struct ChannelHold {
     /// has another time, the call is refused with `reference_reused`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created_at: Option<String>,
+    /// Binds the units to this location, or with null to the pool. Without it, they are bound like
+    /// the reported order.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, pattern = "^[A-Za-z0-9_-]{1,64}$")
+    )]
+    pub pickup_location: Option<Option<String>>,
+    /// `true`: the customer has the goods at a till, even if the books of its shelf lack them. The
+    /// hold is bound to `pickup_location`, or to the location of the token.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_hand: bool,
+    /// A bound reservation that has put units aside for this order. They are sold first. It is
+    /// passed over if it has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reservation: Option<u64>,
 }
 
 impl ChannelHold {
@@ -96,7 +116,8 @@ pub struct ChannelReport {
     /// When the units have moved, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where the units move that this report changes; without it, at the location of the token.
+    /// Where the units move that this report changes; without it, where the order is bound, or at
+    /// the location of the token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
@@ -104,6 +125,22 @@ pub struct ChannelReport {
     /// has another time, the call is refused with `reference_reused`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created_at: Option<String>,
+    /// Binds the unshipped units to this location, or with null to the pool. Without it, an open
+    /// order stays where it is, and another one is bound like its hold.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, pattern = "^[A-Za-z0-9_-]{1,64}$")
+    )]
+    pub pickup_location: Option<Option<String>>,
+    /// A bound reservation that has put units aside for this order. They are sold first. It is
+    /// passed over if it has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reservation: Option<u64>,
 }
 
 impl ChannelReport {
@@ -170,6 +207,9 @@ pub struct ChannelOrder {
     /// The reported `created_at`, RFC 3339 UTC. Missing if no report has had one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created_at: Option<String>,
+    /// The location to which its units are bound. Missing for the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_location: Option<String>,
 }
 
 /// The booked units of an item.

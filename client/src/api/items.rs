@@ -65,7 +65,7 @@ pub struct ItemDetails {
     /// It is to be reordered at this many available units, or fewer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
-    /// Its units by location. Missing if all are at `main`, without a safety stock.
+    /// Its units by location. Missing if all are at `main`, and none is bound or a safety stock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<ItemLocation>,
     /// The units by which its shelves are below zero. They lower `available`. Missing if there are

@@ -78,6 +78,16 @@ pub struct ItemLocation {
     /// Units that it keeps out of `available`. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub safety_stock: u64,
+    /// Units that a reservation or an order with this `pickup_location` can have now. Missing from
+    /// an earlier version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub available: Option<u64>,
+    /// Reserved and unshipped units that are bound to it. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub bound: u64,
+    /// In a listing with `refill_from`: the units that it should send. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub refill: u64,
 }
 
 /// `POST /v1/transfers`.

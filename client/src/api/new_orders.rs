@@ -86,6 +86,10 @@ pub struct NewOrderBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// Binds all units to this location, where the customer gets them; without it, to the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub pickup_location: Option<String>,
 }
 
 impl NewOrderBody {
@@ -110,6 +114,12 @@ impl NewOrderBody {
     #[must_use]
     pub fn reference(self, reference: impl Into<String>) -> Self {
         Self { reference: Some(reference.into()), ..self }
+    }
+
+    /// Binds it to the location where the customer gets the goods.
+    #[must_use]
+    pub fn pickup_location(self, name: impl Into<String>) -> Self {
+        Self { pickup_location: Some(name.into()), ..self }
     }
 
     /// Sets the discount on the whole order.

@@ -127,6 +127,9 @@ pub struct OrderDetails {
     /// Where it has happened, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// The location to which its units are bound. Missing for the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_location: Option<String>,
 }
 
 /// One line of an order or a reservation.

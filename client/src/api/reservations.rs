@@ -16,7 +16,7 @@ pub struct NewReservationBody {
     #[serde(deserialize_with = "object::list")]
     #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
     pub lines: Vec<NewOrderLineBody>,
-    /// Seconds until it expires. The policy sets the maximum.
+    /// Seconds until it expires. The policy sets the maximum, but a bound one may last 14 days.
     #[serde(default = "reservation_ttl_default")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1, default = 900))]
     pub ttl_seconds: u64,
@@ -45,6 +45,10 @@ pub struct NewReservationBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub channel: Option<String>,
+    /// Binds all units to this location, where the customer gets them; without it, to the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    pub pickup_location: Option<String>,
 }
 
 impl NewReservationBody {
@@ -60,6 +64,7 @@ impl NewReservationBody {
             metadata: None,
             separate_lines: false,
             channel: None,
+            pickup_location: None,
         }
     }
 
@@ -85,6 +90,12 @@ impl NewReservationBody {
     #[must_use]
     pub fn reference(self, reference: impl Into<String>) -> Self {
         Self { reference: Some(reference.into()), ..self }
+    }
+
+    /// Binds it to the location where the customer gets the goods.
+    #[must_use]
+    pub fn pickup_location(self, name: impl Into<String>) -> Self {
+        Self { pickup_location: Some(name.into()), ..self }
     }
 
     /// Sets the metadata.
@@ -144,6 +155,12 @@ pub struct ReservationDetails {
     /// The sales channel.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
+    /// The location to which its units are bound. Missing for the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_location: Option<String>,
+    /// `true`: the customer has the goods in hand at a till. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_hand: bool,
 }
 
 /// `GET /v1/reservations` with all fields of the reservations.

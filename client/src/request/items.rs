@@ -28,6 +28,7 @@ requests! {
             .query("reorder", filter.reorder)
             .query("below_zero", filter.below_zero)
             .query("location", filter.location.as_ref())
+            .query("refill_from", filter.refill_from.as_ref())
     }
 
     /// Reads an item.

@@ -63,6 +63,7 @@ requests! {
             customer_contains,
             time_zone,
             source,
+            pickup_location,
         } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
@@ -79,6 +80,7 @@ requests! {
             .query("customer_contains", customer_contains.as_ref())
             .query("time_zone", time_zone.as_ref())
             .query("sort", newest_first.then_some("-id"))
+            .query("pickup_location", pickup_location.as_ref())
             .source(source)
     }
 }

@@ -40,7 +40,8 @@ requests! {
 
     /// Reads a page of reservations, in the order of their numbers.
     ListReservations<'a>(filter: &'a ReservationFilter) -> ReservationDetailsPage {
-        let ReservationFilter { query, customer, reference, short, source } = filter;
+        let ReservationFilter { query, customer, reference, short, source, pickup_location } =
+            filter;
         Parts::new(Method::GET, &["reservations"])
             .query("status", query.status.as_ref())
             .query("limit", query.limit)
@@ -48,6 +49,7 @@ requests! {
             .query("customer", customer.as_ref())
             .query("reference", reference.as_ref())
             .query("short", *short)
+            .query("pickup_location", pickup_location.as_ref())
             .source(source)
     }
 }

@@ -623,7 +623,7 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        /** Changes the label, metadata, customer and reference of an order */
+        /** Changes the label, metadata, customer, reference and pickup location of an order */
         patch: operations["patch_order"];
         trace?: never;
     };
@@ -1211,8 +1211,17 @@ export interface components {
             created_at?: string | null;
             /** @description The customer, for the limits of items. At most 200 bytes in UTF-8. */
             customer?: string | null;
+            /** @description `true`: the customer has the goods at a till, even if the books of its shelf lack them. The hold is bound to `pickup_location`, or to the location of the token. */
+            in_hand?: boolean;
             /** @description All units that the order is to have, including reported ones. Empty to release the hold. */
             lines: components["schemas"]["ChannelHoldLine"][];
+            /** @description Binds the units to this location, or with null to the pool. Without it, they are bound like the reported order. */
+            pickup_location?: string | null;
+            /**
+             * Format: int64
+             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended.
+             */
+            reservation?: number | null;
             /**
              * Format: int64
              * @description Seconds until it expires; 900 if left out. The policy sets the maximum.
@@ -1249,6 +1258,8 @@ export interface components {
              * @description Its number among all orders.
              */
             order: number;
+            /** @description The location to which its units are bound. Missing for the pool. */
+            pickup_location?: string | null;
             /** @description The order's reference. */
             reference: string;
             /**
@@ -1307,8 +1318,15 @@ export interface components {
             happened_at?: string | null;
             /** @description All lines. A missing SKU has 0 units, also shipped ones. */
             lines: components["schemas"]["ChannelReportLine"][];
-            /** @description Where the units move that this report changes; without it, at the location of the token. */
+            /** @description Where the units move that this report changes; without it, where the order is bound, or at the location of the token. */
             location?: string | null;
+            /** @description Binds the unshipped units to this location, or with null to the pool. Without it, an open order stays where it is, and another one is bound like its hold. */
+            pickup_location?: string | null;
+            /**
+             * Format: int64
+             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended.
+             */
+            reservation?: number | null;
             /**
              * Format: int64
              * @description A number that rises with each change of the order. An older report changes nothing.
@@ -1858,7 +1876,7 @@ export interface components {
              * @description The item number.
              */
             id: number;
-            /** @description Its units by location. Missing if all are at `main`, without a safety stock. */
+            /** @description Its units by location. Missing if all are at `main`, and none is bound or a safety stock. */
             locations?: components["schemas"]["ItemLocation"][];
             /** @description The shop's own strings by key. Missing if the item has none. */
             metadata?: components["schemas"]["Metadata"];
@@ -1920,6 +1938,16 @@ export interface components {
         };
         /** @description The units of an item at a location. */
         ItemLocation: {
+            /**
+             * Format: int64
+             * @description Units that a reservation or an order with this `pickup_location` can have now. Missing from an earlier version.
+             */
+            available?: number | null;
+            /**
+             * Format: int64
+             * @description Reserved and unshipped units that are bound to it. Missing if there are none.
+             */
+            bound?: number;
             /** @description The name of the location. */
             location: string;
             /**
@@ -1929,6 +1957,11 @@ export interface components {
             on_hand: number;
             /** @description Whether reservations and orders may take these units. */
             pooled: boolean;
+            /**
+             * Format: int64
+             * @description In a listing with `refill_from`: the units that it should send. Missing if there are none.
+             */
+            refill?: number;
             /**
              * Format: int64
              * @description Units that it keeps out of `available`. Missing if there are none.
@@ -2380,6 +2413,8 @@ export interface components {
             /** @description With `handed_over`: the location of the goods; without it, that of the token. */
             location?: string | null;
             metadata?: components["schemas"]["Metadata"] | null;
+            /** @description Binds all units to this location, where the customer gets them; without it, to the pool. */
+            pickup_location?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /** @description As in a single order. */
@@ -2491,6 +2526,8 @@ export interface components {
             /** @description With `handed_over`: the location of the goods; without it, that of the token. */
             location?: string | null;
             metadata?: components["schemas"]["Metadata"] | null;
+            /** @description Binds all units to this location, where the customer gets them; without it, to the pool. */
+            pickup_location?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /** @description `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged. */
@@ -2569,13 +2606,15 @@ export interface components {
             /** @description The reserved items; all lines are reserved, or none. */
             lines: components["schemas"]["NewOrderLine"][];
             metadata?: components["schemas"]["Metadata"] | null;
+            /** @description Binds all units to this location, where the customer gets them; without it, to the pool. */
+            pickup_location?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /** @description `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged. */
             separate_lines?: boolean;
             /**
              * Format: int64
-             * @description Seconds until it expires. The policy sets the maximum.
+             * @description Seconds until it expires. The policy sets the maximum, but a bound one may last 14 days.
              * @default 900
              */
             ttl_seconds?: number;
@@ -2696,6 +2735,8 @@ export interface components {
             location?: string | null;
             /** @description The shop's own strings by key. Missing if the order has none. */
             metadata?: components["schemas"]["Metadata"];
+            /** @description The location to which its units are bound. Missing for the pool. */
+            pickup_location?: string | null;
             /**
              * Format: date-time
              * @description Log time of the sale, or its own time if it was imported; RFC 3339 UTC.
@@ -3315,6 +3356,8 @@ export interface components {
             /** @description The shop's own label, for example its state of the order; null removes it. At most 40 bytes in UTF-8. */
             label?: string | null;
             metadata?: components["schemas"]["MetadataPatch"] | null;
+            /** @description Moves the unshipped units to this location, or with null to the pool, if they are available there. */
+            pickup_location?: string | null;
             /** @description The corrected reference; null removes it. At most 200 bytes in UTF-8. */
             reference?: string | null;
         };
@@ -3688,6 +3731,8 @@ export interface components {
              * @description The reservation number: from 1, in log order. Only a restore skips numbers.
              */
             id: number;
+            /** @description `true`: the customer has the goods in hand at a till. Missing otherwise. */
+            in_hand?: boolean;
             /**
              * Format: int64
              * @description Log index of the creation.
@@ -3702,6 +3747,8 @@ export interface components {
              * @description `confirmed`: the order.
              */
             order?: number | null;
+            /** @description The location to which its units are bound. Missing for the pool. */
+            pickup_location?: string | null;
             /** @description The caller's own reference. */
             reference?: string | null;
             /** @description `held`, `confirmed`, `released` or `expired`. */
@@ -4930,8 +4977,10 @@ export interface operations {
                 reorder?: boolean;
                 /** @description Only items with a shelf below zero or with withheld units, or only the others. */
                 below_zero?: boolean;
-                /** @description Only items with units or a safety stock at this location. */
+                /** @description Only items with units or a safety stock at this location. With `in_stock`, `available_below` or `reorder`, these judge the units that are available there. */
                 location?: string;
+                /** @description With `location`: only items that are sold out or low there, and that this location can send; `*` for any. Their `locations` have the units as `refill`. */
+                refill_from?: string;
                 /** @description Only items that have available units, or only those without. */
                 in_stock?: boolean;
                 /** @description Only items with fewer available units: those to be ordered again. */
@@ -5465,8 +5514,10 @@ export interface operations {
                 item?: number;
                 /** @description In place of `item`: the item that has this SKU now. */
                 sku?: string;
-                /** @description Only orders that are ready to ship, or only those that wait for stock. */
+                /** @description Only orders that are ready, or only those that wait for stock. Without `pickup_location`, the ready ones are those that are to be packed. */
                 fulfillment?: "ready" | "waiting";
+                /** @description Only open orders that are bound to this location. */
+                pickup_location?: string;
                 /** @description Only orders with exactly this customer. */
                 customer?: string;
                 /** @description Only orders whose customer contains each word of this text. Case and accents are ignored. A request searches about 65,000 orders, so a page can be empty and still have a `next_cursor`. */
@@ -6079,6 +6130,8 @@ export interface operations {
                 customer?: string;
                 /** @description Only reservations with exactly this reference. */
                 reference?: string;
+                /** @description Only held reservations that are bound to this location. */
+                pickup_location?: string;
                 /** @description Only reservations that have lost units, or only the others. */
                 short?: boolean;
                 /** @description Only reservations with this status. */

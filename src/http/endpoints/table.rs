@@ -86,7 +86,7 @@ table! {
         write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[]);
     ORDER = "/v1/orders/{id}":
         read(&[Read, Channel], ORDER, NO, &[]),
-        write("PATCH", &[Order, Channel], NO, WithKey, &[Versioned]);
+        write("PATCH", &[Order, Channel], Ordered, WithKey, &[Versioned]);
     ORDERS_BATCH = "/v1/orders/batch":
         write("POST", &[Order, Channel], Ordered, WithKey, &[]);
     ORDERS_IMPORT = "/v1/orders/import":

@@ -24,7 +24,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     let query = ItemQuery {
         topic: args.topic,
         q: args.q,
-        in_stock: args.in_stock.then_some(true),
+        in_stock: (args.in_stock || args.sold_out).then_some(args.in_stock),
         sort: Some(args.sort).filter(|sort| sort != "id"),
         limit: Some(limit.into()),
         cursor,
@@ -33,8 +33,12 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     (filter.sku, filter.available_below) = (args.sku, args.available_below);
     (filter.active, filter.reorder) = (args.active, args.reorder.then_some(true));
     (filter.location, filter.below_zero) = (args.location, args.below_zero.then_some(true));
+    filter.refill_from = args.refill_from;
     let client = args.reading.remote.client()?;
-    let mut page = client.items_details(&filter).await?;
+    if args.as_transfer {
+        return super::refill::as_transfer(&client, filter).await;
+    }
+    let page = client.items_details(&filter).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
@@ -44,12 +48,8 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
         (args.reorder && page.items.is_empty()).then(|| advice.to_owned())
     });
     let note = remedies(&page.items).into_iter().chain(note).reduce(|a, b| format!("{a}\n{b}"));
-    if let Some(name) = &filter.location {
-        for item in &mut page.items {
-            item.locations.retain(|at| at.location.eq_ignore_ascii_case(name));
-        }
-    }
-    let text = show::items(&page.items, amounts::decimals(&client).await?);
+    let decimals = amounts::decimals(&client).await?;
+    let text = show::items(&page.items, filter.location.as_deref(), decimals);
     Ok(CommandOutput { text, note, exit: Exit::Ok })
 }
 
@@ -267,7 +267,11 @@ fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput
         CommandOutput::json(item, Exit::Ok)
     } else {
         let items = std::slice::from_ref(item);
-        CommandOutput { text: show::items(items, decimals), note: remedies(items), exit: Exit::Ok }
+        CommandOutput {
+            text: show::items(items, None, decimals),
+            note: remedies(items),
+            exit: Exit::Ok,
+        }
     }
 }
 

@@ -14,6 +14,7 @@ mod locations;
 mod orders;
 mod personal_data;
 mod prepare;
+mod refill;
 mod reservations;
 mod text;
 

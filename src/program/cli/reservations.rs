@@ -26,6 +26,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
     (wanted.separate_lines, wanted.channel) = (separate_lines, args.sales.channel);
+    wanted.pickup_location = args.pickup.pickup_location;
     let held = write.send(request::Reserve::new(&wanted)).await;
     // The store's message names all refused lines.
     let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
@@ -79,6 +80,7 @@ pub(super) async fn reservations(args: Reservations) -> Result<CommandOutput, Co
     let mut filter = ReservationFilter::from(query);
     (filter.customer, filter.reference) = (args.customer, args.reference);
     (filter.short, filter.source) = (args.short.then_some(true), args.source.into());
+    filter.pickup_location = args.pickup_location;
     let page = args.reading.remote.client()?.execute(ListReservations::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));

@@ -39,7 +39,7 @@ use crate::{
     path = paths::ORDER,
     operation_id = "patch_order",
     tag = "orders",
-    summary = "Changes the label, metadata, customer and reference of an order",
+    summary = "Changes the label, metadata, customer, reference and pickup location of an order",
     description = "A JSON merge patch (RFC 7396). The label is for the shop's own state of the \
         order, such as `paid`. Cancelled orders can be changed, too.",
     params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
@@ -51,7 +51,7 @@ use crate::{
         (status = 200, description = "The order after the change", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::CustomerConflictErrors,
+        openapi::PatchConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -68,7 +68,7 @@ pub(super) async fn patch(
         params.finish()?;
         let MergePatch(body) = body?;
         let mut validator = Validator::default();
-        let api::PatchOrder { label, metadata, customer, reference, .. } = body;
+        let api::PatchOrder { label, metadata, customer, reference, pickup_location, .. } = body;
         if let Some(Some(label)) = &label {
             validator.check_text(label, 1, LABEL_BYTES_MAX, "/label");
         }
@@ -77,9 +77,13 @@ pub(super) async fn patch(
         }
         let [name, text] = [&customer, &reference].map(|text| text.as_ref()?.as_deref());
         check_customer_and_reference(name, text, "", &mut validator);
+        validator.check_pickup(pickup_location.as_ref().and_then(Option::as_deref), "");
         validator.finish()?;
         let metadata = metadata.map(|patch| patch.map(Into::into));
-        Ok(ChangeOrder::new(id, None, OrderChange::Patch { label, metadata, customer, reference }))
+        let patch = OrderChange::Patch { label, metadata, customer, reference };
+        let mut change = ChangeOrder::new(id, None, patch);
+        change.pickup_location = pickup_location;
+        Ok(change)
     })?;
     write(&api, &headers, change).await
 }
@@ -401,6 +405,7 @@ pub(super) async fn write(
         earlier = change.for_earlier_level(Some(&row.order));
     }
     let is_plan = matches!(change.change, OrderChange::Ship { .. });
+    let is_move = change.pickup_location.is_some();
     let command = earlier.unwrap_or(Command::ChangeOrder(change));
     let claim = api.claim(headers, &command).map_err(not_applied)?;
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
@@ -412,6 +417,17 @@ pub(super) async fn write(
             if is_plan =>
         {
             let advice = "If its parcel has left, ship it with `already_shipped` and its time.";
+            return Ok(errors::refused_with(&reply, why, advice));
+        }
+        Outcome::Rejected(why @ Rejection::OutOfStock { .. }) if is_move => {
+            let advice = "The order stays where it is. Transfer the goods to the new place first.";
+            return Ok(errors::refused_with(&reply, why, advice));
+        }
+        Outcome::Rejected(why @ Rejection::UnknownOrder { .. })
+            if api.author(headers).is_ok_and(|it| it.is_confined && it.location.is_some()) =>
+        {
+            let advice = "Of other channels, this token can only ship the orders that wait at its \
+                          location.";
             return Ok(errors::refused_with(&reply, why, advice));
         }
         _ => return Ok(errors::refused(&reply)),

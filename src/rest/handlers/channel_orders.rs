@@ -21,7 +21,8 @@ use pygmy_storage::model::{
 };
 
 use super::{
-    amendments::changed_order, orders::check_customer_and_reference,
+    amendments::changed_order,
+    orders::{check_customer_and_reference, is_seen},
     reservations::with_changed_items,
 };
 use crate::{
@@ -65,12 +66,18 @@ pub(crate) async fn hold(
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_hold(&reference, body?.0)))?;
     let has_created_at = request.created_ms.is_some();
+    let is_bound = request.is_in_hand || matches!(request.pickup_location, Some(Some(_)));
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
     shown.reference = reference;
     shown.reservation = match &reply.applied.outcome {
         Outcome::Reservation(hold) => Some(render::reservation(hold)),
         Outcome::NothingHeld(()) => None,
+        Outcome::Rejected(why @ Rejection::OutOfStock { .. }) if is_bound => {
+            let advice = "Any further units there are put aside or promised to other customers. To \
+                          sell what is put aside, name its reservation.";
+            return Ok(errors::refused_with(&reply, why, advice));
+        }
         _ => return Ok(refused(&reply, has_created_at)),
     };
     let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
@@ -144,7 +151,7 @@ pub(super) async fn get(
     let (reply, author) = (api.read(freshness).await?, api.author(&headers)?);
     let (view, wanted) = (Arc::clone(&reply.view), reference.clone());
     let found = read_blocking(move || view.channel_order(&wanted)).await?;
-    Ok(match found.filter(|row| author.sees(row.order.source.channel.as_deref())) {
+    Ok(match found.filter(|row| is_seen(&author, row)) {
         Some(row) => reply.json(&shown(&row, reference)),
         None => reply.error(ApiError::new(Code::NotFound, "No report has had this reference.")),
     })
@@ -176,6 +183,7 @@ fn refused(reply: &Reply, has_created_at: bool) -> Response {
 fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
     let mut shown = api::ChannelOrder::default();
     (shown.reference, shown.order) = (reference, row.order.id);
+    shown.pickup_location = row.pickup_location().map(str::to_owned);
     if let Some(report) = row.amendment.as_ref().and_then(|amendment| amendment.report()) {
         shown.revision = report.revision;
         shown.created_at = report.created_ms.map(render::time);
@@ -229,11 +237,14 @@ fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiE
     let mut validator = check(reference, body.customer.as_deref(), lines)?;
     let ttl_ms = body.ttl_seconds.unwrap_or(RESERVATION_TTL_SECONDS_DEFAULT).saturating_mul(1000);
     validator.check(ttl_ms > 0, "/ttl_seconds", "must be at least 1");
+    validator.check_pickup(body.pickup_location.as_ref().and_then(Option::as_deref), "");
     let created_ms = validator.time_ms(body.created_at.as_deref(), "", "created_at");
     validator.finish()?;
     let lines = body.lines.into_iter().map(|line| (line.sku, line.quantity)).collect();
     let mut request = ChannelOrder::new(reference.to_owned(), ChannelCall::Hold { lines, ttl_ms });
     (request.customer, request.created_ms) = (body.customer, created_ms);
+    (request.pickup_location, request.reservation) = (body.pickup_location, body.reservation);
+    request.is_in_hand = body.in_hand;
     Ok(request)
 }
 
@@ -257,6 +268,7 @@ fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, 
         );
     }
     validator.check_location(body.location.as_deref(), "");
+    validator.check_pickup(body.pickup_location.as_ref().and_then(Option::as_deref), "");
     let mut dated = Vec::new();
     for (n, line) in body.lines.iter().enumerate().take(LINES_MAX) {
         if let Some(text) = &line.happened_at {
@@ -274,6 +286,7 @@ fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, 
     let mut request = ChannelOrder::new(reference.to_owned(), call);
     (request.customer, request.happened_ms) = (body.customer, happened_ms);
     (request.location, request.created_ms) = (body.location, created_ms);
+    (request.pickup_location, request.reservation) = (body.pickup_location, body.reservation);
     for (line, at_ms) in dated {
         let units = ReportedUnits::new(line.quantity, line.shipped, line.restocked);
         request.add_dated(&line.sku, line.location.as_deref(), at_ms, units);

@@ -28,6 +28,7 @@ use crate::{
     node_api::Api,
     openapi,
     render::{self, versioned_reply, with_location, with_write_headers},
+    shelf_filter::ShelfFilter,
 };
 
 /// `GET /v1/items`
@@ -53,26 +54,24 @@ pub(crate) async fn list(
         params.finish()?;
         return cart_reply(&api, freshness, &cart).await;
     }
+    let shelf = ShelfFilter::take(&mut params);
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
     let [is_active, is_low, is_below_zero] =
         ["active", "reorder", "below_zero"].map(|name| params.form_flag(name));
-    let location = params.form_field("location");
-    let is_narrowed = is_active.or(is_low).or(is_below_zero).is_some() || location.is_some();
+    let is_narrowed = is_active.or(is_low).or(is_below_zero).is_some() || shelf.is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
     let reply = api.read(freshness).await?;
     let read = {
-        let (view, listing) = (reply.view.clone(), listing.clone());
+        let (view, listing, shelf) = (reply.view.clone(), listing.clone(), shelf.clone());
         move || {
             let wanted = (&listing, query.as_deref().map(str::trim));
             let holds = |item: &Item| {
                 is_active != Some(item.is_inactive)
                     && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
                     && is_below_zero != Some(item.below_zero() == 0 && item.withheld() == 0)
-                    && location.as_deref().is_none_or(|name| {
-                        item.shelf_at(name).is_some_and(|shelf| shelf.is_in_use())
-                    })
+                    && shelf.as_ref().is_none_or(|filter| filter.matches(item))
             };
             let condition = is_narrowed.then_some(&holds as _);
             let read = |limit| {
@@ -89,8 +88,12 @@ pub(crate) async fn list(
         false => read(),
         true => compute(read).await?,
     };
-    let items =
-        page.rows.iter().map(|item| item_fields::details(item, reply.view.state.level())).collect();
+    let items = page.rows.iter().map(|item| {
+        let mut details = item_fields::details(item, reply.view.state.level());
+        shelf.iter().for_each(|filter| filter.add_refills(item, &mut details));
+        details
+    });
+    let items = items.collect();
     let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));
     Ok(reply.json(&api::ItemDetailsPage::new(items, next_cursor)))
 }

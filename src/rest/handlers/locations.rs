@@ -22,6 +22,7 @@ use crate::{
     node_api::{Api, remaining},
     openapi,
     render::{json_reply, with_write_headers},
+    shelf_filter::ANY_LOCATION,
     validation::Validator,
 };
 
@@ -149,7 +150,7 @@ pub(super) async fn delete(
     Ok(with_write_headers(&reply, response))
 }
 
-/// The query parameters of a read that takes `location`. An unknown name is refused, because it
+/// The query parameters of a read that names locations. An unknown name is refused, because it
 /// would look like a place where nothing has happened.
 pub(crate) struct Located(pub(super) Params);
 
@@ -158,18 +159,23 @@ impl FromRequestParts<Api> for Located {
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
         let params = Params::from_request_parts(parts, api).await?;
-        let Some(name) = params.peek("location") else { return Ok(Self(params)) };
-        let is_known = |state: &pygmy_storage::state::State| state.locations().may_have_had(name);
-        // Only the leader can say that it was not added a moment ago.
-        if api.node.peek(is_known).unwrap_or(false)
-            || api.peek(Freshness::Linearizable, is_known).await?.1
-        {
-            return Ok(Self(params));
+        for field in ["location", "pickup_location", "refill_from"] {
+            let is_name = |name: &&str| (field, *name) != ("refill_from", ANY_LOCATION);
+            let Some(name) = params.peek(field).filter(is_name) else { continue };
+            let is_known =
+                |state: &pygmy_storage::state::State| state.locations().may_have_had(name);
+            // Only the leader can say that it was not added a moment ago.
+            if !api.node.peek(is_known).unwrap_or(false)
+                && !api.peek(Freshness::Linearizable, is_known).await?.1
+            {
+                let detail = format!(
+                    "No location is named {name:?}. `pygmy location list` shows the names."
+                );
+                let error = ApiError::new(Code::Malformed, detail);
+                return Err(error.error(field, "is not the name of a location"));
+            }
         }
-        let detail =
-            format!("No location is named {name:?}. `pygmy location list` shows the names.");
-        Err(ApiError::new(Code::Malformed, detail)
-            .error("location", "is not the name of a location"))
+        Ok(Self(params))
     }
 }
 

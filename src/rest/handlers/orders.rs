@@ -15,7 +15,7 @@ use pygmy_http::{
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{
-        Command, Fulfillment, FullOrder, Order, OrderId, OrderStatus, Outcome, PlaceOrder,
+        Author, Command, Fulfillment, FullOrder, Order, OrderId, OrderStatus, Outcome, PlaceOrder,
         PlaceOrderLine, RecordedSale,
     },
     query::{OrderFilter, OrderListing, search::fold},
@@ -161,6 +161,7 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
         happened_ms: Validator::default().happened_ms(order.happened_at.as_deref(), ""),
         credit: None,
         location: order.location,
+        pickup_location: order.pickup_location,
     }
 }
 
@@ -186,7 +187,13 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
     validator.check(
         order.handed_over || order.location.is_none(),
         format_args!("{place}/location"),
-        "needs `handed_over`; other orders take units of the pool, and their shipments name it",
+        "needs `handed_over`; to take the goods of one location, give it as `pickup_location`",
+    );
+    validator.check_pickup(order.pickup_location.as_deref(), place);
+    validator.check(
+        !order.handed_over || order.pickup_location.is_none(),
+        format_args!("{place}/pickup_location"),
+        "is for goods that are still to be collected; with `handed_over`, give it as `location`",
     );
     let has_time = validator.happened_ms(order.happened_at.as_deref(), place).is_some();
     validator.check(
@@ -283,12 +290,15 @@ pub(super) async fn get(
     params.finish()?;
     let reply = api.read(freshness).await?;
     let author = api.author(&headers)?;
-    let Some(order) =
-        find(&reply, id).await?.filter(|row| author.sees(row.order.source.channel.as_deref()))
-    else {
+    let Some(order) = find(&reply, id).await?.filter(|row| is_seen(&author, row)) else {
         return Ok(reply.error(no_such_order(id)));
     };
     Ok(reply.versioned(&headers, order.version(), || render::order(&order)))
+}
+
+pub(super) fn is_seen(author: &Author, row: &FullOrder) -> bool {
+    author.sees(row.order.source.channel.as_deref())
+        || author.serves(row.amendment.as_ref().and_then(|amendment| amendment.open_at()))
 }
 
 /// Finds an order in the view of a read. Older orders are packed and may be on disk.
@@ -329,6 +339,7 @@ pub(super) async fn list(
     let mut listing = OrderListing::from(order_filter(&mut params));
     (listing.newest_first, listing.source) = (newest_first, params.located_source());
     listing.fulfillment = fulfillment(&mut params);
+    listing.pickup_location = params.form_field("pickup_location").map(Into::into);
     listing.customer_contains = customer_contains(&mut params);
     let is_scan = listing.customer_contains.is_some();
     let sku = params.text("sku");
@@ -337,7 +348,7 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
-    confine_filter(&api.author(&headers)?, &mut listing.source)?;
+    confine_filter(&api.author(&headers)?, &mut listing.source, listing.pickup_location.as_ref())?;
     let view = reply.view.clone();
     if let Some(sku) = sku {
         let Some(item) = view.item_with_sku(&sku) else {

@@ -19,7 +19,7 @@ use pygmy_storage::{
     query::{ReservationFilter, View},
 };
 
-use super::orders;
+use super::{locations::Located, orders};
 use crate::{
     blocking::compute,
     charges,
@@ -77,6 +77,7 @@ pub(crate) async fn create(
             metadata: body.metadata.unwrap_or_default().into_iter().collect(),
             separate_lines: body.separate_lines,
             channel: body.channel,
+            pickup_location: body.pickup_location,
         }))
     })?;
     let reply = api.write(&headers, command).await?;
@@ -90,6 +91,7 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
     let (customer, reference) = (new.customer.as_deref(), new.reference.as_deref());
     orders::check_customer_and_reference(customer, reference, "", &mut validator);
     validator.check_channel(new.channel.as_deref(), "");
+    validator.check_pickup(new.pickup_location.as_deref(), "");
     validator.check(new.ttl_seconds >= 1, "/ttl_seconds", "must be at least 1");
     if let Some(metadata) = &new.metadata {
         validator.check_metadata(metadata, "/metadata");
@@ -382,7 +384,11 @@ pub(super) async fn get(
     params.finish()?;
     let reply = api.read(freshness).await?;
     let author = api.author(&headers)?;
-    Ok(match reply.view.reservation(id).filter(|row| author.sees(row.source.channel.as_deref())) {
+    let found = reply.view.reservation(id).filter(|row| {
+        author.sees(row.source.channel.as_deref())
+            || row.ended.is_none() && author.serves(row.pickup_location())
+    });
+    Ok(match found {
         Some(row) => reply.versioned(&headers, row.version(), || render::reservation(row)),
         None => {
             let detail = format!("There is no reservation {id}.");
@@ -407,12 +413,13 @@ pub(super) async fn get(
 pub(super) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
-    mut params: Params,
+    Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, after) = (params.limit(), params.cursor('r'));
     let mut filter = ReservationFilter::default();
     filter.source = params.source();
+    filter.pickup_location = params.form_field("pickup_location").map(Into::into);
     (filter.status, filter.customer) = (params.form_field("status"), params.text("customer"));
     (filter.reference, filter.is_short) = (params.text("reference"), params.form_flag("short"));
     if let Some(name) = &filter.status
@@ -423,7 +430,7 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
-    confine_filter(&api.author(&headers)?, &mut filter.source)?;
+    confine_filter(&api.author(&headers)?, &mut filter.source, filter.pickup_location.as_ref())?;
     let view = reply.view.clone();
     let read = move || {
         let mut page = view.list_reservations(&filter, after, limit);

@@ -12,8 +12,8 @@ pub(super) use self::{
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,
-        CustomerConflictErrors, FactConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors,
-        OrderConflictErrors, PreconditionErrors, ReadErrors, ReportConflictErrors,
+        FactConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors, OrderConflictErrors,
+        PatchConflictErrors, PreconditionErrors, ReadErrors, ReportConflictErrors,
         SaleConflictErrors, StatelessErrors, StockConflictErrors, WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},

@@ -120,7 +120,18 @@ parameters! {
             "Only items with a shelf below zero or with withheld units, or only the others.",
             flag(),
         ),
-        query("location", "Only items with units or a safety stock at this location.", text()),
+        query(
+            "location",
+            "Only items with units or a safety stock at this location. With `in_stock`, \
+             `available_below` or `reorder`, these judge the units that are available there.",
+            text(),
+        ),
+        query(
+            "refill_from",
+            "With `location`: only items that are sold out or low there, and that this location \
+             can send; `*` for any. Their `locations` have the units as `refill`.",
+            text(),
+        ),
         query("in_stock", "Only items that have available units, or only those without.", flag()),
         query(
             "available_below",
@@ -134,9 +145,11 @@ parameters! {
         query("sku", "In place of `item`: the item that has this SKU now.", text()),
         query(
             "fulfillment",
-            "Only orders that are ready to ship, or only those that wait for stock.",
+            "Only orders that are ready, or only those that wait for stock. Without \
+             `pickup_location`, the ready ones are those that are to be packed.",
             text().enum_values(Some(["ready", "waiting"])),
         ),
+        query("pickup_location", "Only open orders that are bound to this location.", text()),
         query("customer", "Only orders with exactly this customer.", text()),
         query(
             "customer_contains",
@@ -169,6 +182,7 @@ parameters! {
     Reservations:
         query("customer", "Only reservations of exactly this customer.", text()),
         query("reference", "Only reservations with exactly this reference.", text()),
+        query("pickup_location", "Only held reservations that are bound to this location.", text()),
         query("short", "Only reservations that have lost units, or only the others.", flag()),
         query(
             "status",

@@ -99,6 +99,8 @@ further_conflicts! {
     StockConflictErrors: ConflictErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
     /// Writes that can give an order its customer.
     CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
+    /// A patch of an order, which can also move it.
+    PatchConflictErrors: ConflictErrors, CUSTOMER_LIMIT_EXCEEDED;
     /// The confirmation of a reservation.
     ConfirmConflictErrors: CustomerConflictErrors,
         REFERENCE_TAKEN, REFERENCE_REUSED, REFUND_REQUIRED;

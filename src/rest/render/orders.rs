@@ -85,6 +85,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
         shipments.partition(|one| one.taken_back_at.is_none());
     add_refunds(&mut details, row);
     details.stock_only = order.is_stock_only;
+    details.pickup_location = row.pickup_location().map(str::to_owned);
     let mut end = u32::try_from(order.lines.len()).unwrap_or(u32::MAX);
     for one in additions(row).iter().rev() {
         let shown = addition(one, end);
@@ -231,5 +232,9 @@ pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails 
     details.ended_at = reservation.ended.map(|(_, at_ms)| time(at_ms));
     (details.index, details.version) = (reservation.index, reservation.version());
     details.metadata = reservation.metadata.entries().collect();
+    if let Some(pickup) = &reservation.pickup {
+        details.pickup_location = Some(String::from(&*pickup.location));
+        details.in_hand = pickup.is_in_hand;
+    }
     details
 }

@@ -53,7 +53,7 @@ pub(super) fn transfer(from: &str, to: &str, quantity: u64) -> TestRequest {
     post("/v1/transfers", &of(quantity, json!({ "reference": "r", "from": from, "to": to })))
 }
 
-async fn refused(store: &Store, request: TestRequest, code: Code) -> String {
+pub(super) async fn refused(store: &Store, request: TestRequest, code: Code) -> String {
     let before = store.contents().await;
     let problem = store.send(request).await.problem(code, Some(WriteOutcome::NotApplied));
     assert_eq!(store.contents().await, before);
@@ -308,7 +308,10 @@ async fn reads_show_locations() {
         assert!(reply.text().trim_end().ends_with(",town"), "{}", reply.text());
     }
     let stock = store.get("/v1/export?what=stock&location=town").await;
-    assert_eq!(stock.text().lines().skip(1).collect::<Vec<_>>(), ["1,L,Title 1,town,true,3,0,0"]);
+    assert_eq!(
+        stock.text().lines().skip(1).collect::<Vec<_>>(),
+        ["1,L,Title 1,town,true,3,0,0,0,3"]
+    );
 }
 
 #[tokio::test]

@@ -187,4 +187,6 @@ fn own_export_needs_no_map() {
     assert_eq!(located(&file, Safety, ""), "A@town=1");
     assert_eq!(located(&format!("{header},Counted\n{row},2"), Count, ""), "A@town=2");
     assert!(located(&format!("{header},Anna\n{row},2"), Count, "").contains("unclear"));
+    let later = format!("{header},bound_to_location,available_at_location\n{row},1,2");
+    assert_eq!(located(&later, Count, ""), "A@town=3");
 }

@@ -5,6 +5,7 @@ mod dated;
 mod difference;
 mod hold;
 mod movements;
+mod pickup;
 mod route;
 
 use std::sync::Arc;
@@ -20,12 +21,14 @@ use super::{
         orders::check_open_orders,
         reservations::still_held,
     },
+    stock,
 };
 use crate::{
     disk::codec,
     model::{
-        Amendment, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth, Metadata,
-        Order, Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale, Source,
+        Amendment, Author, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth,
+        Metadata, Order, Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale,
+        Source,
     },
     state::State,
 };
@@ -38,20 +41,28 @@ struct Known<'a> {
     /// When its own system first used the reference.
     created_ms: Option<u64>,
     hold: Option<Arc<Reservation>>,
+    /// The reservation that has put units aside for it.
+    aside: Option<Arc<Reservation>>,
 }
 
 pub(super) fn call(
     state: &mut State,
-    request: &ChannelOrder,
+    (request, author): (&ChannelOrder, &Author),
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
     let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
+    let aside = pickup::find_aside(state, (request, author));
+    // An expiry can have changed the units that the hold has on the shelf.
+    let hold = hold.and_then(|hold| match request.reservation {
+        Some(_) => still_held(state, hold.id),
+        None => Some(hold),
+    });
     let amendment = order.as_ref().and_then(|order| state.amendment(order.id)).cloned();
     let none = Report::default();
     let last = amendment.as_ref().and_then(|row| row.report()).unwrap_or(&none);
     let own_ms = request.created_ms.or(last.created_ms);
-    let mut known = Known { order, report: last, created_ms: own_ms, hold };
+    let mut known = Known { order, report: last, created_ms: own_ms, hold, aside };
     let is_other = |ms: Option<u64>| ms.zip(own_ms).is_some_and(|(stored, own)| stored != own);
     // The hold of another order keeps its units, but cannot refuse a fact. Its owner can end it.
     let other_hold = known.hold.take_if(|hold| is_other(hold.order_created_ms));
@@ -62,7 +73,9 @@ pub(super) fn call(
     }
     match &request.call {
         ChannelCall::Hold { .. } if other_hold.is_some() => Err(Rejection::ReferenceReused(())),
-        ChannelCall::Hold { lines, ttl_ms } => hold::hold(state, request, &known, (lines, *ttl_ms)),
+        ChannelCall::Hold { lines, ttl_ms } => {
+            hold::hold(state, (request, author), &known, (lines, *ttl_ms))
+        }
         ChannelCall::Report { revision, lines, is_baseline } => {
             let lines = lines.iter().filter(|(_, units)| **units != ReportedUnits::default());
             let lines: Vec<_> = lines.map(|(sku, units)| (sku.as_str(), *units)).collect();
@@ -100,12 +113,13 @@ fn find_hold(
 fn report(
     state: &mut State,
     request: &ChannelOrder,
-    Known { order, report: last, created_ms, hold }: Known<'_>,
+    known: Known<'_>,
     (revision, lines, is_baseline): (u64, &[(&str, ReportedUnits)], bool),
 ) -> Result<Outcome, Rejection> {
+    let (last, created_ms) = (known.report, known.created_ms);
     // Without times, so that an upgraded adapter can send an old revision again.
     let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));
-    if let Some(order) = order.as_ref().filter(|_| revision <= last.revision) {
+    if let Some(order) = known.order.as_ref().filter(|_| revision <= last.revision) {
         let is_repeated = revision == last.revision;
         if is_repeated && fingerprint != last.fingerprint {
             return Err(Rejection::RevisionConflict { revision });
@@ -118,6 +132,11 @@ fn report(
     // Each report repeats the old lines, so a line may have any age.
     let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
     facts::check_time(state, newest, u64::MAX)?;
+    let pickup = known.place_of_order(state, request)?;
+    if pickup.is_some() && request.location.is_none() {
+        state.set_source(Source { location: pickup.clone(), ..state.source().clone() });
+    }
+    let Known { order, hold, aside, .. } = known;
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
     let Difference { report, moves } =
         Difference::of(state, (last, held), (lines, request), is_baseline)?;
@@ -127,17 +146,27 @@ fn report(
     }
 
     // Nothing is refused from here on.
-    let (order, mut amendment, place) = match order {
+    let is_new = order.is_none();
+    let (order, place) = match order {
         Some(order) => {
             state.push_change(ChangeKind::Order, order.id, Event::Edited);
-            let amendment = state.orders.amendment_of(order.id);
-            (order, amendment, end_of_queue(state))
+            (order, end_of_queue(state))
         }
         None => {
-            let order = begin(state, request, hold.as_deref());
-            let amendment = Amendment::of_sale(&order).expect("it commits its units");
-            (order, amendment, QueuePlace::default())
+            let earlier = hold.as_deref().or(aside.as_deref());
+            (begin(state, request, (earlier, pickup.clone())), QueuePlace::default())
         }
+    };
+    let (at, reference) = (state.source().spot(), order.reference.clone());
+    let mut taking = Taking { holds: [aside, hold], is_recorded: true, place, at, reference };
+    movements::expect_shelves(state, &moves, (&taking.at, pickup.is_some()));
+    if state.amendment(order.id).is_some_and(|row| row.pickup_location != pickup) {
+        stock::move_order(state, order.id, pickup.as_ref());
+    }
+    taking.free_elsewhere(state, (order.id, pickup.as_ref()), movements::added(&moves));
+    let mut amendment = match is_new {
+        true => Amendment::of_sale(&order).expect("it commits its units"),
+        false => state.orders.amendment_of(order.id),
     };
     // Lines move up when one of a deleted item is dropped.
     for open in &mut amendment.open {
@@ -149,13 +178,7 @@ fn report(
     let is_limited = customer_limits::concern(state, order.id, moves.iter().map(|it| it.line.item));
     let sale = is_limited.then(|| Sale::with(&order, &amendment));
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
-    let (at, reference) = (state.source().spot(), order.reference.clone());
-    movements::book(
-        state,
-        amendment,
-        &moves,
-        Taking { hold, is_recorded: true, place, at, reference },
-    );
+    movements::book(state, amendment, &moves, taking);
     if let Some(sale) = sale {
         customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
     }
@@ -163,7 +186,11 @@ fn report(
 }
 
 /// Adds an order without lines, so that its first report is booked like any other.
-fn begin(state: &mut State, request: &ChannelOrder, hold: Option<&Reservation>) -> Arc<Order> {
+fn begin(
+    state: &mut State,
+    request: &ChannelOrder,
+    (hold, pickup_location): (Option<&Reservation>, Option<Arc<str>>),
+) -> Arc<Order> {
     let order = Order {
         id: state.next_order_number(),
         lines: Vec::new(),
@@ -184,6 +211,7 @@ fn begin(state: &mut State, request: &ChannelOrder, hold: Option<&Reservation>) 
         credit: None,
         leaves_at_booking: false,
         is_stock_only: true,
+        pickup_location,
     };
     state.push_change_in(&order.source.channel, (ChangeKind::Order, order.id), Event::Placed);
     let order = Arc::new(order);

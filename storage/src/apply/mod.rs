@@ -199,7 +199,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::ChangeStockOfSku { sku, change } => {
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
-        Command::ChannelOrder(request) => channel_order::call(state, request, fetched),
+        Command::ChannelOrder(request) => channel_order::call(state, (request, author), fetched),
         Command::DismissWithheld(id) => {
             existing(state, *id).map(|item| Outcome::Item(stock::dismiss_withheld(state, item)))
         }

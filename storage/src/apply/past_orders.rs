@@ -251,6 +251,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         credit: None,
         leaves_at_booking: false,
         is_stock_only: false,
+        pickup_location: None,
     };
     check_total(past.expected_total_cents, order.paid_cents())?;
     Ok(order)

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Addition, Credit, Currency, Fulfillment, Growth, ItemId, LineProgress, LogIndex, LogTimeMs,
-    Metadata, Money, OpenLine, Order, OrderId, PersonalFields, Report, Shipment, Source,
-    customer_key, item_key, label_key, reference_key,
+    Metadata, Money, OpenLine, Order, OrderId, PersonalFields, QueuePlace, Report, Shipment,
+    Source, customer_key, item_key, label_key, reference_key,
 };
 use crate::disk::Since;
 
@@ -59,6 +59,10 @@ pub struct Amendment {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub growth: Option<Arc<Growth>>,
+    /// The location to which its unshipped units are bound; `None` for the pool.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<Arc<str>>,
 }
 
 /// Units that a customer has returned, or a refund without any.
@@ -161,7 +165,7 @@ impl Amendment {
             let returns = vec![Return::of_credit(order, credit)];
             return Some(Self { order: order.id, index: order.index, returns, ..Self::default() });
         }
-        if !order.commits && order.backordered.is_none() {
+        if !order.commits && order.backordered.is_none() && order.pickup_location.is_none() {
             return None;
         }
         let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
@@ -172,9 +176,10 @@ impl Amendment {
         });
         let mut open = Vec::with_capacity(order.lines.len());
         open.extend(lines.filter(OpenLine::is_open));
-        let channel = order.source.channel.clone();
+        let (channel, pickup_location) =
+            (order.source.channel.clone(), order.pickup_location.clone());
         let (order, index, commits) = (order.id, order.index, order.commits);
-        Some(Self { order, index, commits, open, channel, ..Self::default() })
+        Some(Self { order, index, commits, open, channel, pickup_location, ..Self::default() })
     }
 
     /// The shipments that were not taken back.
@@ -186,6 +191,13 @@ impl Amendment {
     pub(crate) fn open_line(&mut self, position: usize) -> Option<&mut OpenLine> {
         let found = self.open.binary_search_by_key(&position, |open| open.line as usize);
         found.ok().map(|at| &mut self.open[at])
+    }
+
+    /// The place of a line among the units that were added or are bound. `None` for a line that
+    /// queues in the pool with its sale.
+    pub(crate) fn listed_place(&self, line: &OpenLine) -> Option<QueuePlace> {
+        let of_sale = || QueuePlace { behind: self.order, index: 0 };
+        line.is_added().then_some(line.place).or(self.pickup_location.is_some().then(of_sale))
     }
 
     /// The state of an open order.
@@ -261,6 +273,11 @@ impl Amendment {
             Some(Growth::Added(additions)) => additions,
             _ => &[],
         }
+    }
+
+    /// The location at which it waits to be collected.
+    pub fn open_at(&self) -> Option<&Arc<str>> {
+        self.pickup_location.as_ref().filter(|_| !self.open.is_empty())
     }
 
     pub fn report(&self) -> Option<&Report> {

@@ -20,7 +20,7 @@ use crate::disk::Since;
 /// - With unbooked units, none are on hand.
 ///
 /// If it lies at several locations, its counters describe the pool. The first invariant then also
-/// has the units outside the pool, and the unbooked ones of each location.
+/// has the units outside the pool, the unbooked ones of each location, and those of bound orders.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     /// The item's number.
@@ -35,7 +35,7 @@ pub struct Item {
     pub price_cents: u64,
     /// Unsold units in stock, including reserved ones.
     pub stock: u64,
-    /// Units held by reservations.
+    /// Units held by reservations from the pool.
     pub reserved: u64,
     /// Units ever received.
     pub received: u64,
@@ -131,11 +131,12 @@ impl Item {
 
     /// Sold units that have not left the shelf, or have not arrived on it.
     pub fn committed(&self) -> u64 {
-        self.allocated.saturating_add(self.owed).saturating_add(self.of_shelves(|all| all.unbooked))
+        let at_shelves = self.of_shelves(|all| all.unbooked + all.in_orders);
+        self.allocated.saturating_add(self.owed).saturating_add(at_shelves)
     }
 
     #[inline]
-    fn of_shelves(&self, sum: impl FnOnce(&ShelfSums) -> i128) -> u64 {
+    pub(super) fn of_shelves(&self, sum: impl FnOnce(&ShelfSums) -> i128) -> u64 {
         self.shelves.as_ref().map_or(0, |all| clamped(sum(all.sums())))
     }
 
@@ -157,11 +158,12 @@ impl Item {
         self.discrepancies.as_ref().map_or(0, |known| known.withheld())
     }
 
-    /// The units of both kinds that the pool may still have in its books.
+    /// The units of both kinds that the pool may still have in its books, and the bound ones that
+    /// their shelves lack.
     #[inline]
     pub(crate) fn doubted(&self) -> u64 {
-        let Some(known) = &self.discrepancies else { return 0 };
-        self.of_shelves(|all| all.unbooked).saturating_add(known.withheld())
+        let Some(known) = &self.discrepancies else { return self.of_shelves(|all| all.lacking) };
+        self.of_shelves(|all| all.unbooked + all.lacking).saturating_add(known.withheld())
     }
 
     /// The units in the pool that are not offered, although no customer waits because of them.
@@ -213,10 +215,7 @@ impl Item {
 
     /// The further units that can be sold without an overflow, if all reserved ones are sold, too.
     pub(crate) fn countable(&self) -> u64 {
-        u64::MAX
-            .saturating_sub(self.sold)
-            .saturating_sub(self.reserved)
-            .saturating_sub(self.unbooked)
+        u64::MAX.saturating_sub(self.sold).saturating_sub(self.held()).saturating_sub(self.unbooked)
     }
 
     /// Whether the invariants hold.
@@ -225,16 +224,17 @@ impl Item {
         let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
         let (outside, unbooked) =
             (self.of_shelves(|all| all.on_hand - all.pooled), self.of_shelves(|all| all.unbooked));
+        let bound = self.of_shelves(|all| all.in_orders);
         let has_pool = |all: &Arc<Shelves>| {
             all.is_consistent() && (all.sums().pooled, self.unbooked) == (self.pooled().into(), 0)
         };
-        sum(&[self.received, self.owed, unbooked])
+        sum(&[self.received, self.owed, unbooked, bound])
             == sum(&[self.stock, outside, self.sold, self.written_off])
             && self.shelves.as_ref().is_none_or(has_pool)
             && (self.free() == 0 || self.owed == 0)
             && sum(&[self.waiting, self.unbooked]) <= sum(&[self.owed])
             && (self.unbooked == 0 || self.on_hand() == 0)
-            && sum(&[self.allocated, self.owed]) <= sum(&[self.sold, self.unbooked])
+            && sum(&[self.allocated, self.owed, bound]) <= sum(&[self.sold, self.unbooked])
             && (self.backorder_limit.is_some() || has_no_backorders)
     }
 
@@ -289,8 +289,8 @@ impl Item {
 
     /// Whether its counters, and a row of the ledger, can take a movement of these units.
     pub(crate) fn has_room_for(&self, units: u64) -> bool {
-        let unbooked = self.of_shelves(|all| all.unbooked);
-        let total = self.received.saturating_add(self.owed).saturating_add(unbooked);
+        let at_shelves = self.of_shelves(|all| all.unbooked + all.in_orders);
+        let total = self.received.saturating_add(self.owed).saturating_add(at_shelves);
         total.checked_add(units).is_some() && i64::try_from(units).is_ok()
     }
 
@@ -378,7 +378,7 @@ impl Item {
     /// Sold units that customers have.
     pub(crate) fn delivered(&self) -> u64 {
         let unshipped = self.allocated.saturating_add(self.owed).saturating_sub(self.unbooked);
-        self.sold.saturating_sub(unshipped)
+        self.sold.saturating_sub(unshipped).saturating_sub(self.of_shelves(|all| all.in_orders))
     }
 
     /// Reserves units. `None` if fewer are sellable.

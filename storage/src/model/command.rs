@@ -429,6 +429,10 @@ pub struct PlaceOrder {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
+    /// The location to which it is bound; `None` for the pool.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<String>,
 }
 
 /// A sale that has happened elsewhere. No rule of an item refuses it.
@@ -535,6 +539,10 @@ pub struct Reserve {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
+    /// The location to which it is bound; `None` for the pool.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<String>,
 }
 
 /// See [`Command::ConfirmCharged`].

@@ -8,6 +8,7 @@ use super::{
     Amendment, Cancellation, Fulfillment, LineProgress, LogIndex, Metadata, Money, OpenLine, Order,
     OrderId, Return, Sale,
 };
+use crate::disk::Since;
 
 /// An order with its later changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,6 +39,8 @@ pub struct Revision {
     pub(crate) reference: Option<Option<Arc<str>>>,
     /// The lines with waiting units.
     pub(crate) waiting: Vec<OpenLine>,
+    #[serde(with = "Since::<16>")]
+    pub(crate) pickup_location: Option<Arc<str>>,
 }
 
 impl Revision {
@@ -50,6 +53,7 @@ impl Revision {
             customer: amendment.customer.clone(),
             reference: amendment.reference.clone(),
             waiting: amendment.open.iter().filter(|line| line.waiting > 0).copied().collect(),
+            pickup_location: amendment.pickup_location.clone(),
         }
     }
 }
@@ -80,7 +84,9 @@ impl FullOrder {
 
     /// An order as it was at its sale.
     pub fn as_placed(order: Arc<Order>) -> Self {
-        let is_amended = order.backordered.is_some() || order.credit.is_some();
+        let is_amended = order.backordered.is_some()
+            || order.credit.is_some()
+            || order.pickup_location.is_some();
         let amendment = is_amended.then(|| Amendment::of_sale(&order)).flatten();
         Self { order, amendment: amendment.map(Arc::new), cancellation: None, record: None }
     }
@@ -108,7 +114,7 @@ impl FullOrder {
     /// The order as it was after a change.
     #[must_use]
     pub fn at(self, revision: &Revision) -> Self {
-        let Revision { order, version, label, metadata, customer, reference, waiting } =
+        let Revision { order, version, label, metadata, customer, reference, waiting, .. } =
             revision.clone();
         let until = self.until(version);
         let amendment = Amendment {
@@ -119,6 +125,7 @@ impl FullOrder {
             customer,
             reference,
             open: waiting,
+            pickup_location: revision.pickup_location.clone(),
             ..until.amendment.map(Arc::unwrap_or_clone).unwrap_or_default()
         };
         Self { amendment: Some(Arc::new(amendment)), ..until }
@@ -152,6 +159,12 @@ impl FullOrder {
     /// The current label.
     pub fn label(&self) -> Option<&str> {
         self.amendment.as_ref()?.label.as_deref()
+    }
+
+    /// The location to which it is bound.
+    #[doc(hidden)]
+    pub fn pickup_location(&self) -> Option<&str> {
+        self.amendment.as_ref()?.pickup_location.as_deref()
     }
 
     /// The returns and refunds, oldest first.

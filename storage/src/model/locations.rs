@@ -8,7 +8,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::ItemId;
-use crate::disk::Since;
+use crate::disk::{Added, Since};
 
 /// The location that every store has. It is always pooled.
 #[doc(hidden)]
@@ -78,6 +78,14 @@ impl Locations {
         let found = self.further.get_key_value(name).map(|(name, _)| name);
         let found = found.or((name == &**MAIN).then_some(&*MAIN));
         found.ok_or_else(|| LocationRefusal::Unknown(name.into()))
+    }
+
+    /// The same for the optional name in a command.
+    pub(crate) fn find_any(
+        &self,
+        name: Option<&str>,
+    ) -> Result<Option<&Arc<str>>, LocationRefusal> {
+        name.map(|name| self.find(name)).transpose()
     }
 
     /// The name of each location, by its name and its title in lower case.
@@ -181,4 +189,27 @@ pub enum LocationRefusal {
         "the pool can spare {free} of {name}, not {requested}, because the rest is reserved or sold"
     )]
     Claimed { item: ItemId, name: String, requested: u64, free: u64 },
+    #[error(
+        "the location {location} can spare {spare} of {name}, not {requested}, because the rest is \
+         put aside or waits to be collected"
+    )]
+    Bound {
+        #[serde(with = "Added::<16>")]
+        item: ItemId,
+        name: String,
+        location: Arc<str>,
+        requested: u64,
+        spare: u64,
+    },
+    #[error("promises are bound to {location} (reservations: {reservations}, orders: {orders})")]
+    HasPromises {
+        #[serde(with = "Added::<16>")]
+        location: Arc<str>,
+        reservations: u64,
+        orders: u64,
+    },
+    #[error("the order is to be collected at {0}")]
+    CollectedAt(#[serde(with = "Added::<16>")] Arc<str>),
+    #[error("the order takes its units from the pool")]
+    InPool(#[serde(with = "Added::<16>")] ()),
 }

@@ -2,6 +2,7 @@
 //! reads no disk.
 
 mod amendments;
+mod bound;
 mod catalog;
 mod changes;
 mod charges;
@@ -24,6 +25,7 @@ mod lines;
 mod locations;
 mod metadata;
 mod money;
+mod offers;
 mod order_numbers;
 mod orders;
 mod personal_fields;
@@ -41,12 +43,14 @@ mod tokens;
 mod used_fields;
 
 pub(crate) use self::{
-    amendments::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*, growth::*,
-    idempotency::*, imported::*, lines::*, money::proportion, order_numbers::*, refunds::*,
-    rejection::describe_item, reports::*, shelves::*, source::*, state_hash::*,
+    amendments::*, bound::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
+    growth::*, idempotency::*, imported::*, lines::*, money::proportion, offers::Own,
+    order_numbers::*, refunds::*, rejection::describe_item, reports::*, shelves::*, source::*,
+    state_hash::*,
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
+    bound::Pickup,
     catalog::{Item, UsedItemFields},
     changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},

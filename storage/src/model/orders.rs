@@ -97,6 +97,10 @@ pub struct Order {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub is_stock_only: bool,
+    /// The location to which it was bound at its sale. Its amendment has the present one.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<Arc<str>>,
 }
 
 /// A return of goods whose sale is unknown.

@@ -6,7 +6,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId, Source,
+    Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, Pickup, Queue,
+    ReservationId, Source,
 };
 use crate::disk::Since;
 
@@ -57,6 +58,10 @@ pub struct Reservation {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub order_created_ms: Option<u64>,
+    /// `None` if its units are those of the pool.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup: Option<Pickup>,
 }
 
 /// The units of an item that a reservation waits for.
@@ -75,6 +80,20 @@ impl Reservation {
     /// The log index of the last change.
     pub fn version(&self) -> LogIndex {
         self.changed.max(self.ended.map(|(index, _)| index)).unwrap_or(self.index)
+    }
+
+    /// The location to which it is bound.
+    #[doc(hidden)]
+    pub fn pickup_location(&self) -> Option<&Arc<str>> {
+        self.pickup.as_ref().map(|pickup| &pickup.location)
+    }
+
+    pub(crate) fn is_in_hand(&self) -> bool {
+        self.pickup.as_ref().is_some_and(|pickup| pickup.is_in_hand)
+    }
+
+    pub(crate) fn queue(&self, item: ItemId) -> Queue {
+        Queue::of(item, self.pickup_location())
     }
 
     /// The units of an item that it waits for.

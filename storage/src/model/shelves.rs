@@ -5,7 +5,7 @@ use std::{num::Wrapping, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogIndex, LogTimeMs, location_key};
+use super::{Bound, LogIndex, LogTimeMs, location_key};
 use crate::disk::{Since, codec};
 
 /// No kind of record has this number.
@@ -29,6 +29,9 @@ pub struct Shelf {
     /// reported since. It ends at 255, so that it takes no further memory.
     #[serde(with = "Since::<16>")]
     pub(crate) agreed: Option<u8>,
+    /// `None` without bound promises.
+    #[serde(with = "Since::<16>")]
+    pub(crate) bound: Option<Box<Bound>>,
 }
 
 #[doc(hidden)]
@@ -41,6 +44,7 @@ impl Shelf {
             safety: 0,
             counted_ms: 0,
             agreed: None,
+            bound: None,
         }
     }
 
@@ -52,14 +56,35 @@ impl Shelf {
         clamped(self.units.saturating_neg())
     }
 
-    /// Whether readers see it. The others only remember a count.
-    pub fn is_in_use(&self) -> bool {
-        self.units != 0 || self.safety > 0
+    pub(crate) fn counters(&self) -> Bound {
+        self.bound.as_deref().copied().unwrap_or_default()
     }
 
-    /// Its units in the pool.
+    pub(crate) fn change_bound<R>(&mut self, change: impl FnOnce(&mut Bound) -> R) -> R {
+        let mut bound = self.counters();
+        let result = change(&mut bound);
+        self.bound = (bound != Bound::default()).then(|| Box::new(bound));
+        result
+    }
+
+    /// The reserved and the unshipped units that are bound to it.
+    pub fn bound(&self) -> u64 {
+        self.bound.as_ref().map_or(0, |it| it.in_holds().saturating_add(it.in_orders()))
+    }
+
+    /// Its units beyond those; negative if it lacks some.
+    pub fn spare(&self) -> i128 {
+        self.units - i128::from(self.bound())
+    }
+
+    /// Whether readers see it. The others only remember a count.
+    pub fn is_in_use(&self) -> bool {
+        self.units != 0 || self.safety > 0 || self.bound.is_some()
+    }
+
+    /// Its units in the pool. Bound ones are outside of it.
     pub(crate) fn pooled(&self) -> u64 {
-        if self.is_pooled { self.on_hand() } else { 0 }
+        if self.is_pooled { clamped(self.spare()) } else { 0 }
     }
 
     /// Those of them that are its safety stock.
@@ -71,7 +96,8 @@ impl Shelf {
         let (location, safety) = (location_key(&self.location), self.safety.into());
         let flags = i128::from(self.is_pooled) + self.agreed.map_or(0, |it| 2 + 2 * i128::from(it));
         let words = [self.units, location.into(), self.counted_ms.into(), safety, flags];
-        codec::hash128(HASH_SEED, words.map(i128::to_le_bytes).as_flattened())
+        let hash = codec::hash128(HASH_SEED, words.map(i128::to_le_bytes).as_flattened());
+        self.bound.as_ref().map_or(hash, |bound| codec::hash_of(HASH_SEED, &(hash, bound)))
     }
 }
 
@@ -86,6 +112,10 @@ pub(crate) struct ShelfSums {
     pub(crate) unbooked: i128,
     pub(crate) pooled: i128,
     pub(crate) kept: i128,
+    /// The bound units of reservations and of orders, and those that their shelves lack.
+    pub(crate) in_holds: i128,
+    pub(crate) in_orders: i128,
+    pub(crate) lacking: i128,
     pub(crate) hash: Wrapping<u128>,
 }
 
@@ -101,6 +131,11 @@ impl ShelfSums {
         self.unbooked += sign * i128::from(shelf.unbooked());
         self.pooled += sign * i128::from(shelf.pooled());
         self.kept += sign * i128::from(shelf.kept());
+        if let Some(bound) = &shelf.bound {
+            self.in_holds += sign * i128::from(bound.in_holds());
+            self.in_orders += sign * i128::from(bound.in_orders());
+            self.lacking += sign * i128::from(shelf.bound().saturating_sub(shelf.on_hand()));
+        }
         self.hash += shelf.hash().wrapping_mul(sign.cast_unsigned());
     }
 }

@@ -35,6 +35,12 @@ impl Author {
     pub fn sees(&self, channel: Option<&str>) -> bool {
         !self.is_confined || self.channel.as_deref() == channel
     }
+
+    /// Whether it hands over the goods of a promise that is open at a location. It then sees that
+    /// promise, whatever its channel.
+    pub fn serves(&self, pickup_location: Option<&Arc<str>>) -> bool {
+        pickup_location.is_some() && self.location.as_ref() == pickup_location
+    }
 }
 
 /// The origin of a record.

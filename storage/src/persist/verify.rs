@@ -8,6 +8,7 @@
 //! never counts as passed.
 
 mod amendments;
+mod bound;
 mod customer_counts;
 mod growth;
 mod history;
@@ -30,8 +31,8 @@ use crate::{
     disk::level::{PACED_EXPIRY, WAITING_HOLDS},
     model::{
         Cancellation, Change, ChangeAction, Charged, Hashed, ItemId, LogIndex, MissingUnits, Order,
-        OrderId, OrderLine, RecordKind, RefundRow, ReservationId, ReservationStatus, StateHash,
-        record_hash, units_of,
+        OrderId, OrderLine, Queue, RecordKind, RefundRow, ReservationId, ReservationStatus,
+        StateHash, record_hash, units_of,
     },
     packed::{CHUNK_ROWS, Sequence, SharedChunk},
     query::View,
@@ -48,7 +49,7 @@ struct Tally {
     /// Stock left by all items that ever had this number, less the units that are owed. Only the
     /// current one can have any.
     left: i128,
-    /// In the open lines of orders.
+    /// In the open lines of orders from the pool.
     allocated: i128,
     waiting: i128,
 }
@@ -199,6 +200,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         derived.hash.items = derived.hash.items.wrapping_add(hash);
     }
     derived.shelves.finish(&mut findings);
+    bound::check_bound(&view.state, &mut findings);
     for (id, tally) in &derived.tallies {
         findings.expect([tally.left, tally.allocated, tally.waiting] == [0; 3], || {
             format!("the history leaves {} units of item {id}, which does not exist", tally.left)
@@ -239,7 +241,8 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
             format!("reservation {id} is {}, but has the end {:?}", row.status.as_str(), row.ended)
         });
 
-        for line in row.lines.iter().filter(|line| holds && !line.is_untracked) {
+        let is_in_pool = holds && row.pickup.is_none();
+        for line in row.lines.iter().filter(|line| is_in_pool && !line.is_untracked) {
             *held.entry(line.item).or_default() += u128::from(line.quantity);
         }
         let is_held = |one: &MissingUnits| {
@@ -268,8 +271,10 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         findings.expect(held == u128::from(item.reserved), || {
             format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)
         });
-        let (lacking, waiting) =
-            (item.reserved.saturating_sub(item.unsold()), state.holds.waiting_units(*id));
+        let (lacking, waiting) = (
+            item.reserved.saturating_sub(item.unsold()),
+            state.holds.waiting_units(&Queue::pool(*id)),
+        );
         findings.expect(lacking == waiting || state.level() < WAITING_HOLDS, || {
             format!("item {id} lacks {lacking} reserved units, its reservations wait for {waiting}")
         });
@@ -375,6 +380,7 @@ mod tests {
             source: Default::default(),
             leaves_at_booking: false,
             is_stock_only: false,
+            pickup_location: None,
         });
         state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));

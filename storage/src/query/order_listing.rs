@@ -49,6 +49,9 @@ pub struct OrderListing {
     /// Only those of an actor or a channel.
     #[doc(hidden)]
     pub source: SourceFilter,
+    /// Open orders that are bound to this location.
+    #[doc(hidden)]
+    pub pickup_location: Option<Arc<str>>,
 }
 
 impl From<OrderFilter> for OrderListing {
@@ -75,6 +78,18 @@ impl From<OrderPage> for Page<Order> {
 }
 
 impl OrderListing {
+    /// Whether an order is open in the wanted way. Packers read the ready orders, but another
+    /// system packs a channel order, and a bound one is collected.
+    fn has_open(&self, row: &Amendment) -> bool {
+        let is_in_state = self.fulfillment.is_none() || row.fulfillment() == self.fulfillment;
+        let is_packed = row.report().is_none() && row.pickup_location.is_none();
+        is_in_state
+            && match &self.pickup_location {
+                Some(name) => row.open_at() == Some(name),
+                None => is_packed || self.fulfillment != Some(Fulfillment::Ready),
+            }
+    }
+
     /// Whether the texts of an order match.
     fn matches_texts(&self, row: &FullOrder) -> bool {
         let OrderFilter { customer, reference, label, .. } = &self.filter;
@@ -173,21 +188,17 @@ impl View {
             let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)
         };
-        // Packers read the ready orders, and another system packs a channel order.
-        let is_open = |row: &Arc<Amendment>| {
-            row.fulfillment() == listing.fulfillment
-                && (row.report().is_none() || listing.fulfillment != Some(Fulfillment::Ready))
-        };
-        let has_list = reference.is_some()
-            || listing.fulfillment.is_some()
-            || filter.status == Some(OrderStatus::Cancelled);
+        let is_open = |row: &Arc<Amendment>| listing.has_open(row);
+        let lists_open = listing.fulfillment.is_some() || listing.pickup_location.is_some();
+        let has_list =
+            reference.is_some() || lists_open || filter.status == Some(OrderStatus::Cancelled);
         let first_row = |rows: Range<u64>| {
             if let Some(reference) = &filter.reference {
                 let (first, last) = state.orders.bounds_of(reference, rows)?;
                 return Some(if listing.newest_first { last } else { first });
             }
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
-            if listing.fulfillment.is_none() {
+            if !lists_open {
                 let mut all = state.orders.cancelled().range(ids);
                 let found = if listing.newest_first { all.next_back() } else { all.next() };
                 return found.map(|(order, _)| rows_below(*order));
@@ -215,7 +226,7 @@ impl View {
                 has_item(order),
             ];
             filter.status.is_none_or(|status| state.status_of(order) == status)
-                && (listing.fulfillment.is_none() || state.amendment(order.id).is_some_and(is_open))
+                && (!lists_open || state.amendment(order.id).is_some_and(is_open))
                 && listing.source.matches(&order.source)
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)

@@ -25,6 +25,9 @@ pub struct ReservationFilter {
     /// Only those of an actor or a channel.
     #[doc(hidden)]
     pub source: SourceFilter,
+    /// Held reservations that are bound to this location.
+    #[doc(hidden)]
+    pub pickup_location: Option<Arc<str>>,
 }
 
 impl ReservationFilter {
@@ -32,6 +35,10 @@ impl ReservationFilter {
         let is = |wanted: &Option<String>, text| wanted.is_none() || wanted.as_deref() == text;
         is(&self.status, Some(row.status.as_str()))
             && self.source.matches(&row.source)
+            && self
+                .pickup_location
+                .as_ref()
+                .is_none_or(|name| row.ended.is_none() && row.pickup_location() == Some(name))
             && is(&self.customer, row.customer.as_deref())
             && is(&self.reference, row.reference.as_deref())
             && self
@@ -67,11 +74,14 @@ impl View {
         after: Option<ReservationId>,
         limit: usize,
     ) -> Page<Reservation> {
-        let is_search = filter.reference.is_some() || filter.is_short == Some(true);
+        let is_search = filter.reference.is_some()
+            || filter.is_short == Some(true)
+            || filter.pickup_location.is_some();
         let scanned_max = if is_search { SEARCHED_MAX } else { SCANNED_MAX };
         let mut from = after.unwrap_or(0).saturating_add(1);
         // A shop looks for its hold in each checkout, and nearly all older reservations have ended.
-        if is_search && filter.status.as_deref() == Some(ReservationStatus::Held.as_str()) {
+        let is_held = filter.status.as_deref() == Some(ReservationStatus::Held.as_str());
+        if is_search && is_held || filter.pickup_location.is_some() {
             let held = self.state.holds.expiries().iter().map(|(_, id)| *id);
             from = from.max(held.min().unwrap_or(ReservationId::MAX));
         }

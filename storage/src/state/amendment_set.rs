@@ -4,7 +4,7 @@
 use std::{ops::RangeBounds, sync::Arc};
 
 use super::Entry;
-use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId, QueuePlace};
+use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId, Queue, QueuePlace};
 
 /// The newest orders are searched one by one. Those that are shipped at once never enter the list
 /// by item, which saves two changes of a tree for each line.
@@ -15,7 +15,7 @@ const LISTED_TOGETHER: u64 = 16;
 /// Orders by a key: an item, or the hash of a text.
 type Index = imbl::OrdSet<(u64, OrderId)>;
 
-/// The units of an order that have one place in the queue of an item.
+/// The units of an order that have one place in a queue.
 pub(crate) type Queued = (QueuePlace, OrderId);
 
 /// Amendments by order. All other fields are derived from them.
@@ -34,9 +34,9 @@ pub(crate) struct AmendmentSet {
     /// Those below `listed_below`, by the items of which they have allocated units.
     allocated: Index,
     listed_below: OrderId,
-    /// The units that were added to their orders, by item and by whether they wait. The two lists
-    /// above leave them out, so that their entries can be small.
-    added: imbl::OrdSet<((ItemId, bool), Queued)>,
+    /// The units that were added to their orders or are bound, by queue and by whether they wait.
+    /// The two lists above leave them out, so that their entries can be small.
+    placed: imbl::OrdSet<((Queue, bool), Queued)>,
 }
 
 impl AmendmentSet {
@@ -76,29 +76,30 @@ impl AmendmentSet {
                 && unswept().any(|row| row.item_keys().any(|own| own == key))
     }
 
-    fn added(&self, item: ItemId, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {
+    fn placed(&self, queue: &Queue, waits: bool) -> impl DoubleEndedIterator<Item = Queued> {
         let last = (QueuePlace { behind: OrderId::MAX, index: LogIndex::MAX }, OrderId::MAX);
-        let key = (item, waits);
-        self.added.range((key, Queued::default())..=(key, last)).map(|(_, queued)| *queued)
+        let key = (queue.clone(), waits);
+        self.placed.range((key.clone(), Queued::default())..=(key, last)).map(|(_, queued)| *queued)
     }
 
-    /// The units that have waited longest for an item.
-    pub(crate) fn first_waiting(&self, item: ItemId) -> Option<Queued> {
-        let sold =
-            self.waiting.range((item, 0)..=(item, OrderId::MAX)).next().map(|(_, order)| *order);
+    /// The units that have waited longest in a queue.
+    pub(crate) fn first_waiting(&self, queue: &Queue) -> Option<Queued> {
+        let mut sold = self.waiting.range((queue.item, 0)..=(queue.item, OrderId::MAX));
+        let sold = sold.next().filter(|_| queue.location.is_none()).map(|(_, order)| *order);
         let added = self
-            .added(item, true)
+            .placed(queue, true)
             .next()
             .filter(|(place, _)| sold.is_none_or(|order| place.behind < order));
         added.or(sold.map(|order| (QueuePlace::default(), order)))
     }
 
-    /// The allocated units of an item that were sold last. No order from `end` on has any from its
+    /// The allocated units of a queue that were sold last. No order from `end` on has any from its
     /// sale.
-    pub(crate) fn last_allocated(&self, item: ItemId, end: OrderId) -> Option<Queued> {
-        let sold = self.newest_allocated(item, end);
+    pub(crate) fn last_allocated(&self, queue: &Queue, end: OrderId) -> Option<Queued> {
+        let sold =
+            queue.location.is_none().then(|| self.newest_allocated(queue.item, end)).flatten();
         let added =
-            self.added(item, false).next_back().filter(|(place, _)| Some(place.behind) >= sold);
+            self.placed(queue, false).next_back().filter(|(place, _)| Some(place.behind) >= sold);
         added.or(sold.map(|order| (QueuePlace::default(), order)))
     }
 
@@ -169,11 +170,11 @@ impl AmendmentSet {
         if order < self.listed_below {
             update(&mut self.allocated, order, rows, allocated_items);
         }
-        if after.or(before).is_some_and(|row| row.growth.is_some()) {
-            for entry in before.into_iter().flat_map(added_entries) {
-                self.added.remove(&entry);
+        if rows.iter().flatten().any(|row| row.growth.is_some() || row.pickup_location.is_some()) {
+            for entry in before.into_iter().flat_map(placed_entries) {
+                self.placed.remove(&entry);
             }
-            self.added.extend(after.into_iter().flat_map(added_entries));
+            self.placed.extend(after.into_iter().flat_map(placed_entries));
         }
     }
 
@@ -188,17 +189,20 @@ impl AmendmentSet {
     }
 }
 
-/// The items of the open lines that have units of some kind.
+/// The items of the lines that queue in the pool with their sale, and have units of some kind.
 fn items(row: &Amendment, units: impl Fn(&OpenLine) -> u64) -> impl Iterator<Item = ItemId> {
-    row.open.iter().filter(move |line| units(line) > 0 && !line.is_added()).map(|line| line.item)
+    let lines = row.open.iter().filter(|line| row.listed_place(line).is_none());
+    lines.filter(move |line| units(line) > 0).map(|line| line.item)
 }
 
-fn added_entries(row: &Amendment) -> impl Iterator<Item = ((ItemId, bool), Queued)> {
-    row.open.iter().filter(|line| line.is_added()).flat_map(|line| {
+fn placed_entries(row: &Amendment) -> impl Iterator<Item = ((Queue, bool), Queued)> {
+    let lines = row.open.iter().filter_map(|line| Some((line, row.listed_place(line)?)));
+    lines.flat_map(move |(line, place)| {
+        let queue = || Queue::of(line.item, row.pickup_location.as_ref());
         let kinds = [(false, line.counted()), (true, line.waiting)].into_iter();
         kinds
             .filter(|(_, units)| *units > 0)
-            .map(|(waits, _)| ((line.item, waits), (line.place, row.order)))
+            .map(move |(waits, _)| ((queue(), waits), (place, row.order)))
     })
 }
 

@@ -3,26 +3,28 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Effects, Findings, State, Table, text_map::TextMap};
-use crate::model::{ChangeKind, Event, ItemId, LogIndex, LogTimeMs, Reservation, ReservationId};
+use crate::model::{
+    ChangeKind, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
+};
 
 /// The newest reservations are searched one by one. Under load most of them end before they would
 /// enter the list by item, which saves each checkout six changes of a tree.
 const UNLISTED: u64 = 128;
 
-type ByItem = imbl::OrdSet<(ItemId, ReservationId)>;
+type ByQueue = imbl::OrdSet<(Queue, ReservationId)>;
 
-fn of_item(index: &ByItem, item: ItemId) -> impl DoubleEndedIterator<Item = ReservationId> {
-    index.range((item, 0)..=(item, ReservationId::MAX)).map(|(_, id)| *id)
+fn of_queue(index: &ByQueue, queue: Queue) -> impl DoubleEndedIterator<Item = ReservationId> {
+    index.range((queue.clone(), 0)..=(queue, ReservationId::MAX)).map(|(_, id)| *id)
 }
 
 /// The entries of a reservation in [`Holds::holding`].
-fn holding(row: &Reservation) -> impl Iterator<Item = (ItemId, ReservationId)> {
-    let lines = if row.ended.is_none() { &row.lines[..] } else { &[] };
+fn holding(row: &Reservation) -> impl Iterator<Item = (Queue, ReservationId)> {
+    let lines = if row.ended.is_none() && !row.is_in_hand() { &row.lines[..] } else { &[] };
     let missing = row.missing_by_line().into_iter().map(|missing| missing.waiting);
     let lines = lines.iter().zip(missing.chain(std::iter::repeat(0)));
     lines
         .filter(|(line, waiting)| !line.is_untracked && line.quantity > *waiting)
-        .map(|(line, _)| (line.item, row.id))
+        .map(|(line, _)| (row.queue(line.item), row.id))
 }
 
 /// The entry of a reservation in [`Holds::by_reference`].
@@ -40,15 +42,15 @@ pub(crate) struct Holds {
     expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
     /// Derived: the ended reservations, by the log index of their end.
     ended: imbl::OrdSet<(LogIndex, ReservationId)>,
-    /// Derived: the reservations that wait for units of each item, and the sum of these units.
-    waiting: ByItem,
-    waiting_units: imbl::OrdMap<ItemId, u64>,
-    /// Derived: those with units of each item on the shelf, except for the [`UNLISTED`] newest.
-    holding: ByItem,
+    /// Derived: the reservations that wait in each queue, and the sum of their missing units.
+    waiting: ByQueue,
+    waiting_units: imbl::OrdMap<Queue, u64>,
+    /// Derived: those with units of each queue on the shelf, except for the [`UNLISTED`] newest.
+    holding: ByQueue,
     /// Derived: the held reservations of channel orders, by their reference.
     by_reference: TextMap,
-    /// The items whose reserved units the current entry has yet to share again.
-    unshared: Vec<ItemId>,
+    /// The queues whose reserved units the current entry has yet to share again.
+    unshared: Vec<Queue>,
 }
 
 impl State {
@@ -101,44 +103,47 @@ impl Holds {
 
     /// The items with reserved units. An item may occur more than once.
     pub(crate) fn held_items(&self) -> impl Iterator<Item = ItemId> + '_ {
-        let held = self.expiries.iter().filter_map(|(_, id)| self.all.get(id));
-        held.flat_map(|reservation| reservation.lines.iter().map(|line| line.item))
+        self.held().flat_map(|reservation| reservation.lines.iter().map(|line| line.item))
     }
 
-    /// The units of an item that reservations wait for.
-    pub(crate) fn waiting_units(&self, item: ItemId) -> u64 {
-        self.waiting_units.get(&item).copied().unwrap_or(0)
+    pub(crate) fn held(&self) -> impl Iterator<Item = &Arc<Reservation>> {
+        self.expiries.iter().filter_map(|(_, id)| self.all.get(id))
     }
 
-    /// The reservations that wait for units of an item, oldest first.
-    pub(crate) fn waiting_for(&self, item: ItemId) -> impl Iterator<Item = &Arc<Reservation>> {
-        of_item(&self.waiting, item).filter_map(|id| self.all.get(&id))
+    /// The units that the reservations of a queue wait for.
+    pub(crate) fn waiting_units(&self, queue: &Queue) -> u64 {
+        self.waiting_units.get(queue).copied().unwrap_or(0)
     }
 
-    /// The reservations that have units of an item on the shelf, newest first.
-    pub(crate) fn newest_holding(&self, item: ItemId) -> impl Iterator<Item = &Arc<Reservation>> {
+    /// The reservations that wait in a queue, oldest first.
+    pub(crate) fn waiting_in(&self, queue: Queue) -> impl Iterator<Item = &Arc<Reservation>> {
+        of_queue(&self.waiting, queue).filter_map(|id| self.all.get(&id))
+    }
+
+    /// The reservations that have units of a queue on the shelf, newest first.
+    pub(crate) fn newest_holding(&self, queue: Queue) -> impl Iterator<Item = &Arc<Reservation>> {
+        let listed = of_queue(&self.holding, queue.clone()).rev();
         let has_units = move |row: &&Arc<Reservation>| {
             row.ended.is_none()
-                && row.lines.iter().any(|line| line.item == item)
-                && holding(row).any(|(held, _)| held == item)
+                && row.lines.iter().any(|line| line.item == queue.item)
+                && holding(row).any(|(held, _)| held == queue)
         };
         let newest = self.all.range(self.listed_up_to() + 1..).rev().map(|(_, row)| row);
-        let listed = of_item(&self.holding, item).rev().filter_map(|id| self.all.get(&id));
-        newest.filter(has_units).chain(listed)
+        newest.filter(has_units).chain(listed.filter_map(|id| self.all.get(&id)))
     }
 
     fn listed_up_to(&self) -> ReservationId {
         self.count.saturating_sub(UNLISTED)
     }
 
-    /// Records that an item may have more or fewer units on the shelf for its reservations.
-    pub(crate) fn mark_unshared(&mut self, item: ItemId) {
-        self.unshared.push(item);
+    /// Records that a queue may have more or fewer units on the shelf for its reservations.
+    pub(crate) fn mark_unshared(&mut self, queue: Queue) {
+        self.unshared.push(queue);
     }
 
-    /// The marked items; `None` without any.
+    /// The marked queues; `None` without any.
     #[inline]
-    pub(crate) fn take_unshared(&mut self) -> Option<BTreeSet<ItemId>> {
+    pub(crate) fn take_unshared(&mut self) -> Option<BTreeSet<Queue>> {
         (!self.unshared.is_empty()).then(|| self.unshared.drain(..).collect())
     }
 
@@ -176,8 +181,8 @@ impl Holds {
             Some((index, _)) => self.ended.insert((index, row.id)),
         };
         for one in &row.missing {
-            self.waiting.insert((one.item, row.id));
-            let sum = self.waiting_units.entry(one.item).or_default();
+            self.waiting.insert((row.queue(one.item), row.id));
+            let sum = self.waiting_units.entry(row.queue(one.item)).or_default();
             *sum = sum.wrapping_add(one.waiting);
         }
         if row.ended.is_none() && row.id <= self.listed_up_to() {
@@ -200,10 +205,11 @@ impl Holds {
             Some((index, _)) => self.ended.remove(&(index, row.id)),
         };
         for one in &row.missing {
-            self.waiting.remove(&(one.item, row.id));
-            match self.waiting_units(one.item).wrapping_sub(one.waiting) {
-                0 => self.waiting_units.remove(&one.item),
-                left => self.waiting_units.insert(one.item, left),
+            let queue = row.queue(one.item);
+            self.waiting.remove(&(queue.clone(), row.id));
+            match self.waiting_units(&queue).wrapping_sub(one.waiting) {
+                0 => self.waiting_units.remove(&queue),
+                left => self.waiting_units.insert(queue, left),
             };
         }
         if row.ended.is_none() && row.id <= self.listed_up_to() {

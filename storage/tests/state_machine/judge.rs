@@ -21,7 +21,9 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
         8 => Just(Act::Count),
         8 => any::<bool>().prop_map(|is_channel| Act::SellAtTill { is_channel }),
         4 => any::<bool>().prop_map(|is_channel| Act::Hold { is_channel }),
-        5 => Just(Act::Pay),
+        4 => any::<bool>().prop_map(|is_channel| Act::HoldToCollect { is_channel }),
+        2 => any::<bool>().prop_map(|to_pool| Act::Move { to_pool }),
+        7 => Just(Act::Pay),
         7 => Just(Act::Ship),
         4 => Just(Act::Return),
         2 => Just(Act::AddUnits),
@@ -50,7 +52,11 @@ fn wrong_story(level: Level, late: Late, allows: fn(&Act) -> bool) -> Option<Str
         if withholds_found && level > FACTS {
             world.withhold_found();
         }
-        world.play(all.iter().filter(|event| allows(&event.act))).map_err(TestCaseError::fail)
+        let is_known = |act: &Act| {
+            level > FACTS || !matches!(act, Act::HoldToCollect { .. } | Act::Move { .. })
+        };
+        let events = all.iter().filter(|event| allows(&event.act) && is_known(&event.act));
+        world.play(events).map_err(TestCaseError::fail)
     });
     result.err().as_ref().map(TestError::to_string)
 }

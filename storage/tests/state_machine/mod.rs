@@ -4,6 +4,7 @@
 mod archive;
 mod backorders;
 mod batches;
+mod bound;
 mod carts;
 mod changes;
 mod channel_orders;

@@ -230,7 +230,10 @@ async fn restore_and_pruned_feed_need_no_operator() {
 async fn transfer_reaches_receiver_with_locations() {
     let (scene, _node) = Scene::with(1, "locations = true").await;
     let _process = scene.relay.spawn();
-    let at = |name: &str, units: u64| json!({ "location": name, "pooled": true, "on_hand": units });
+    let at = |name: &str, units: u64| {
+        // Nothing is bound, so each location has all of its units available.
+        json!({ "location": name, "pooled": true, "on_hand": units, "available": units })
+    };
     let mut line = offer("S1", 5);
     line["locations"] = json!([at("main", 5)]);
     scene.await_line(line.clone()).await;

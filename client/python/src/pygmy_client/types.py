@@ -326,12 +326,18 @@ class Invalidated(TypedDict):
 class ItemLocation(TypedDict):
     """The units of an item at a location."""
 
+    available: NotRequired[int | None]
+    """Units that a reservation or an order with this `pickup_location` can have now. Missing from an earlier version."""
+    bound: NotRequired[int]
+    """Reserved and unshipped units that are bound to it. Missing if there are none."""
     location: str
     """The name of the location."""
     on_hand: int
     """Units on its shelf."""
     pooled: bool
     """Whether reservations and orders may take these units."""
+    refill: NotRequired[int]
+    """In a listing with `refill_from`: the units that it should send. Missing if there are none."""
     safety_stock: NotRequired[int]
     """Units that it keeps out of `available`. Missing if there are none."""
     unbooked: NotRequired[int]
@@ -668,12 +674,14 @@ class NewReservation(TypedDict):
     lines: list[NewOrderLine]
     """The reserved items; all lines are reserved, or none."""
     metadata: NotRequired[Metadata | None]
+    pickup_location: NotRequired[str | None]
+    """Binds all units to this location, where the customer gets them; without it, to the pool."""
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     separate_lines: NotRequired[bool]
     """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
     ttl_seconds: NotRequired[int]
-    """Seconds until it expires. The policy sets the maximum."""
+    """Seconds until it expires. The policy sets the maximum, but a bound one may last 14 days."""
 
 
 class OrderAddition(TypedDict):
@@ -903,6 +911,8 @@ class PatchOrder(TypedDict):
     label: NotRequired[str | None]
     """The shop's own label, for example its state of the order; null removes it. At most 40 bytes in UTF-8."""
     metadata: NotRequired[MetadataPatch | None]
+    pickup_location: NotRequired[str | None]
+    """Moves the unshipped units to this location, or with null to the pool, if they are available there."""
     reference: NotRequired[str | None]
     """The corrected reference; null removes it. At most 200 bytes in UTF-8."""
 
@@ -1078,6 +1088,8 @@ class Reservation(TypedDict):
     """Log time at which it expires, RFC 3339 UTC."""
     id: int
     """The reservation number: from 1, in log order. Only a restore skips numbers."""
+    in_hand: NotRequired[bool]
+    """`true`: the customer has the goods in hand at a till. Missing otherwise."""
     index: int
     """Log index of the creation."""
     lines: list[OrderLine]
@@ -1086,6 +1098,8 @@ class Reservation(TypedDict):
     """The shop's own strings by key. Missing if the reservation has none."""
     order: NotRequired[int | None]
     """`confirmed`: the order."""
+    pickup_location: NotRequired[str | None]
+    """The location to which its units are bound. Missing for the pool."""
     reference: NotRequired[str | None]
     """The caller's own reference."""
     status: str
@@ -1457,6 +1471,7 @@ class ListItemsParametersQuery(TypedDict):
     reorder: NotRequired[bool]
     below_zero: NotRequired[bool]
     location: NotRequired[str]
+    refill_from: NotRequired[str]
     in_stock: NotRequired[bool]
     available_below: NotRequired[int]
     sort: NotRequired[
@@ -1543,6 +1558,7 @@ ListOrdersParametersQuery = TypedDict(
         'item': NotRequired[int],
         'sku': NotRequired[str],
         'fulfillment': NotRequired[Literal['ready', 'waiting']],
+        'pickup_location': NotRequired[str],
         'customer': NotRequired[str],
         'customer_contains': NotRequired[str],
         'reference': NotRequired[str],
@@ -1601,6 +1617,7 @@ class GetStockPolicyParametersQuery(TypedDict):
 class ListReservationsParametersQuery(TypedDict):
     customer: NotRequired[str]
     reference: NotRequired[str]
+    pickup_location: NotRequired[str]
     short: NotRequired[bool]
     status: NotRequired[Literal['held', 'confirmed', 'released', 'expired']]
     actor: NotRequired[str]
@@ -1710,8 +1727,14 @@ class ChannelHold(TypedDict):
     """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
     customer: NotRequired[str | None]
     """The customer, for the limits of items. At most 200 bytes in UTF-8."""
+    in_hand: NotRequired[bool]
+    """`true`: the customer has the goods at a till, even if the books of its shelf lack them. The hold is bound to `pickup_location`, or to the location of the token."""
     lines: list[ChannelHoldLine]
     """All units that the order is to have, including reported ones. Empty to release the hold."""
+    pickup_location: NotRequired[str | None]
+    """Binds the units to this location, or with null to the pool. Without it, they are bound like the reported order."""
+    reservation: NotRequired[int | None]
+    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; 900 if left out. The policy sets the maximum."""
 
@@ -1733,6 +1756,8 @@ class ChannelOrder(TypedDict):
     """One line for each booked item. That of a removed item has 0 units."""
     order: int
     """Its number among all orders."""
+    pickup_location: NotRequired[str | None]
+    """The location to which its units are bound. Missing for the pool."""
     reference: str
     """The order's reference."""
     revision: int
@@ -1755,7 +1780,11 @@ class ChannelReport(TypedDict):
     lines: list[ChannelReportLine]
     """All lines. A missing SKU has 0 units, also shipped ones."""
     location: NotRequired[str | None]
-    """Where the units move that this report changes; without it, at the location of the token."""
+    """Where the units move that this report changes; without it, where the order is bound, or at the location of the token."""
+    pickup_location: NotRequired[str | None]
+    """Binds the unshipped units to this location, or with null to the pool. Without it, an open order stays where it is, and another one is bound like its hold."""
+    reservation: NotRequired[int | None]
+    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended."""
     revision: int
     """A number that rises with each change of the order. An older report changes nothing."""
 
@@ -1945,7 +1974,7 @@ class Item(TypedDict):
     id: int
     """The item number."""
     locations: NotRequired[list[ItemLocation]]
-    """Its units by location. Missing if all are at `main`, without a safety stock."""
+    """Its units by location. Missing if all are at `main`, and none is bound or a safety stock."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the item has none."""
     on_hand: NotRequired[int | None]
@@ -2074,6 +2103,8 @@ class NewBatchOrder(TypedDict):
     location: NotRequired[str | None]
     """With `handed_over`: the location of the goods; without it, that of the token."""
     metadata: NotRequired[Metadata | None]
+    pickup_location: NotRequired[str | None]
+    """Binds all units to this location, where the customer gets them; without it, to the pool."""
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     separate_lines: NotRequired[bool]
@@ -2114,6 +2145,8 @@ class NewOrder(TypedDict):
     location: NotRequired[str | None]
     """With `handed_over`: the location of the goods; without it, that of the token."""
     metadata: NotRequired[Metadata | None]
+    pickup_location: NotRequired[str | None]
+    """Binds all units to this location, where the customer gets them; without it, to the pool."""
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     separate_lines: NotRequired[bool]
@@ -2397,6 +2430,8 @@ class Order(TypedDict):
     """Where it has happened, if that is known."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the order has none."""
+    pickup_location: NotRequired[str | None]
+    """The location to which its units are bound. Missing for the pool."""
     placed_at: str
     """Log time of the sale, or its own time if it was imported; RFC 3339 UTC."""
     reference: NotRequired[str | None]

@@ -52,6 +52,7 @@ impl From<NewReservation> for NewReservationBody {
             metadata: None,
             separate_lines: false,
             channel: None,
+            pickup_location: None,
         }
     }
 }
@@ -121,6 +122,8 @@ impl From<Reservation> for ReservationDetails {
             version: 0,
             actor: Default::default(),
             channel: None,
+            pickup_location: None,
+            in_hand: false,
         }
     }
 }

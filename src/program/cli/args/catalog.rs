@@ -57,6 +57,9 @@ pub(in crate::cli) struct Items {
     /// Only available items
     #[arg(long)]
     pub(in crate::cli) in_stock: bool,
+    /// Only items without available units
+    #[arg(long, conflicts_with = "in_stock")]
+    pub(in crate::cli) sold_out: bool,
     /// Only items that are for sale; with false, only the others
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
@@ -73,9 +76,18 @@ pub(in crate::cli) struct Items {
     /// Only items with a shelf below zero or with withheld units
     #[arg(long)]
     pub(in crate::cli) below_zero: bool,
-    /// Only items with units or a safety stock at this location
+    /// Only items with units or a safety stock at this location. With --in-stock, --sold-out,
+    /// --available-below or --reorder, these judge the units that are available there
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) location: Option<String>,
+    /// Only items that are sold out or low at --location, and that this location can send
+    /// [default: any]
+    #[arg(long, value_name = "NAME", requires = "location")]
+    #[arg(num_args = 0..=1, default_missing_value = "*")]
+    pub(in crate::cli) refill_from: Option<String>,
+    /// Print all of that list as a file for `pygmy transfer`
+    #[arg(long, requires = "refill_from", conflicts_with_all = ["json", "cursor"])]
+    pub(in crate::cli) as_transfer: bool,
     /// Sort by id, title, price or updated; a leading - reverses the order
     #[arg(long, default_value = "id", allow_hyphen_values = true)]
     #[arg(value_parser = parse_sort)]

@@ -51,6 +51,13 @@ pub(in crate::cli) struct FactPlace {
 }
 
 #[derive(Debug, Args)]
+pub(in crate::cli) struct Pickup {
+    /// Take the goods of this location, where the customer gets them [default: those of the pool]
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) pickup_location: Option<String>,
+}
+
+#[derive(Debug, Args)]
 pub(in crate::cli) struct Source {
     #[command(flatten)]
     author: Author,

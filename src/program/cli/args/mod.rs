@@ -263,10 +263,11 @@ An order can have several returns. Exits with 1 if more units are returned than 
 Without amounts, a swap keeps the discount and the tax of the removed units.
 It shows what the customer owes or gets back. The store moves no money itself.")]
     EditOrder(EditOrder),
-    /// Change the label, metadata, customer or reference of an order
+    /// Change the label, metadata, customer, reference or pickup of an order
     #[command(after_help = "Examples:
   pygmy patch-order 1 --label shipped --metadata parcel=DE-4711
   pygmy patch-order 1 --label ''
+  pygmy patch-order 1 --pickup-location town
   pygmy patch-order 1 --customer grace --if-version 97
 `pygmy orders --label shipped` lists the orders with a label.")]
     PatchOrder(PatchOrder),
@@ -287,6 +288,7 @@ The customer is always erased. Lines, amounts and times stay.")]
     #[command(after_help = "Examples:
   pygmy reserve 5
   pygmy reserve 5:2 7 sku:RR-1 --ttl 600 --customer ada
+  pygmy reserve sku:RR-1 --pickup-location town --ttl 3d
 Reserves all units or none. Other customers cannot buy them until the reservation ends.")]
     Reserve(Reserve),
     /// Confirm a reservation: sell its units

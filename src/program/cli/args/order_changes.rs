@@ -44,7 +44,7 @@ pub(in crate::cli) struct Cancel {
     id = "new",
     multiple = true,
     required = true,
-    args = ["label", "metadata", "customer", "reference"]
+    args = ["label", "metadata", "customer", "reference", "pickup_location"]
 )]
 pub(in crate::cli) struct PatchOrder {
     /// Number of the order
@@ -55,6 +55,9 @@ pub(in crate::cli) struct PatchOrder {
     /// The corrected reference; an empty string removes it
     #[arg(long)]
     pub(in crate::cli) reference: Option<String>,
+    /// Move the unshipped units to this location; an empty string moves them to the pool
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) pickup_location: Option<String>,
     /// Your own label, for example paid; an empty string removes it
     #[arg(long)]
     pub(in crate::cli) label: Option<String>,

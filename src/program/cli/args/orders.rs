@@ -7,7 +7,7 @@ use pygmy_storage::model::{OrderStatus, ReservationStatus};
 
 use super::{
     Page, Reading, Writing,
-    facts::{Author, FactPlace, FactTime, SalesChannel, Source},
+    facts::{Author, FactPlace, FactTime, Pickup, SalesChannel, Source},
     item_name::{ItemName, LINES_HELP, parse_line},
     values::{GROUPINGS, parse_entry, parse_local_time},
 };
@@ -49,6 +49,8 @@ pub(in crate::cli) struct Buy {
     pub(in crate::cli) place: FactPlace,
     #[command(flatten)]
     pub(in crate::cli) time: FactTime,
+    #[command(flatten)]
+    pub(in crate::cli) pickup: Pickup,
     #[command(flatten)]
     pub(in crate::cli) sales: SalesChannel,
     #[command(flatten)]
@@ -101,6 +103,13 @@ pub(in crate::cli) struct Amounts {
     /// Can be repeated
     #[arg(long, value_name = "LINE=AMOUNT", value_parser = parse_line_amount)]
     pub(in crate::cli) line_tax: Vec<(u32, TypedAmount)>,
+}
+
+/// Parses seconds, or a number with a unit. The store limits the time.
+fn parse_ttl(text: &str) -> Result<u64, &'static str> {
+    let with_unit = || super::parse_duration(text, 1..=u64::MAX).map(|time| time.as_secs());
+    let seconds = text.parse().ok().filter(|seconds| *seconds > 0).or_else(with_unit);
+    seconds.ok_or("write at least 1 second, as a number or with one of the units s, m, h and d")
 }
 
 /// Parses `0=19.99`.
@@ -269,12 +278,12 @@ impl From<BookRows> for JournalFilter {
 pub(in crate::cli) struct Extend {
     /// Number of the reservation
     pub(in crate::cli) number: u64,
-    /// Time from now on until it expires, in seconds
+    /// Time from now on until it expires, in seconds or like 30m, 2h and 3d
     #[arg(
         long,
         value_name = "SECONDS",
         default_value_t = RESERVATION_TTL_SECONDS_DEFAULT,
-        value_parser = value_parser!(u64).range(1..)
+        value_parser = parse_ttl
     )]
     pub(in crate::cli) ttl: u64,
     #[command(flatten)]
@@ -320,12 +329,12 @@ pub(in crate::cli) struct ReplaceLines {
 pub(in crate::cli) struct Reserve {
     #[command(flatten)]
     pub(in crate::cli) cart: Cart,
-    /// Duration of the reservation, in seconds
+    /// Duration of the reservation, in seconds or like 30m, 2h and 3d
     #[arg(
         long,
         value_name = "SECONDS",
         default_value_t = RESERVATION_TTL_SECONDS_DEFAULT,
-        value_parser = value_parser!(u64).range(1..)
+        value_parser = parse_ttl
     )]
     pub(in crate::cli) ttl: u64,
     /// Name of the customer
@@ -337,6 +346,8 @@ pub(in crate::cli) struct Reserve {
     /// A string of your own under a key, for example cart=17. Can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
     pub(in crate::cli) metadata: Vec<(String, String)>,
+    #[command(flatten)]
+    pub(in crate::cli) pickup: Pickup,
     #[command(flatten)]
     pub(in crate::cli) sales: SalesChannel,
     #[command(flatten)]
@@ -357,6 +368,9 @@ pub(in crate::cli) struct Orders {
     /// Only orders with units that wait for stock
     #[arg(long)]
     pub(in crate::cli) waiting: bool,
+    /// Only orders that wait to be collected at this location
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) pickup_location: Option<String>,
     /// Only orders of this customer
     #[arg(long)]
     pub(in crate::cli) customer: Option<String>,
@@ -403,6 +417,9 @@ pub(in crate::cli) struct Reservations {
     /// Only reservations that have lost units to a count or to a sale elsewhere
     #[arg(long)]
     pub(in crate::cli) short: bool,
+    /// Only what is put aside or held at this location
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) pickup_location: Option<String>,
     /// Only reservations with this status
     #[arg(long, value_parser = ReservationStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,

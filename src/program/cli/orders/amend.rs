@@ -23,8 +23,9 @@ pub(in crate::cli) async fn patch_order(args: PatchOrder) -> Result<CommandOutpu
     let Conditional { if_version, write: writing } = args.writing;
     let write = PendingWrite::new(&writing)?;
     let mut patch = api::PatchOrder::default();
-    [patch.label, patch.customer, patch.reference] = [args.label, args.customer, args.reference]
-        .map(|text| text.map(|text| Some(text).filter(|text| !text.is_empty())));
+    [patch.label, patch.customer, patch.reference, patch.pickup_location] =
+        [args.label, args.customer, args.reference, args.pickup_location]
+            .map(|text| text.map(|text| Some(text).filter(|text| !text.is_empty())));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     let order = write.execute_if(if_version, request::PatchOrder::new(args.number, &patch)).await?;
     Ok(show_order(&order, writing.reading.json))

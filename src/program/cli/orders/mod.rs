@@ -43,7 +43,7 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     (order.already_sold, order.handed_over) = (args.report.already_sold, args.report.handed_over);
     order.unique_reference = args.report.unique_reference;
     (order.channel, order.happened_at) = (args.sales.channel, args.time.happened_at);
-    order.location = args.place.location;
+    (order.location, order.pickup_location) = (args.place.location, args.pickup.pickup_location);
     let placed = write.send(request::PlaceOrder::new(&order)).await;
     let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
     Ok(show_new_order(&placed, args.writing.reading.json))
@@ -76,7 +76,7 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     let fulfillment = args.ready.then_some("ready").or(args.waiting.then_some("waiting"));
     filter.fulfillment = fulfillment.map(str::to_owned);
     (filter.customer_contains, filter.time_zone) = (args.customer_contains, args.time_zone);
-    filter.source = args.source.into();
+    (filter.source, filter.pickup_location) = (args.source.into(), args.pickup_location);
     let client = args.reading.remote.client()?;
     let mut page = client.execute(ListOrders::new(&filter)).await?;
     // An empty page would look as if the customer or the channel had no orders.

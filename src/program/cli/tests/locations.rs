@@ -65,3 +65,19 @@ async fn location_reaches_facts_and_filters() {
         assert!(seen.body["location"] == "van" || seen.line.contains("location=van"), "{line}");
     }
 }
+
+#[tokio::test]
+async fn pickup_location_reaches_promises_and_lists() {
+    for line in ["buy 5", "reserve 5", "patch-order 1", "orders", "reservations"] {
+        let refusal = MockReply::problem(422, "invalid", Some("not_applied"), false);
+        let store = Mock::script(vec![refusal]).await;
+        let words: Vec<_> = line.split(' ').chain(["--pickup-location", "van"]).collect();
+        pygmy(&store.url, &words).await;
+        let seen = store.seen().remove(0);
+        let is_sent = seen.body["pickup_location"] == "van";
+        assert!(is_sent || seen.line.contains("pickup_location=van"), "{line}");
+    }
+    assert_eq!(run("reserve 5 --ttl 3d").await.1.body["ttl_seconds"], 259_200);
+    let seen = run("patch-order 1 --pickup-location=").await.1;
+    assert_eq!(seen.body, json!({"pickup_location": null}));
+}

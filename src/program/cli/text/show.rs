@@ -6,7 +6,8 @@ pub(in crate::cli) use super::layout::table;
 use pygmy_table::amount::{self, DECIMALS_DEFAULT};
 
 use crate::api::{
-    ItemDetails, LedgerRowDetails, Location, Metadata, OrderDetails, PreviewRow, ReservationDetails,
+    ItemDetails, ItemLocation, LedgerRowDetails, Location, Metadata, OrderDetails, PreviewRow,
+    ReservationDetails,
 };
 
 /// An amount of a reply that has the field `currency_decimals`.
@@ -66,15 +67,31 @@ fn switch(is_on: Option<bool>) -> String {
     is_on.map_or("", |is_on| if is_on { "yes" } else { "no" }).to_owned()
 }
 
-/// A table of items.
-pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
+/// A number for each location of an item that has one, as `main=5 town=3`.
+fn by_location(item: &ItemDetails, number: impl Fn(&ItemLocation) -> Option<i128>) -> String {
+    let each =
+        item.locations.iter().filter_map(|at| Some(format!("{}={}", at.location, number(at)?)));
+    each.collect::<Vec<_>>().join(" ")
+}
+
+/// A table of items. For a location, it has the units that are available there.
+pub(in crate::cli) fn items(items: &[ItemDetails], location: Option<&str>, decimals: u8) -> String {
+    let available = |item: &ItemDetails| match location {
+        Some(name) if !item.locations.is_empty() || name != "main" => {
+            let own = item.locations.iter().find(|at| at.location == name);
+            own.map_or(0, |at| at.available.unwrap_or(at.on_hand))
+        }
+        _ => item.available,
+    };
+    let has_places = location.is_some() || items.iter().any(|item| !item.locations.is_empty());
+    let heading = location.map_or("#available".to_owned(), |name| format!("#available at {name}"));
     let has_committed = items.iter().any(|item| item.committed > Some(0));
     let always: &[Column<'_, ItemDetails>] = &[
         ("#item", &|item| item.id.to_string()),
         ("title", &|item| item.title.clone()),
         ("topic", &|item| item.topic.clone()),
         ("#price", &|item| amount::format(item.price_cents, decimals)),
-        ("#available", &|item| item.available.to_string()),
+        (&heading, &|item| available(item).to_string()),
         ("#version", &|item| item.version.to_string()),
     ];
     let optional: &[Column<'_, ItemDetails>] = &[
@@ -87,11 +104,13 @@ pub(in crate::cli) fn items(items: &[ItemDetails], decimals: u8) -> String {
         ("#reorder point", &|item| cell(item.reorder_point)),
         ("#unbooked", &|item| units(item.unbooked)),
         ("#withheld", &|item| units(item.withheld)),
-        ("on hand at", &|item| {
-            let each = item.locations.iter().map(|at| {
-                format!("{}={}", at.location, i128::from(at.on_hand) - i128::from(at.unbooked))
-            });
-            each.collect::<Vec<_>>().join(" ")
+        ("on hand at", &|item| match item.locations.is_empty() {
+            true if has_places && item.stock > 0 => format!("main={}", item.stock),
+            _ => by_location(item, |at| Some(i128::from(at.on_hand) - i128::from(at.unbooked))),
+        }),
+        ("bound at", &|item| by_location(item, |at| (at.bound > 0).then_some(at.bound.into()))),
+        ("refill from", &|item| {
+            by_location(item, |at| (at.refill > 0).then_some(at.refill.into()))
         }),
     ];
     table_of(items, always, optional)
@@ -143,12 +162,14 @@ fn item_locations(items: &[ItemDetails]) -> String {
                 at.on_hand.to_string(),
                 units(at.unbooked),
                 units(at.safety_stock),
+                units(at.bound),
+                cell(at.available),
             ]
         })
     });
     sparse_table(
         &["#item", "location", "pooled", "#on hand"],
-        &["#unbooked", "#safety stock"],
+        &["#unbooked", "#safety stock", "#bound", "#available"],
         rows,
     )
 }
@@ -193,7 +214,7 @@ pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.
-const OPTIONAL_COLUMNS: [&str; 24] = [
+const OPTIONAL_COLUMNS: [&str; 25] = [
     "customer",
     "reference",
     "#line total",
@@ -218,6 +239,7 @@ const OPTIONAL_COLUMNS: [&str; 24] = [
     "channel",
     "happened at",
     "location",
+    "pickup location",
 ];
 
 /// A table of orders, with a row for each line of an order.
@@ -331,6 +353,7 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
             first(cell(order.channel.as_ref())),
             first(cell(order.happened_at.as_deref().map(time))),
             first(cell(order.location.as_ref())),
+            first(cell(order.pickup_location.as_ref())),
         ]
     })
 }
@@ -357,6 +380,7 @@ pub(in crate::cli) fn reservations(reservations: &[ReservationDetails]) -> Strin
                 units(line.short),
                 first(cell(reservation.actor.as_ref())),
                 first(cell(reservation.channel.as_ref())),
+                first(cell(reservation.pickup_location.as_ref())),
             ]
         })
     });
@@ -373,7 +397,7 @@ pub(in crate::cli) fn reservations(reservations: &[ReservationDetails]) -> Strin
             "customer",
             "expires at",
         ],
-        &["reference", "#waiting", "#short", "actor", "channel"],
+        &["reference", "#waiting", "#short", "actor", "channel", "pickup location"],
         rows,
     )
 }

@@ -50,12 +50,17 @@ impl Offer {
 
 /// The store lists no locations if all units are at `main`. A receiver gets one form for all items.
 fn locations(item: &ItemDetails) -> Arc<[ItemLocation]> {
-    if !item.locations.is_empty() {
-        return item.locations.as_slice().into();
+    let mut all = item.locations.clone();
+    if all.is_empty() {
+        let mut main = ItemLocation::default();
+        (main.location, main.pooled, main.on_hand) = ("main".to_owned(), true, item.stock);
+        main.available = Some(item.available);
+        all.push(main);
     }
-    let mut main = ItemLocation::default();
-    (main.location, main.pooled, main.on_hand) = ("main".to_owned(), true, item.stock);
-    [main].into()
+    if item.active == Some(false) {
+        all.iter_mut().for_each(|one| one.available = Some(0));
+    }
+    all.into()
 }
 
 /// An element of `items` in a message.

@@ -7,8 +7,20 @@ use serde::Serialize;
 
 use super::{Source, row_writer::RowWriter};
 
-const COLUMNS: [&str; 8] =
-    ["item", "sku", "title", "location", "pooled", "on_hand", "unbooked", "safety_stock"];
+/// The `pygmy count` of 0.6.0 takes any further number for a rival of `on_hand`, unless the name of
+/// its column has `location` in it.
+const COLUMNS: [&str; 10] = [
+    "item",
+    "sku",
+    "title",
+    "location",
+    "pooled",
+    "on_hand",
+    "unbooked",
+    "safety_stock",
+    "bound_to_location",
+    "available_at_location",
+];
 
 /// A chunk ends with the item that reaches this number of rows, or after as many items.
 const CHUNK_ROWS: usize = 1000;
@@ -24,6 +36,8 @@ struct Row<'a> {
     on_hand: u64,
     unbooked: u64,
     safety_stock: u32,
+    bound_to_location: u64,
+    available_at_location: u64,
 }
 
 /// The items that are not exported yet.
@@ -60,6 +74,8 @@ impl Source for Stock {
                     on_hand: shelf.on_hand(),
                     unbooked: shelf.unbooked(),
                     safety_stock: shelf.safety,
+                    bound_to_location: shelf.bound(),
+                    available_at_location: item.available_on(&shelf),
                 });
                 rows += 1;
             }

@@ -121,7 +121,10 @@ fn free(
     Changing { state, sale, amendment, .. }: &mut Changing<'_>,
     units: &[(usize, u64)],
 ) -> Result<Restocked, Rejection> {
-    let mut restocked = Restocked::of_sale(amendment.order, sale, state.source().spot());
+    // Bound units that need no shipment have left their pickup location, and go back there.
+    let at = state.source().spot();
+    let at = at.at(at.location.as_ref().or(amendment.pickup_location.as_ref()));
+    let mut restocked = Restocked::of_sale(amendment, sale, at);
     for &(at, units) in units.iter().filter(|(_, units)| *units > 0) {
         let (mut waiting, mut allocated) = (0, 0);
         if let Some(open) = amendment.open_line(at) {
@@ -134,7 +137,7 @@ fn free(
             && let Some(back) =
                 restocked.item(state, (sale.sold.lines[at].item, sale.index_of(at)), units)?
         {
-            back.restock(units, (allocated, waiting))?;
+            back.restock(state, units, (allocated, waiting))?;
         }
     }
     amendment.open.retain(OpenLine::is_open);

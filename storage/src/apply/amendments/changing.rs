@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::checks::line_names::find_line,
-    model::{Amendment, ItemId, LineName, Rejection, Sale, WrongState},
+    model::{Amendment, ItemId, LineName, OrderId, Rejection, Sale, WrongState},
     state::State,
 };
 
@@ -17,6 +17,14 @@ pub(crate) struct Changing<'a> {
     pub(crate) is_cancelled: bool,
     /// The client's own reference of a return or a cancellation.
     pub(crate) reference: Option<Arc<str>>,
+}
+
+/// A copy of the amendment of an order that may get units again. A closed order does not keep its
+/// location from being removed, and then belongs to the pool.
+pub(crate) fn amendment_to_change(state: &State, order: OrderId) -> Amendment {
+    let mut amendment = state.orders.amendment_of(order);
+    amendment.pickup_location.take_if(|name| state.locations().find(name).is_err());
+    amendment
 }
 
 /// What a request does with the units that it names.

@@ -5,7 +5,10 @@ mod terms;
 use std::sync::Arc;
 
 use self::terms::Terms;
-use super::{cancel::cancel_units, changing::Changing};
+use super::{
+    cancel::cancel_units,
+    changing::{Changing, amendment_to_change},
+};
 use crate::{
     apply::{
         checks::customer_limits::Buyer,
@@ -17,7 +20,7 @@ use crate::{
     },
     model::{
         ADDITIONS_MAX, Addition, Amendment, ChangeKind, EditOrder, Event, GROWN_LINES_MAX, Growth,
-        Item, OpenLine, Order, OrderLine, RecordedSale, RefundRow, Rejection, Reservation,
+        Item, OpenLine, Order, OrderLine, Pickup, RecordedSale, RefundRow, Rejection, Reservation,
         WrongState, at_catalog_prices,
     },
     state::{Owner, State},
@@ -36,7 +39,7 @@ pub(crate) fn edit(changing: &mut Changing<'_>, request: &EditOrder) -> Result<E
     let order = order.ok_or(WrongState::CannotGrow { order: id })?;
     let hold = request.reservation.and_then(|id| still_held(changing.state, id));
     // If that has expired the reservation, its units may have served this order.
-    changing.amendment = changing.state.orders.amendment_of(id);
+    changing.amendment = amendment_to_change(changing.state, id);
     let plan = plan_addition(changing, request, &order, hold.as_deref())?;
     if !request.remove.is_empty() {
         let event = remove(changing)?;
@@ -72,13 +75,16 @@ pub(super) fn add(
     addition: Addition,
     (hold, is_recorded): (Option<Arc<Reservation>>, bool),
 ) {
-    let mut amendment = state.orders.amendment_of(order.id);
-    (amendment.commits, amendment.channel) = (order.commits, order.source.channel.clone());
     let first = u32::try_from(order.lines.len()).expect("lines are limited");
     let lines =
         (first..).zip(&addition.lines).map(|(at, one)| (OpenLine::of(at, one), one.quantity));
     let (place, at) = (end_of_queue(state), addition.source.spot());
-    Taking { hold, is_recorded, place, at, reference: None }.sell(state, &mut amendment, lines);
+    let mut taking = Taking { holds: [hold, None], is_recorded, place, at, reference: None };
+    let pickup = amendment_to_change(state, order.id).pickup_location;
+    taking.free_elsewhere(state, (order.id, pickup.as_ref()), lines.clone());
+    let mut amendment = amendment_to_change(state, order.id);
+    (amendment.commits, amendment.channel) = (order.commits, order.source.channel.clone());
+    taking.sell(state, &mut amendment, lines);
     let mut additions = amendment.additions().to_vec();
     state.orders.push_refund(RefundRow::of_addition(order, additions.len(), &addition));
     additions.push(addition);
@@ -130,9 +136,12 @@ fn plan_addition(
         held: hold.map_or(&[], |hold| &hold.lines),
         ..Buyer::default()
     };
+    let pickup = amendment.pickup_location.as_ref().map(Pickup::at);
     let sellable = |item: &Item| {
-        let own = hold.map_or(0, |hold| hold.promised_units(item.id));
-        let free = if request.is_recorded { item.countable() } else { item.sellable() };
+        let beside = hold.filter(|hold| hold.pickup == pickup);
+        let own = beside.map_or(0, |hold| hold.promised_units(item.id));
+        let free =
+            if request.is_recorded { item.countable() } else { item.sellable_at(pickup.as_ref()) };
         // A row of the ledger has a signed number.
         free.saturating_add(own).min(i64::MAX.unsigned_abs())
     };

@@ -1,11 +1,18 @@
 //! The command that changes an order: checks its version, and returns its revision. Also changes
-//! its texts.
+//! its texts and its place.
 
 use std::sync::Arc;
 
-use super::{cancel, changing::Changing, edit, late_parcel, refund, returns, ship};
+use super::{
+    cancel,
+    changing::{Changing, amendment_to_change},
+    edit, late_parcel, refund, returns, ship,
+};
 use crate::{
-    apply::checks::{customer_limits, facts, fetched::Fetched, metadata::patched_metadata},
+    apply::{
+        checks::{customer_limits, facts, fetched::Fetched, metadata::patched_metadata},
+        stock,
+    },
     model::{
         Amendment, ChangeKind, ChangeOrder, Event, Metadata, MetadataPatch, OrderChange, Outcome,
         Rejection, Revision, Sale, WrongState,
@@ -23,7 +30,7 @@ pub(crate) fn change_order(
     let order = request.order;
     state.order_status(order).ok_or(Rejection::UnknownOrder { order })?;
     let (record, amendment) =
-        (fetched.and_then(|fetched| fetched.order.as_ref()), state.orders.amendment_of(order));
+        (fetched.and_then(|fetched| fetched.order.as_ref()), amendment_to_change(state, order));
     if amendment.report().is_some()
         && !matches!(request.change, OrderChange::Patch { reference: None, .. })
     {
@@ -54,7 +61,14 @@ pub(crate) fn change_order(
                 customer_limits::plan_correction(changing.state, order, &changing.sale, customer)
             });
             let moved = moved.transpose()?;
-            let event = changing.patch([label, customer, reference], metadata.as_ref())?;
+            let place =
+                request.pickup_location.as_ref().map(|to| changing.plan_move(to.as_deref()));
+            let place = place.transpose()?.flatten();
+            let mut event = changing.patch([label, customer, reference], metadata.as_ref())?;
+            if let Some(to) = place {
+                stock::move_order(changing.state, order, to.as_ref());
+                event = Some(Event::Edited);
+            }
             if let Some(counts) = moved {
                 customer_limits::remove(changing.state, Owner::order(order));
                 counts.store(changing.state, Owner::order(order));
@@ -135,6 +149,19 @@ fn is_booked(request: &ChangeOrder, amendment: &Amendment) -> bool {
 }
 
 impl Changing<'_> {
+    /// The checked location to which the order moves, or the pool. `None` if it is there already.
+    fn plan_move(&self, name: Option<&str>) -> Result<Option<Option<Arc<str>>>, Rejection> {
+        let to = self.state.locations().find_any(name)?;
+        if to == self.amendment.pickup_location.as_ref() {
+            return Ok(None);
+        }
+        self.check_placed()?;
+        if self.amendment.open.is_empty() {
+            return Err(WrongState::OrderShipped { order: self.amendment.order }.into());
+        }
+        stock::check_move(self.state, &self.amendment, to).map(|()| Some(to.cloned()))
+    }
+
     /// Changes label, customer, reference and metadata. `None` if they have these values already.
     fn patch(
         &mut self,

@@ -83,7 +83,7 @@ fn move_units(
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
     let (order, progress) = (amendment.order, sale.progress(amendment));
     let (mut restocked, mut missing) =
-        (Restocked::of_sale(amendment.order, sale, state.source().spot()), Vec::new());
+        (Restocked::of_sale(amendment, sale, state.source().spot()), Vec::new());
     for &Returned { place, position, item: id, units } in lines {
         let refuse = |left| Rejection::LineNotReturnable {
             line: place,
@@ -117,7 +117,7 @@ fn move_units(
         };
 
         match restock {
-            true => back.restock(units, (0, given_up))?,
+            true => back.restock(state, units, (0, given_up))?,
             false => back.write_off(units).map_err(refuse)?,
         }
         if let Some(open) = amendment.open_line(at) {

@@ -9,8 +9,8 @@ use crate::{
         stock::{self, Kind, Movement, Parts, Restocked},
     },
     model::{
-        Amendment, Event, ItemId, LISTED_LINES_MAX, LineName, LogIndex, MAIN, OpenLine, Rejection,
-        SHIPMENTS_MAX, Shipment, Spot, WrongState,
+        Amendment, Event, ItemId, LISTED_LINES_MAX, LineName, LocationRefusal, LogIndex, MAIN,
+        OpenLine, Rejection, SHIPMENTS_MAX, Shipment, Spot, WrongState,
     },
     state::State,
 };
@@ -66,7 +66,8 @@ pub(crate) fn ship(
     amendment.open.retain(OpenLine::is_open);
     let (index, at_ms) = (changing.state.index(), changing.state.log_time_ms());
     let reference = reference.map(Arc::from);
-    let mut drawn = find_shelves(changing.state, &items, has_left)?;
+    let pickup = amendment.pickup_location.clone();
+    let mut drawn = find_shelves(changing.state, &items, pickup.as_ref(), has_left)?;
     drawn
         .truncate(DRAWN_MAX - amendment.shipments.iter().map(|one| one.drawn.len()).sum::<usize>());
     // Most orders have one shipment.
@@ -91,7 +92,12 @@ pub(crate) fn ship(
         let parcel = Kind::Shipment { waiting, parts: Parts::new(), is_listed: true };
         let movement =
             Movement::leaving(parcel, allocated + waiting, changing.state.source().spot());
-        stock::book(changing.state, id, &movement.of_order(order), Event::Shipped);
+        stock::book(
+            changing.state,
+            id,
+            &movement.of_order(order).bound_to(pickup.as_ref()),
+            Event::Shipped,
+        );
     }
     Ok(Event::Shipped)
 }
@@ -100,10 +106,14 @@ pub(crate) fn ship(
 fn find_shelves(
     state: &State,
     items: &BTreeMap<ItemId, (u64, u64)>,
+    pickup: Option<&Arc<str>>,
     has_left: bool,
 ) -> Result<Vec<(ItemId, Arc<str>, u64)>, Rejection> {
     let mut drawn = Vec::new();
-    if !state.locations().are_several() {
+    if let Some(own) = pickup.filter(|own| !has_left && *own != state.source().shelf()) {
+        return Err(LocationRefusal::CollectedAt(Arc::clone(own)).into());
+    }
+    if pickup.is_some() || !state.locations().are_several() {
         return Ok(drawn);
     }
     for (&id, (allocated, waiting)) in items {
@@ -139,6 +149,7 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     changing.check_placed()?;
     let Changing { state, sale, amendment, .. } = changing;
     let progress = sale.progress(amendment);
+    let mut restocked = Restocked::of_sale(amendment, sale, state.source().spot());
     let found =
         amendment.shipments.iter_mut().find(|one| (one.index, one.taken_back) == (shipment, None));
     let (found, order) =
@@ -153,7 +164,6 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
     }
     let mut open: BTreeMap<u32, OpenLine> =
         amendment.open.iter().map(|open| (open.line, *open)).collect();
-    let mut restocked = Restocked::of_sale(amendment.order, sale, state.source().spot());
     for &(position, units) in found.lines.iter().rev() {
         let (sold, progress) = (&order.lines[position as usize], progress[position as usize]);
         let returned = progress.returned.saturating_sub(progress.shipped - units);

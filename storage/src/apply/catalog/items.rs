@@ -138,15 +138,16 @@ pub(crate) fn patch(
 pub(crate) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, Rejection> {
     let before = existing(state, delete.id)?;
     check(delete.precondition, Some(&before))?;
-    if before.reserved > 0 {
-        let (item, reserved) = (before.id, before.reserved);
-        return Err(WrongState::ItemReserved { item, reserved }.into());
+    if let reserved @ 1.. = before.held() {
+        return Err(WrongState::ItemReserved { item: before.id, reserved }.into());
     }
-    if let owed @ 1.. = before.committed() - before.allocated {
+    let bound = before.stored_shelves().iter().map(|shelf| shelf.counters().allocated);
+    let units = before.allocated + bound.sum::<u64>();
+    if let owed @ 1.. = before.committed() - units {
         return Err(WrongState::ItemOwed { item: before.id, owed }.into());
     }
-    if before.allocated > 0 {
-        return Err(WrongState::ItemCommitted { item: before.id, units: before.allocated }.into());
+    if units > 0 {
+        return Err(WrongState::ItemCommitted { item: before.id, units }.into());
     }
 
     close_ledger(state, &before)?;

@@ -36,6 +36,12 @@ fn check_unused(state: &State, name: &str) -> Result<(), LocationRefusal> {
     if location == *MAIN {
         return Err(LocationRefusal::Main);
     }
+    let (held, orders) = (state.holds.held(), state.orders.amendments().range(..));
+    let reservations = held.filter(|row| row.pickup_location() == Some(&location)).count() as u64;
+    let orders = orders.filter(|row| row.open_at() == Some(&location)).count() as u64;
+    if reservations + orders > 0 {
+        return Err(LocationRefusal::HasPromises { location, reservations, orders });
+    }
     if let items @ 1.. = state.catalog.stocked().items_at(name) {
         return Err(LocationRefusal::HoldsGoods { location, items });
     }

@@ -6,24 +6,54 @@ use super::{Known, difference::Items};
 use crate::{
     apply::sales::{
         cart::replace,
-        reservations::{check_ttl, expiry, release, reserve_as},
+        reservations::{check_ttl, expiry, extend, release, reserve_as},
     },
-    model::{ChannelOrder, Outcome, PlaceOrderLine, RefusedLine, Rejection, Reservation, Reserve},
+    model::{
+        Author, ChannelOrder, Outcome, Pickup, PlaceOrderLine, RefusedLine, Rejection, Reservation,
+        Reserve, tracked_units,
+    },
     state::State,
 };
 
 pub(super) fn hold(
     state: &mut State,
-    request: &ChannelOrder,
+    (request, author): (&ChannelOrder, &Author),
     known: &Known<'_>,
     (wanted, ttl_ms): (&[(String, u64)], u64),
 ) -> Result<Outcome, Rejection> {
-    let (places, lines): (Vec<_>, Vec<_>) = lacking(state, known, wanted)?.into_iter().unzip();
-    if lines.is_empty() {
-        known.hold.as_ref().map(|hold| release(state, hold.id)).transpose()?;
-        return Ok(Outcome::NothingHeld(()));
+    let pickup =
+        if wanted.is_empty() { None } else { known.place_of_hold(state, (request, author))? };
+    let location = pickup.as_ref().map(|pickup| &pickup.location);
+    let aside = known.aside.as_deref().filter(|row| {
+        let held = tracked_units(&row.lines);
+        let mut items = wanted.iter().filter_map(|(sku, _)| state.item_with_sku(sku));
+        row.pickup_location() == location && items.any(|item| held.contains_key(&item.id))
+    });
+    let lacking = lacking(state, (known, aside), wanted)?;
+    if !lacking.is_empty() || aside.is_some() {
+        check_ttl(state, ttl_ms, pickup.is_some())?;
     }
-    check_ttl(state, ttl_ms)?;
+    let outcome = match lacking.is_empty() {
+        true => {
+            known.hold.as_ref().map(|hold| release(state, hold.id)).transpose()?;
+            Outcome::NothingHeld(())
+        }
+        false => reserve(state, (request, known), lacking, (ttl_ms, pickup))?,
+    };
+    // What is put aside must outlast the payment, too.
+    if let Some(aside) = aside {
+        extend(state, aside.id, ttl_ms).ok();
+    }
+    Ok(outcome)
+}
+
+fn reserve(
+    state: &mut State,
+    (request, known): (&ChannelOrder, &Known<'_>),
+    lacking: Vec<(u32, PlaceOrderLine)>,
+    (ttl_ms, pickup): (u64, Option<Pickup>),
+) -> Result<Outcome, Rejection> {
+    let (places, lines): (Vec<_>, Vec<_>) = lacking.into_iter().unzip();
     let customer = request.customer.as_deref().map(Arc::from).or_else(|| match &known.order {
         Some(order) => {
             state.amendment(order.id)?.customer.as_ref().unwrap_or(&order.customer).clone()
@@ -36,16 +66,20 @@ pub(super) fn hold(
     let order_created_ms = known.created_ms;
     let held = match known.hold.as_deref() {
         Some(hold) => {
-            let expires_ms = expiry(state, ttl_ms)?.max(hold.expires_ms);
+            // A hold that returns to the pool gives up the longer time of a bound one.
+            let is_unbound = hold.pickup.is_some() && pickup.is_none();
+            let expires_ms =
+                expiry(state, ttl_ms)?.max(if is_unbound { 0 } else { hold.expires_ms });
             let order_created_ms = hold.order_created_ms.or(order_created_ms);
-            let renewed = Reservation { customer, expires_ms, order_created_ms, ..hold.clone() };
+            let renewed =
+                Reservation { customer, expires_ms, order_created_ms, pickup, ..hold.clone() };
             replace(state, renewed, (&lines, false))
         }
         None => {
             let customer = customer.as_deref().map(str::to_owned);
             let reference = Some(request.reference.clone());
             let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
-            reserve_as(state, &new, (true, order_created_ms))
+            reserve_as(state, (&new, pickup), (true, order_created_ms))
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))
@@ -74,16 +108,20 @@ fn check_limits(
     Ok(())
 }
 
-/// The wanted units beyond the sold ones, each with its place in the request.
+/// The wanted units beyond those that are sold or put aside, each with its place in the request.
 fn lacking(
     state: &State,
-    Known { report, hold, .. }: &Known<'_>,
+    (Known { report, hold, .. }, aside): (&Known<'_>, Option<&Reservation>),
     wanted: &[(String, u64)],
 ) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
     let items = Items::of(state, &report.lines, hold.as_ref().map_or(&[], |hold| &hold.lines));
     let booked =
         report.lines.iter().filter(|one| state.item_since(one.sold.item, one.index).is_some());
     let mut sold: BTreeMap<_, _> = booked.map(|one| (one.sold.item, one.units.quantity)).collect();
+    for (item, units) in aside.map(|row| tracked_units(&row.lines)).unwrap_or_default() {
+        let waiting = aside.map_or(0, |row| row.missing_of(item).waiting);
+        *sold.entry(item).or_default() += units - waiting;
+    }
     // An order can grow although one of its items is unknown, or was deleted.
     let unknown = report.unknown.iter().map(|(sku, one)| {
         (&**sku, if items.find(sku).is_some() { one.units.shipped } else { one.units.quantity })

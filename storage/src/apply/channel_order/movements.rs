@@ -20,6 +20,20 @@ const CHECKED: &str = "the moves were checked";
 /// Lines, each with the units of one step.
 type Step<'a> = [(&'a Moves, u64)];
 
+/// Precedes all movements of a report at a spot, and those of its move.
+pub(super) fn expect_shelves(state: &mut State, moves: &[Moves], (at, is_bound): (&Spot, bool)) {
+    for one in moves {
+        if (is_bound || *at.shelf() != *MAIN) && !one.line.is_untracked || one.route.is_spread() {
+            stock::expect_shelves(state, one.line.item);
+        }
+    }
+}
+
+/// The lines that gain units.
+pub(super) fn added(moves: &[Moves]) -> impl Iterator<Item = (OpenLine, u64)> + Clone {
+    moves.iter().filter(|one| one.added > 0).map(|one| (one.line, one.added))
+}
+
 pub(super) fn book(
     state: &mut State,
     mut amendment: Amendment,
@@ -31,27 +45,21 @@ pub(super) fn book(
         let tracked = moves.iter().filter(|one| !one.line.is_untracked);
         tracked.map(|one| (one, units(one))).filter(|(_, units)| *units > 0).collect()
     };
-    for one in moves {
-        if *report.shelf() != *MAIN && !one.line.is_untracked || one.route.is_spread() {
-            stock::expect_shelves(state, one.line.item);
-        }
-    }
-    let added = || moves.iter().filter(|one| one.added > 0);
     // The report of sales goes by this place and time. Units are sold no later than they leave.
-    let routes = || added().filter(|one| !one.line.is_untracked).map(|one| &one.route);
+    let routes =
+        || moves.iter().filter(|one| one.added > 0 && !one.line.is_untracked).map(|one| &one.route);
     let named = routes().map(|it| it.first_parcel().map_or(&it.named, |at| &at.location).as_ref());
     let common = named.reduce(|one, other| one.filter(|_| one == other)).flatten();
     let times = routes().filter_map(|it| it.first_parcel()?.happened_ms).chain(report.happened_ms);
     taking.at = Spot { happened_ms: times.min(), ..report.at(common) };
-    state.label_changes(common, |state| {
-        taking.sell(state, &mut amendment, added().map(|one| (one.line, one.added)))
-    });
+    state.label_changes(common, |state| taking.sell(state, &mut amendment, added(moves)));
     ship(state, (amendment, report), &step(|one| one.shipped));
     unship(state, (order, report), &step(|one| one.unshipped));
     let take_back = |state: &mut State, one: &Moves, (at, units, unshipped), reason| {
-        let mut restocked = Restocked::new(order, at, taking.reference.clone());
+        let amendment = state.amendment(order).expect("it was stored");
+        let mut restocked = Restocked::new(amendment, at, taking.reference.clone());
         let back = restocked.item(state, (one.line.item, state.index()), units).ok().flatten();
-        back.and_then(|back| back.restock(units, unshipped).ok()).expect(CHECKED);
+        back.and_then(|back| back.restock(state, units, unshipped).ok()).expect(CHECKED);
         restocked.store(state, reason, true);
     };
     let cancelled = step(|one| one.cancelled);
@@ -85,7 +93,7 @@ fn move_unsold(state: &mut State, one: &Moves, report: &Spot, reference: Option<
 }
 
 fn ship(state: &mut State, (amendment, report): (Amendment, &Spot), step: &Step<'_>) {
-    let order = amendment.order;
+    let (order, pickup) = (amendment.order, amendment.pickup_location.clone());
     for (&(one, units), (_, waiting)) in step.iter().zip(close(state, amendment, step, End::First))
     {
         let parts: Parts =
@@ -93,7 +101,8 @@ fn ship(state: &mut State, (amendment, report): (Amendment, &Spot), step: &Step<
         let at = Spot { happened_ms: parts[0].0.happened_ms, ..report.clone() };
         let parcel =
             Movement::leaving(Kind::Shipment { waiting, parts, is_listed: false }, units, at);
-        stock::book(state, one.line.item, &parcel.of_order(order), Event::Shipped);
+        let parcel = parcel.of_order(order).bound_to(pickup.as_ref());
+        stock::book(state, one.line.item, &parcel, Event::Shipped);
     }
 }
 
@@ -103,7 +112,7 @@ fn unship(state: &mut State, (order, report): (OrderId, &Spot), step: &Step<'_>)
     }
     let mut amendment = state.orders.amendment_of(order);
     let (mut restocked, mut origins) =
-        (Restocked::new(order, report.clone(), None), BTreeMap::new());
+        (Restocked::new(&amendment, report.clone(), None), BTreeMap::new());
     for &(Moves { line, route, .. }, units) in step {
         let back = restocked.item(state, (line.item, state.index()), units).ok().flatten();
         let shipped_ms = route.unshipped[0].0.happened_ms;

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use super::fetched::{Fetched, check_reference};
 use crate::{
     model::{
-        Author, CLOCK_SKEW_MS, Command, DAY_MS, FACT_AGE_DAYS, LocationRefusal, LogTimeMs, Order,
-        OrderChange, Proposal, Rejection, Source, StockSearch, TimeRefusal,
+        Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, DAY_MS, FACT_AGE_DAYS,
+        LocationRefusal, LogTimeMs, Order, OrderChange, Proposal, Rejection, Source, StockSearch,
+        TimeRefusal,
     },
     state::State,
 };
@@ -21,7 +22,10 @@ pub(crate) fn begin(
 ) -> Result<(), Rejection> {
     let channel = match (fetched.and_then(|fetched| fetched.order.as_ref()), command.reservation())
     {
-        (Some(order), _) if author.sees(order.source.channel.as_deref()) => {
+        (Some(order), _)
+            if author.sees(order.source.channel.as_deref())
+                || author.serves(shipped_by(state, command).and_then(Amendment::open_at)) =>
+        {
             order.source.channel.clone()
         }
         (Some(order), _) => return Err(Rejection::UnknownOrder { order: order.id }),
@@ -41,6 +45,19 @@ pub(crate) fn begin(
         if may_have_location { find_location(state, (command, author), fetched)? } else { None };
     state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
     Ok(())
+}
+
+/// The order that a command ships.
+fn shipped_by<'a>(state: &'a State, command: &Command) -> Option<&'a Amendment> {
+    let Command::ChangeOrder(ChangeOrder {
+        order,
+        change: OrderChange::Ship { .. } | OrderChange::RecordShipment { .. },
+        ..
+    }) = command
+    else {
+        return None;
+    };
+    state.amendment(*order).map(|row| &**row)
 }
 
 /// A repeated fact is recognized, even if its location was removed since.
@@ -67,6 +84,9 @@ fn find_location(
 
 /// The location of a fact. A cancellation, a refund or an edit changes its sale, so it has the
 /// sale's location, and not the token's. An order outlives the location of its sale.
+///
+/// A bound order leaves where it waits. Only a planned shipment still has the token's location, so
+/// that a packer at another one is refused.
 pub(crate) fn location_of(
     state: &State,
     (command, author): (&Command, &Author),
@@ -78,9 +98,18 @@ pub(crate) fn location_of(
         OrderChange::Ship { .. } | OrderChange::RecordShipment { .. } | OrderChange::Return { .. }
     ));
     let of_sale = sale.and_then(|sale| sale.source.location.as_deref());
-    let name = named.as_deref().or(if changes_sale { of_sale } else { author.location.as_deref() });
+    let pickup = shipped_by(state, command).and_then(|row| row.pickup_location.as_deref());
+    let pickup = pickup.filter(|name| state.locations().find(name).is_ok());
+    let own = author.location.as_deref();
+    let name = named.as_deref().or(match command {
+        _ if changes_sale => of_sale,
+        Command::ChangeOrder(ChangeOrder { change: OrderChange::Ship { .. }, .. }) => {
+            own.or(pickup)
+        }
+        _ => pickup.or(own),
+    });
     let name = name.filter(|name| Some(*name) != of_sale || state.locations().find(name).is_ok());
-    Ok(name.map(|name| state.locations().find(name)).transpose()?.cloned())
+    Ok(state.locations().find_any(name)?.cloned())
 }
 
 /// Refuses a time in the future, or more than a number of days ago. A repeated fact is recognized

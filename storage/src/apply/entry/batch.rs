@@ -22,12 +22,13 @@ use super::{
 use crate::{
     apply::{
         checks::customer_limits::BatchCounts,
-        sales::orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
+        sales::orders::{Plan, Shortfall, add_order, pickup_of, plan_order, sale_terms},
     },
     model::{
         BatchOrder, BatchOutcome, BatchRefusal, Item, ItemId, KeyClaim, KeyHash, OrderId, Outcome,
-        PlaceOrders, Rejection,
+        Pickup, PlaceOrders, Rejection, clamped,
     },
+    state::State,
 };
 
 /// Refused orders that an outcome lists. Orders after them are not planned, so that the record of a
@@ -36,7 +37,7 @@ pub const BATCH_REFUSALS_MAX: usize = 16;
 
 /// The decision about an order before anything changes.
 enum Decision {
-    New(Plan),
+    New(Plan, Option<Pickup>),
     Replayed(OrderId),
     /// Refused by its plan.
     Refused(Rejection),
@@ -47,13 +48,48 @@ enum Decision {
     },
 }
 
+/// The units that the planned orders take of an item.
+#[derive(Default)]
+struct Taken {
+    needs_shipment: Option<bool>,
+    unbound: u64,
+    bound: BTreeMap<Arc<str>, u64>,
+}
+
+impl Taken {
+    /// The units that a further order can have.
+    fn sellable(&self, item: &Item, pickup: Option<&Pickup>) -> u64 {
+        let is_pooled = |name: &str| item.shelf_at(name).is_some_and(|shelf| shelf.is_pooled);
+        let pooled = self.bound.iter().filter(|(name, _)| is_pooled(name));
+        let from_pool = self.unbound + pooled.map(|(_, units)| units).sum::<u64>();
+        let Some(Pickup { location, .. }) = pickup else {
+            return item.sellable().saturating_sub(from_pool);
+        };
+        let here = item.sellable_at(pickup).saturating_sub(*self.bound.get(location).unwrap_or(&0));
+        match is_pooled(location) {
+            true => here.min(clamped(item.unpromised() - i128::from(from_pool))),
+            false => here,
+        }
+    }
+
+    /// The bound units come first, because back-orders of the pool would take them.
+    fn sell(&self, state: &mut State, item: ItemId, of_pool: &mut Shortfall) {
+        let terms = sale_terms(state).with_shipping(self.needs_shipment);
+        for (location, units) in &self.bound {
+            Shortfall::at(Some(location)).sell(state, terms, (item, *units), 0);
+        }
+        if self.unbound > 0 || self.bound.is_empty() {
+            of_pool.sell(state, terms, (item, self.unbound), 0);
+        }
+    }
+}
+
 pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outcome {
     let first = target.state.next_order_number();
     let mut count = 0;
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
     let mut plans = Vec::with_capacity(batch.orders.len());
-    // The units of each item, and whether they need a shipment.
-    let mut taken: BTreeMap<ItemId, (u64, Option<bool>)> = BTreeMap::new();
+    let mut taken: BTreeMap<ItemId, Taken> = BTreeMap::new();
     let mut counts = BatchCounts::default();
     let mut seen: BTreeSet<KeyHash> = BTreeSet::new();
     for (position, one) in (0u32..).zip(&batch.orders) {
@@ -65,13 +101,20 @@ pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
                 Decision::Refused(Rejection::NotAtomic(()))
             }
             None => {
-                let taken = |item| taken.get(&item).map_or(0, |(units, _)| *units);
-                let sellable = |item: &Item| item.sellable().saturating_sub(taken(item.id));
+                let plan = |state: &State| {
+                    let pickup = pickup_of(state, &one.order)?;
+                    let sellable = |item: &Item| match taken.get(&item.id) {
+                        Some(taken) => taken.sellable(item, pickup.as_ref()),
+                        None => item.sellable_at(pickup.as_ref()),
+                    };
+                    let plan = plan_order(state, &one.order, Some(&counts), sellable)?;
+                    Ok(Decision::New(plan, pickup))
+                };
                 let mut attempt = 0;
                 // An expiry only frees units, so the earlier plans still hold.
                 loop {
-                    match plan_order(&target.state, &one.order, Some(&counts), sellable) {
-                        Ok(plan) => break Decision::New(plan),
+                    match plan(&target.state) {
+                        Ok(decision) => break decision,
                         Err(reason) if expiry::after(target, &reason, attempt) => {
                             attempt += 1;
                         }
@@ -81,11 +124,15 @@ pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
             }
         };
         match decision {
-            Decision::New(plan) => {
+            Decision::New(plan, pickup) => {
                 for line in plan.lines.iter().filter(|line| !line.is_untracked) {
+                    let taken = taken.entry(line.item).or_default();
+                    taken.needs_shipment = line.requires_shipping;
                     // Never more than is available, so it cannot overflow.
-                    taken.entry(line.item).or_insert((0, line.requires_shipping)).0 +=
-                        line.quantity;
+                    *match &pickup {
+                        Some(it) => taken.bound.entry(Arc::clone(&it.location)).or_default(),
+                        None => &mut taken.unbound,
+                    } += line.quantity;
                 }
                 counts.add(&plan.counts);
                 plans.push((one, plan));
@@ -105,12 +152,14 @@ pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
     }
     if refused.is_empty() {
         // Nothing is refused from here on.
-        let (mut shortfall, sale) = (Shortfall::default(), sale_terms(&target.state));
-        for (item, (units, shipping)) in taken {
-            shortfall.sell(&mut target.state, sale.with_shipping(shipping), (item, units), 0);
+        let mut shortfall = Shortfall::at(None);
+        for (item, taken) in taken {
+            taken.sell(&mut target.state, item, &mut shortfall);
         }
-        // The last orders wait.
-        let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));
+        // The last orders of the pool wait.
+        let waiting = plans.iter().rev().map(|(one, plan)| {
+            one.order.pickup_location.is_none().then(|| shortfall.take(&plan.lines))?
+        });
         let mut waiting: Vec<_> = waiting.collect();
         for (one, plan) in plans {
             let plan = (plan, waiting.pop().flatten());

@@ -83,7 +83,9 @@ pub(crate) fn after(
         | Rejection::CustomerLimit { item, .. }
         | Rejection::NotShippable { item, .. }
         | Rejection::StockTooLow { item, .. }
-        | Rejection::Location(LocationRefusal::Claimed { item, .. })
+        | Rejection::Location(
+            LocationRefusal::Claimed { item, .. } | LocationRefusal::Bound { item, .. },
+        )
         | Rejection::WrongState(WrongState::ItemReserved { item, .. }) => vec![*item],
         Rejection::Lines { lines } | Rejection::RefundRequired { lines, .. } => {
             lines.iter().filter_map(short).collect()

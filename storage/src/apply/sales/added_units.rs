@@ -1,4 +1,4 @@
-//! Sells further units to an existing order, beginning with those of a reservation.
+//! Sells further units to an existing order, beginning with those of reservations.
 
 use std::sync::Arc;
 
@@ -6,11 +6,11 @@ use super::reservations::finish;
 use crate::{
     apply::{
         checks::customer_limits,
-        stock::{self, Held, Kind, Movement},
+        stock::{self, Kind, Movement},
     },
     model::{
-        Amendment, Event, OpenLine, OrderId, QueuePlace, Reservation, ReservationStatus, SaleTerms,
-        Spot, units_of,
+        Amendment, Event, Held, OpenLine, OrderId, QueuePlace, Reservation, ReservationStatus,
+        SaleTerms, Spot, units_of,
     },
     state::State,
 };
@@ -20,7 +20,8 @@ const PLACES_PER_LINE: usize = 4;
 
 /// How an order takes further units.
 pub(crate) struct Taking {
-    pub(crate) hold: Option<Arc<Reservation>>,
+    /// The units come from these first.
+    pub(crate) holds: [Option<Arc<Reservation>>; 2],
     /// Whether they are sold already, and so may take the units of other reservations.
     pub(crate) is_recorded: bool,
     pub(crate) place: QueuePlace,
@@ -35,6 +36,28 @@ pub(crate) fn end_of_queue(state: &State) -> QueuePlace {
 }
 
 impl Taking {
+    /// Frees the units of these lines in the holds that are bound otherwise than their order. That
+    /// can serve the order, so the caller reads its amendment afterwards.
+    pub(crate) fn free_elsewhere(
+        &mut self,
+        state: &mut State,
+        (order, pickup): (OrderId, Option<&Arc<str>>),
+        lines: impl Iterator<Item = (OpenLine, u64)> + Clone,
+    ) {
+        let elsewhere = |hold: &mut Arc<Reservation>| hold.pickup_location() != pickup;
+        for hold in self.holds.iter_mut().filter_map(|hold| hold.take_if(elsewhere)) {
+            let mut rest = Reservation::clone(&hold);
+            for (line, units) in lines.clone() {
+                let Held { units, on_shelf, .. } = draw(&mut rest, &line, units);
+                if units > 0 && !line.is_untracked {
+                    let queue = (line.item, hold.pickup.as_ref());
+                    stock::free_units(state, queue, (units, units - on_shelf), Event::Released);
+                }
+            }
+            store_rest(state, &hold, rest, order);
+        }
+    }
+
     /// Sells units that a plan has checked. The caller stores the amendment.
     pub(crate) fn sell(
         &self,
@@ -42,17 +65,22 @@ impl Taking {
         amendment: &mut Amendment,
         lines: impl IntoIterator<Item = (OpenLine, u64)>,
     ) {
-        let mut rest = self.hold.as_deref().cloned();
+        let mut rests = self.holds.each_ref().map(|hold| hold.as_deref().cloned());
+        let has_left = !amendment.commits && amendment.open.is_empty();
         let is_at_till =
-            self.at.location.is_some() && !amendment.commits && amendment.open.is_empty();
+            self.at.location.is_some() && has_left && amendment.pickup_location.is_none();
         for (line, units) in lines {
-            let held = rest.as_mut().map_or(Held::default(), |rest| draw(rest, &line, units));
+            let mut held = Held::default();
+            for rest in rests.iter_mut().flatten() {
+                held.add(draw(rest, &line, units - held.units));
+            }
             let commits = amendment.commits && !line.skips_shipment;
             let spares_reserved = !self.is_recorded;
             let terms = SaleTerms { commits, is_queued: true, spares_reserved, withheld: 0 };
             let kind = Kind::AddedSale { terms: (!is_at_till).then_some(terms), held };
             let sale = Movement::leaving(kind, units, self.at.clone());
             let sale = sale.of_order(amendment.order).with_reference(self.reference.clone());
+            let sale = sale.bound_to(amendment.pickup_location.as_ref());
             let waiting = if line.is_untracked {
                 0
             } else {
@@ -61,7 +89,7 @@ impl Taking {
             let allocated = if commits { units - waiting } else { 0 };
             open(amendment, OpenLine { allocated, waiting, place: self.place, ..line });
         }
-        if let Some((hold, rest)) = self.hold.as_deref().zip(rest) {
+        for (hold, rest) in self.holds.iter().flatten().zip(rests.into_iter().flatten()) {
             store_rest(state, hold, rest, amendment.order);
         }
     }
@@ -96,7 +124,7 @@ fn draw(hold: &mut Reservation, wanted: &OpenLine, units: u64) -> Held {
         missing.waiting -= drawn.saturating_sub(on_shelf);
         missing.lost = missing.lost.min(missing.waiting);
     }
-    Held { units: drawn, on_shelf: drawn.min(on_shelf) }
+    Held::of(hold.pickup.as_ref(), drawn, drawn.saturating_sub(on_shelf))
 }
 
 /// A reservation keeps its unused units, and is confirmed when it has none left.

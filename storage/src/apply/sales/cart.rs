@@ -10,12 +10,12 @@ use super::{
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
-        stock::{doubted_units, free_units, hold_units, plan_missing},
+        stock::{doubted_units, free_units, hold_units, move_hold, plan_missing},
     },
     disk::level::KEPT_INACTIVE,
     model::{
-        Event, Item, ItemId, Outcome, PlaceOrderLine, Rejection, ReplaceLines, Reservation,
-        tracked_units,
+        Event, Item, ItemId, MissingUnits, OrderLine, Outcome, Own, PlaceOrderLine, Rejection,
+        ReplaceLines, Reservation, tracked_units,
     },
     state::{Owner, State},
 };
@@ -31,7 +31,7 @@ pub(crate) fn replace_lines(
     replace(state, Reservation::clone(&held), (&request.lines, request.separate_lines))
 }
 
-/// Gives lines to a copy of a held reservation, which may have another customer and expiry.
+/// Gives lines to a copy of a held reservation, which may have another customer, expiry and place.
 pub(crate) fn replace(
     state: &mut State,
     held: Reservation,
@@ -39,8 +39,14 @@ pub(crate) fn replace(
 ) -> Result<Outcome, Rejection> {
     let stored = find_held(state, held.id)?;
     let (owner, before) = (Owner::reservation(held.id), tracked_units(&held.lines));
-    let units = |of: &BTreeMap<ItemId, u64>, item| of.get(&item).copied().unwrap_or(0);
+    let (pickup, moves) = (held.pickup.as_ref(), held.pickup != stored.pickup);
     let sellable = |item: &Item| {
+        if pickup.is_some() || moves {
+            let units = units(&before, item.id);
+            let waiting = if held.is_stock_only { held.missing_of(item.id).waiting } else { 0 };
+            let own = Own { pickup: stored.pickup.as_ref(), units, certain: units - waiting };
+            return item.offer(pickup, own);
+        }
         // A channel asks again to learn whether it may charge, so it must hear of lost units.
         let own = match held.is_stock_only {
             true => {
@@ -66,19 +72,10 @@ pub(crate) fn replace(
         }
     }
     // Nothing is refused from here on.
-    let missing = plan_missing(state, &plan.lines, Some(&held));
-    let after = tracked_units(&plan.lines);
-    for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
-        free_units(
-            state,
-            item,
-            (had - units(&after, item), held.missing_of(item).waiting),
-            Event::Released,
-        );
-    }
-    for (&item, &has) in after.iter().filter(|(item, has)| **has > units(&before, **item)) {
-        hold_units(state, item, has - units(&before, item));
-    }
+    let missing = match moves {
+        true => move_hold(state, &stored, (&plan.lines, pickup)),
+        false => resize(state, (&held, &before), &plan.lines),
+    };
     customer_limits::remove(state, owner);
     plan.counts.store(state, owner);
     let (lines, total_cents, currency) = (plan.lines, plan.total_cents, state.policy().currency);
@@ -88,4 +85,28 @@ pub(crate) fn replace(
     let changed = Some(state.index());
     let replaced = Reservation { lines, total_cents, currency, changed, missing, ..held };
     Ok(Outcome::Reservation(state.put_reservation(replaced, Event::Edited)))
+}
+
+type Units = BTreeMap<ItemId, u64>;
+
+fn units(of: &Units, item: ItemId) -> u64 {
+    of.get(&item).copied().unwrap_or(0)
+}
+
+/// Frees and reserves the difference to some lines. Returns the units that these wait for.
+fn resize(
+    state: &mut State,
+    (held, before): (&Reservation, &Units),
+    lines: &[OrderLine],
+) -> Vec<MissingUnits> {
+    let (pickup, after) = (held.pickup.as_ref(), tracked_units(lines));
+    let missing = plan_missing(state, (lines, pickup), Some(held));
+    for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
+        let freed = (had - units(&after, item), held.missing_of(item).waiting);
+        free_units(state, (item, pickup), freed, Event::Released);
+    }
+    for (&item, &has) in after.iter().filter(|(item, has)| **has > units(before, **item)) {
+        hold_units(state, item, has - units(before, item), pickup);
+    }
+    missing
 }

@@ -75,7 +75,7 @@ pub(crate) fn confirm(
     let customer = customer.or_else(|| held.customer.clone());
     let counts = customer_limits::plan_confirmation(state, held, customer.as_deref())?;
     // Nothing is refused from here on.
-    let mut shortfall = Shortfall::default();
+    let mut shortfall = Shortfall::at(held.pickup_location());
     let (is_late, missing) = (held.ended.is_some(), held.missing_by_line());
     let terms = SaleTerms { spares_reserved: is_late, ..sale_terms(state) };
     // A back-order that was reserved is sold, even if the limit is lower now.
@@ -109,6 +109,7 @@ pub(crate) fn confirm(
             credit: None,
             leaves_at_booking: false,
             is_stock_only: false,
+            pickup_location: held.pickup_location().cloned(),
         },
     );
     finish(state, held, ReservationStatus::Confirmed(order));
@@ -132,7 +133,7 @@ fn revive(
             continue;
         };
         (held.is_untracked, held.requires_shipping) = (item.is_untracked, item.unusual_shipping());
-        let left = left.entry(id).or_insert_with(|| item.sellable());
+        let left = left.entry(id).or_insert_with(|| item.sellable_at(expired.pickup.as_ref()));
         let available = std::mem::replace(left, left.saturating_sub(requested));
         if item.is_inactive {
             refused.add(state, RefusedLine::NotForSale { line, item: id })?;
@@ -147,7 +148,11 @@ fn revive(
             Err(Rejection::CustomerLimit { line, item, requested, available, limit }) => {
                 vec![RefusedLine::CustomerLimit { line, item, requested, available, limit }]
             }
-            planned => return planned.map(|_| revived),
+            planned => {
+                // Untracked lines need no shelf, so their location may be gone.
+                revived.pickup.take_if(|it| state.locations().find(&it.location).is_err());
+                return planned.map(|_| revived);
+            }
         };
     }
     Err(Rejection::RefundRequired { reservation: expired.id, lines })

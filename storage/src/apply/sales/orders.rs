@@ -13,7 +13,7 @@ use crate::{
     disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
-        OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RecordedSale,
+        OrderCharge, OrderId, OrderLine, Outcome, Pickup, PlaceOrder, PlaceOrderLine, RecordedSale,
         RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes, units_of,
     },
     state::{Owner, State},
@@ -52,10 +52,17 @@ pub(crate) struct Plan {
 }
 
 /// The units of each item that sales have not found in stock.
-#[derive(Default)]
-pub(crate) struct Shortfall(Vec<(ItemId, u64)>);
+pub(crate) struct Shortfall {
+    /// The location to which these sales are bound.
+    pickup: Option<Arc<str>>,
+    units: Vec<(ItemId, u64)>,
+}
 
 impl Shortfall {
+    pub(crate) fn at(pickup: Option<&Arc<str>>) -> Self {
+        Self { pickup: pickup.cloned(), units: Vec::new() }
+    }
+
     /// Sells units of an item, of which some are `reserved`.
     pub(crate) fn sell(
         &mut self,
@@ -64,34 +71,35 @@ impl Shortfall {
         (id, units): (ItemId, u64),
         reserved: u64,
     ) {
-        self.add(terms, id, stock::sell(state, id, (units, reserved), terms));
+        let waiting = stock::sell(state, (id, self.pickup.as_ref()), (units, reserved), terms);
+        self.add(terms, id, waiting);
     }
 
     /// Sells units that are sold already, even if others have counted on them.
     fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
         let sale =
             Movement::leaving(Kind::Sale { terms, how }, line.quantity, state.source().spot());
-        let sale = sale.of_order(state.next_order_number());
+        let sale = sale.of_order(state.next_order_number()).bound_to(self.pickup.as_ref());
         self.add(terms, line.item, stock::book(state, line.item, &sale, Event::Sold));
     }
 
     fn add(&mut self, terms: SaleTerms, id: ItemId, waiting: u64) {
-        if waiting > 0 && terms.is_queued {
-            self.0.push((id, waiting));
+        if waiting > 0 && (terms.is_queued || self.pickup.is_some()) {
+            self.units.push((id, waiting));
         }
     }
 
     /// Takes the waiting units of each line, beginning with the last one; see
     /// [`Order::backordered`].
     pub(crate) fn take(&mut self, lines: &[OrderLine]) -> Option<Box<[u64]>> {
-        if self.0.is_empty() {
+        if self.units.is_empty() {
             return None;
         }
         let mut waiting = vec![0; lines.len()];
         for (line, waiting) in
             lines.iter().zip(&mut waiting).rev().filter(|(line, _)| !line.is_untracked)
         {
-            for (_, owed) in self.0.iter_mut().filter(|(id, _)| *id == line.item) {
+            for (_, owed) in self.units.iter_mut().filter(|(id, _)| *id == line.item) {
                 let units = (*owed).min(line.quantity - *waiting);
                 *waiting += units;
                 *owed -= units;
@@ -126,12 +134,23 @@ fn commits(state: &State, recorded: Option<RecordedSale>) -> bool {
     state.stock_policy().commits && recorded != Some(RecordedSale::HandedOver)
 }
 
+/// Where a new order is bound. Goods that the customer has are bound nowhere.
+pub(crate) fn pickup_of(state: &State, order: &PlaceOrder) -> Result<Option<Pickup>, Rejection> {
+    let has_left = order.recorded == Some(RecordedSale::HandedOver) || order.credit.is_some();
+    let name = order.pickup_location.as_deref().filter(|_| !has_left);
+    Ok(state.locations().find_any(name)?.map(Pickup::at))
+}
+
 pub(crate) fn place_order(state: &mut State, order: &PlaceOrder) -> Result<Outcome, Rejection> {
-    let sellable =
-        |item: &Item| if order.recorded.is_some() { item.countable() } else { item.sellable() };
+    let pickup = pickup_of(state, order)?;
+    let sellable = |item: &Item| match order.recorded {
+        Some(_) => item.countable(),
+        None => item.sellable_at(pickup.as_ref()),
+    };
     let plan = plan_order(state, order, None, sellable)?;
     // Nothing is refused from here on.
-    let (mut shortfall, sale) = (Shortfall::default(), sale_terms(state));
+    let mut shortfall = Shortfall::at(pickup.as_ref().map(|pickup| &pickup.location));
+    let sale = sale_terms(state);
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
         let terms = sale.with_shipping(line.requires_shipping);
         match order.recorded {
@@ -264,6 +283,7 @@ pub(crate) fn add_order(
             source,
             credit: order.credit.clone(),
             is_stock_only: false,
+            pickup_location: pickup_of(state, order).expect("it was planned").map(|it| it.location),
             leaves_at_booking: order.recorded == Some(RecordedSale::Promised)
                 && order.happened_ms.is_some()
                 && !state.stock_policy().commits,

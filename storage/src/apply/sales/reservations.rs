@@ -9,22 +9,23 @@ use crate::{
         stock::{self, free_units, hold_units, plan_missing},
     },
     model::{
-        Event, Item, LogIndex, LogTimeMs, Outcome, Rejection, Reservation, ReservationId,
-        ReservationStatus, Reserve, Source, WrongState,
+        Event, Item, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS, Pickup, Rejection,
+        Reservation, ReservationId, ReservationStatus, Reserve, Source, WrongState,
     },
     state::{Owner, State},
 };
 
 pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
-    reserve_as(state, request, (false, None))
+    let pickup = state.locations().find_any(request.pickup_location.as_deref())?.map(Pickup::at);
+    reserve_as(state, (request, pickup), (false, None))
 }
 
 pub(crate) fn reserve_as(
     state: &mut State,
-    request: &Reserve,
+    (request, pickup): (&Reserve, Option<Pickup>),
     (is_stock_only, order_created_ms): (bool, Option<u64>),
 ) -> Result<Outcome, Rejection> {
-    check_ttl(state, request.ttl_ms)?;
+    check_ttl(state, request.ttl_ms, pickup.is_some())?;
     let limit = state.policy().reservation_limit;
     if state.held_count() >= limit {
         return Err(Rejection::TooManyReservations { limit });
@@ -32,12 +33,16 @@ pub(crate) fn reserve_as(
     let expires_ms = expiry(state, request.ttl_ms)?;
     let buyer =
         Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
-    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
+    let sellable = |item: &Item| item.sellable_at(pickup.as_ref());
+    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
     // Nothing is refused from here on.
-    let missing =
-        if plan.is_in_stock { Vec::new() } else { plan_missing(state, &plan.lines, None) };
+    let missing = if plan.is_in_stock {
+        Vec::new()
+    } else {
+        plan_missing(state, (&plan.lines, pickup.as_ref()), None)
+    };
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        hold_units(state, line.item, line.quantity);
+        hold_units(state, line.item, line.quantity, pickup.as_ref());
     }
     let id = state.holds.take_id();
     plan.counts.store(state, Owner::reservation(id));
@@ -59,14 +64,17 @@ pub(crate) fn reserve_as(
         missing,
         is_stock_only,
         order_created_ms,
+        pickup,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))
 }
 
-/// Refuses a longer duration than the policy allows.
-pub(crate) fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
-    let max_ms = state.policy().reservation_ttl_max_ms;
+/// Refuses a longer duration than the policy allows. That is meant for carts, so goods can be put
+/// aside for longer.
+pub(crate) fn check_ttl(state: &State, ttl_ms: u64, is_bound: bool) -> Result<(), Rejection> {
+    let least_ms = if is_bound { PICKUP_TTL_MAX_MS } else { 0 };
+    let max_ms = state.policy().reservation_ttl_max_ms.max(least_ms);
     match ttl_ms <= max_ms {
         true => Ok(()),
         false => Err(Rejection::TtlTooLong { ttl_ms, max_ms }),
@@ -98,7 +106,7 @@ pub(crate) fn extend(
     id: ReservationId,
     ttl_ms: u64,
 ) -> Result<Outcome, Rejection> {
-    check_ttl(state, ttl_ms)?;
+    check_ttl(state, ttl_ms, state.holds.all().get(&id).is_some_and(|row| row.pickup.is_some()))?;
     let held = find_held(state, id)?;
     let expires_ms = expiry(state, ttl_ms)?;
     if expires_ms <= held.expires_ms {
@@ -180,7 +188,7 @@ fn free_lines(state: &mut State, held: &Reservation, event: Event) {
     let missing = held.missing_by_line();
     for (at, line) in held.lines.iter().enumerate().filter(|(_, line)| !line.is_untracked) {
         let waiting = missing.get(at).map_or(0, |missing| missing.waiting);
-        free_units(state, line.item, (line.quantity, waiting), event);
+        free_units(state, (line.item, held.pickup.as_ref()), (line.quantity, waiting), event);
     }
 }
 

@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use super::{
+    bound,
     item_change::{update_copy, update_counts},
     ledger::{Rows, note_time},
-    movement::{Adjustment, Held, Kind, Movement, Returned},
+    movement::{Adjustment, Kind, Movement, Returned},
     one_place,
     promises::{self, release_units},
     shelves, withheld,
 };
 use crate::{
     disk::level::{ADDED_IN_PLACE, EQUAL_BOOKS, FACTS},
-    model::{Event, Item, ItemId, RecordedSale, SaleTerms, Spot, StockReason},
+    model::{Event, Held, Item, ItemId, RecordedSale, SaleTerms, Spot, StockReason},
     state::State,
 };
 
@@ -24,6 +25,7 @@ pub(crate) fn book(state: &mut State, id: ItemId, movement: &Movement, event: Ev
     // with one place needs no look-up.
     if let Kind::Shipment { waiting: 0, is_listed, .. } = movement.kind
         && movement.at.happened_ms.is_none()
+        && movement.pickup.is_none()
         && (state.catalog.stocked().is_empty() && !state.locations().are_several()
             || state.item(id).is_some_and(|item| !item.needs_shelves(&movement.at)))
     {
@@ -36,11 +38,12 @@ pub(crate) fn book(state: &mut State, id: ItemId, movement: &Movement, event: Ev
     // So does the payment of a channel order, like that of a checkout.
     if let Kind::AddedSale { terms: Some(terms @ SaleTerms { commits: true, .. }), held } =
         movement.kind
+        && movement.pickup.is_none()
         && state.level() >= ADDED_IN_PLACE
         && state.item(id).is_some_and(|item| is_from_free_stock(item, movement, held))
     {
         movement.write(state, id, StockReason::Sold, |row| row.shelf = Some(0));
-        return promises::sell(state, id, (movement.amount(), held.units), terms);
+        return promises::sell(state, (id, None), (movement.amount(), held.units), terms);
     }
     update_copy(state, id, event, |state, item| movement.book(state, item))
 }
@@ -67,6 +70,9 @@ impl Movement {
     /// Like [`book`], for a copy of the item that the caller stores.
     pub(crate) fn book(&self, state: &mut State, item: &mut Item) -> u64 {
         let (rows, units, has_shelves) = (self.rows(), self.amount(), item.needs_shelves(&self.at));
+        if let Some(location) = &self.pickup {
+            return self.book_bound(state, item, location);
+        }
         match self.kind {
             Kind::Sale { terms, how } => return self.sell(state, item, (terms, how), has_shelves),
             Kind::AddedSale { terms: Some(terms), held } => {
@@ -82,7 +88,8 @@ impl Movement {
             Kind::Adjustment(how) => self.adjust(state, item, how, has_shelves),
             Kind::Transfer { ref to } => self.transfer(state, item, to),
             Kind::Shipment { waiting, ref parts, .. } if has_shelves => {
-                shelves::ship(state, item, rows, (units - waiting, waiting), parts);
+                shelves::close_in_pool(state, item, (units - waiting, waiting));
+                shelves::ship(state, item, rows, units, parts);
             }
             Kind::Shipment { waiting, is_listed, .. } => {
                 if !is_listed || self.at.happened_ms.is_some() {
@@ -100,6 +107,34 @@ impl Movement {
             Kind::Return(how) => self.take_back(state, item, how, has_shelves),
         }
         0
+    }
+
+    /// A sale or a parcel of a bound order.
+    fn book_bound(&self, state: &mut State, item: &mut Item, location: &Arc<str>) -> u64 {
+        let (rows, units) = (self.rows(), self.amount());
+        match self.kind {
+            Kind::Sale { terms, .. } => {
+                let at = &self.at.at(Some(location));
+                // As in the pool, goods that need no shipment have left at their sale.
+                if state.stock_policy().commits && !terms.commits && item.is_counted_since(at) {
+                    shelves::hand_over(state, item, Rows { at, ..rows }, units);
+                    return 0;
+                }
+                let terms = SaleTerms { spares_reserved: false, ..terms };
+                bound::sell(state, item, location, (units, Held::default()), terms)
+            }
+            Kind::AddedSale { terms: Some(terms), held } => {
+                self.write(state, item.id, StockReason::Sold, |row| row.shelf = Some(0));
+                bound::sell(state, item, location, (units, held), terms)
+            }
+            Kind::Shipment { waiting, ref parts, .. } => {
+                let closed = (units - waiting, waiting);
+                bound::change(state, item, location, |bound, _| bound.close(closed));
+                shelves::ship(state, item, rows, units, parts);
+                0
+            }
+            _ => unreachable!("no other movement is bound"),
+        }
     }
 
     fn adjust(&self, state: &mut State, item: &mut Item, how: Adjustment, has_shelves: bool) {

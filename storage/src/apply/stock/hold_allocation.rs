@@ -1,7 +1,7 @@
-//! Shares the unsold units on a shelf among the reservations: the oldest one gets arriving units
+//! Shares the unsold units of a queue among its reservations: the oldest one gets arriving units
 //! first, and the newest one loses missing units first.
 //!
-//! Commands only mark their items. Afterwards the reservations of each of them wait for exactly
+//! Commands only mark their queues. Afterwards the reservations of each of them wait for exactly
 //! `reserved - stock` units again, whatever the command has done.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,45 +9,51 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     disk::level::WAITING_HOLDS,
     model::{
-        Event, Item, ItemId, MissingUnits, OrderLine, Reservation, ReservationId, tracked_units,
-        units_of,
+        Event, Item, MissingUnits, OrderLine, Pickup, Queue, Reservation, ReservationId,
+        tracked_units, units_of,
     },
     state::{Holds, State},
 };
 
-/// Marks an item whose counters have changed, if its reservations lack units or have lacked some.
-pub(crate) fn mark(state: &mut State, item: &Item) {
-    let is_short = item.reserved > item.unsold() || state.holds.waiting_units(item.id) > 0;
+/// The units that the reservations of a queue lack according to the counters.
+pub(super) fn lacking(item: &Item, queue: &Queue) -> u64 {
+    let (reserved, unsold) = item.reserved_and_unsold(queue.location.as_ref());
+    reserved.saturating_sub(unsold)
+}
+
+/// Marks a queue whose counters have changed, if its reservations lack units or have lacked some.
+pub(super) fn mark(state: &mut State, item: &Item, queue: Queue) {
+    let is_short = lacking(item, &queue) > 0 || state.holds.waiting_units(&queue) > 0;
     if is_short && state.level() >= WAITING_HOLDS {
-        state.holds.mark_unshared(item.id);
+        state.holds.mark_unshared(queue);
     }
 }
 
-/// Shares the units of the marked items.
+/// Shares the units of the marked queues.
 #[inline]
 pub(crate) fn share_marked(state: &mut State) {
-    if let Some(items) = state.holds.take_unshared() {
-        share(state, items, |_| true);
+    if let Some(queues) = state.holds.take_unshared() {
+        share(state, queues, |_| true);
     }
 }
 
 /// Shares the units of all items, when the cluster reaches [`WAITING_HOLDS`]. Missing units count
 /// as lost unless their item allows back-orders.
 pub(crate) fn share_all(state: &mut State) {
-    let items = state.holds.held_items().collect();
-    share(state, items, |item| item.backorder_limit == Some(0));
+    let queues = state.holds.held_items().map(Queue::pool).collect();
+    share(state, queues, |item| item.backorder_limit == Some(0));
 }
 
-fn share(state: &mut State, items: BTreeSet<ItemId>, is_loss: fn(&Item) -> bool) {
+fn share(state: &mut State, queues: BTreeSet<Queue>, is_loss: fn(&Item) -> bool) {
     // Each reservation is stored once, because an import can change all of its items.
     let mut changed: BTreeMap<ReservationId, Vec<MissingUnits>> = BTreeMap::new();
-    for id in items {
-        let Some(item) = state.item(id) else { continue };
-        let (lacking, is_loss) = (item.reserved.saturating_sub(item.unsold()), is_loss(item));
-        let known = state.holds.waiting_units(id);
+    for queue in queues {
+        let Some(item) = state.item(queue.item) else { continue };
+        let (lacking, is_loss) = (lacking(item, &queue), is_loss(item));
+        let known = state.holds.waiting_units(&queue);
         let rows = match lacking > known {
-            true => withdraw(&state.holds, id, lacking - known, is_loss),
-            false => serve(&state.holds, id, known - lacking),
+            true => withdraw(&state.holds, queue, lacking - known, is_loss),
+            false => serve(&state.holds, queue, known - lacking),
         };
         for (row, missing) in rows {
             changed.entry(row).or_default().push(missing);
@@ -58,8 +64,9 @@ fn share(state: &mut State, items: BTreeSet<ItemId>, is_loss: fn(&Item) -> bool)
     }
 }
 
-fn serve(holds: &Holds, item: ItemId, mut units: u64) -> Vec<(ReservationId, MissingUnits)> {
-    let served = holds.waiting_for(item).map_while(|row| {
+fn serve(holds: &Holds, queue: Queue, mut units: u64) -> Vec<(ReservationId, MissingUnits)> {
+    let item = queue.item;
+    let served = holds.waiting_in(queue).map_while(|row| {
         let MissingUnits { waiting, lost, .. } = row.missing_of(item);
         let given = Some(waiting.min(units)).filter(|given| *given > 0)?;
         units -= given;
@@ -73,12 +80,12 @@ fn serve(holds: &Holds, item: ItemId, mut units: u64) -> Vec<(ReservationId, Mis
 
 fn withdraw(
     holds: &Holds,
-    item: ItemId,
+    queue: Queue,
     mut units: u64,
     is_loss: bool,
 ) -> Vec<(ReservationId, MissingUnits)> {
-    let mut changed = Vec::new();
-    for row in holds.newest_holding(item) {
+    let (item, mut changed) = (queue.item, Vec::new());
+    for row in holds.newest_holding(queue) {
         let mut missing = row.missing_of(item);
         let taken = units.min(units_of(&row.lines, item) - missing.waiting);
         missing.waiting += taken;
@@ -109,22 +116,23 @@ fn store(state: &mut State, id: ReservationId, changed: Vec<MissingUnits>) {
 }
 
 /// The units that a reservation will wait for with these lines, before it reserves them. It keeps
-/// those that it had on the shelf `before`.
+/// those that it had on the shelf `before`, at the same place.
 pub(crate) fn plan_missing(
     state: &State,
-    lines: &[OrderLine],
+    (lines, pickup): (&[OrderLine], Option<&Pickup>),
     before: Option<&Reservation>,
 ) -> Vec<MissingUnits> {
-    if state.level() < WAITING_HOLDS {
+    if state.level() < WAITING_HOLDS || pickup.is_some_and(|pickup| pickup.is_in_hand) {
         return Vec::new();
     }
     let held = before.map(|row| tracked_units(&row.lines)).unwrap_or_default();
     let missing = tracked_units(lines).into_iter().map(|(item, units)| {
         let earlier = before.map(|row| row.missing_of(item)).unwrap_or_default();
         let own = held.get(&item).unwrap_or(&0) - earlier.waiting;
-        let waiting = units
-            .saturating_sub(own)
-            .saturating_sub(state.item(item).map_or(0, |item| item.free()));
+        let location = pickup.map(|pickup| &pickup.location);
+        let (reserved, unsold) =
+            state.item(item).map_or((0, 0), |it| it.reserved_and_unsold(location));
+        let waiting = units.saturating_sub(own).saturating_sub(unsold.saturating_sub(reserved));
         MissingUnits { item, waiting, lost: earlier.lost.min(waiting) }
     });
     missing.filter(|one| one.waiting > 0).collect()
@@ -143,7 +151,10 @@ pub(crate) fn doubted_units(holds: &Holds, item: &Item, own: &Reservation) -> u6
     }
     let on_shelf =
         |row: &Reservation| units_of(&row.lines, item.id) - row.missing_of(item.id).waiting;
-    let newer = holds.newest_holding(item.id).take(NEWER_MAX).take_while(|row| row.id > own.id);
+    let newer = holds
+        .newest_holding(Queue::pool(item.id))
+        .take(NEWER_MAX)
+        .take_while(|row| row.id > own.id);
     let theirs: u64 = newer.filter(|row| row.is_stock_only).map(|row| on_shelf(row)).sum();
     units.saturating_sub(theirs).min(on_shelf(own))
 }

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{allocation::serve_waiting, hold_allocation, shelves, withheld};
+use super::{allocation::serve_pool, bound, hold_allocation, shelves, withheld};
 use crate::{
     disk::level::SPLIT_HASHES,
-    model::{ChangeKind, Event, Item, ItemId},
+    model::{ChangeKind, Event, Item, ItemId, Queue},
     state::State,
 };
 
@@ -60,12 +60,13 @@ pub(crate) fn update_renamed_item(
     event: Event,
     former_sku: Option<&str>,
 ) -> Arc<Item> {
+    bound::settle(state, &mut item);
     shelves::settle_pool(state, &mut item);
-    serve_waiting(state, &mut item);
+    serve_pool(state, &mut item);
     let locations = shelves::finish(state, &mut item);
     item.limit_unbooked(item.owed - item.waiting);
     withheld::finish(state, &mut item);
-    hold_allocation::mark(state, &item);
+    hold_allocation::mark(state, &item, Queue::pool(item.id));
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();
     item.updated_ms = state.log_time_ms();

@@ -23,15 +23,19 @@
 //! Had the till sold 5, town would be at -2, and `main` would offer only 3, because those lamps
 //! have probably come from there. `withheld` keeps that offer low after town is counted.
 //!
-//! Reservations and sales from the pool have no place, so `promises` reads no shelf.
+//! Reservations and sales from the pool have no place, so `promises` reads no shelf for them. One
+//! that is bound to a location queues at that shelf by the same rules, and its units are outside
+//! the pool (`bound`). If a customer had put aside 2 in town, the pool would have begun with 6.
 
 mod adjustment;
 mod allocation;
 mod booking;
+mod bound;
 mod hold_allocation;
 mod item_change;
 mod ledger;
 mod movement;
+mod moves;
 mod one_place;
 mod promises;
 mod settings;
@@ -44,7 +48,8 @@ pub(super) use self::{
     hold_allocation::{doubted_units, plan_missing, share_all, share_marked},
     item_change::{update_copy, update_item, update_renamed_item},
     ledger::close_ledger,
-    movement::{Held, Kind, Movement, Parts, Shortage},
+    movement::{Kind, Movement, Parts, Shortage},
+    moves::{check_move, move_hold, move_order},
     promises::{free_units, hold_units, sell},
     settings::{begin_debts, dismiss_withheld, set_safety, sweep},
     shelves::{begin_shelves, check_removal, check_units, origins},

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::model::{LogTimeMs, OrderId, RecordedSale, SaleTerms, Spot, StockReason, clamped};
+use crate::model::{Held, LogTimeMs, OrderId, RecordedSale, SaleTerms, Spot, StockReason, clamped};
 
 /// Units of one item that leave a shelf, or arrive on it.
 pub(crate) struct Movement {
@@ -13,6 +13,8 @@ pub(crate) struct Movement {
     /// For the ledger, like `reference`.
     pub(crate) order: Option<OrderId>,
     pub(crate) reference: Option<Arc<str>>,
+    /// The location to which its order is bound.
+    pub(crate) pickup: Option<Arc<str>>,
 }
 
 /// The other end of a movement.
@@ -36,13 +38,6 @@ pub(crate) enum Kind {
 
 /// The shares of a movement that has several places or times. Empty if it has one.
 pub(crate) type Parts = Vec<(Spot, u64)>;
-
-/// The units of a sale that a reservation has had.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Held {
-    pub(crate) units: u64,
-    pub(crate) on_shelf: u64,
-}
 
 /// What happens if a change removes reserved or allocated units.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,7 +84,7 @@ impl Adjustment {
 
 impl Movement {
     pub(crate) fn arriving(kind: Kind, units: impl Into<i128>, at: Spot) -> Self {
-        Self { kind, units: units.into(), at, order: None, reference: None }
+        Self { kind, units: units.into(), at, order: None, reference: None, pickup: None }
     }
 
     pub(crate) fn leaving(kind: Kind, units: u64, at: Spot) -> Self {
@@ -98,6 +93,10 @@ impl Movement {
 
     pub(crate) fn of_order(self, order: OrderId) -> Self {
         Self { order: Some(order), ..self }
+    }
+
+    pub(crate) fn bound_to(self, pickup: Option<&Arc<str>>) -> Self {
+        Self { pickup: pickup.cloned(), ..self }
     }
 
     pub(crate) fn with_reference(self, reference: Option<Arc<str>>) -> Self {

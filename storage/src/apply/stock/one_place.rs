@@ -1,7 +1,7 @@
 //! Movements of an item that has only ever lain at `main`. Its counters are its only shelf.
 
 use super::{
-    allocation::withdraw,
+    allocation::withdraw_from_pool,
     ledger::{Rows, note_time},
     movement::{Adjustment, Shortage},
 };
@@ -76,7 +76,7 @@ fn shift(state: &mut State, item: &mut Item, delta: i64, how: Adjustment) {
     } else {
         // Unsold units are missing first.
         let on_hand = units.min(item.on_hand());
-        withdraw(state, item, on_hand.saturating_sub(item.unsold()));
+        withdraw_from_pool(state, item, on_hand.saturating_sub(item.unsold()));
         item.write_off(on_hand).expect("they are in the stock now");
         item.write_off_unbooked(units - on_hand);
     }
@@ -91,7 +91,7 @@ fn shift(state: &mut State, item: &mut Item, delta: i64, how: Adjustment) {
 /// Sells units that have left the shelf already: unsold ones, then those of the newest orders, and
 /// then unbooked ones.
 fn take(state: &mut State, item: &mut Item, units: u64) {
-    withdraw(state, item, units.saturating_sub(item.unsold()).min(item.allocated));
+    withdraw_from_pool(state, item, units.saturating_sub(item.unsold()).min(item.allocated));
     let terms = SaleTerms { commits: false, is_queued: false, spares_reserved: false, withheld: 0 };
     item.sell_taken(units, terms);
 }

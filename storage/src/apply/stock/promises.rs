@@ -1,14 +1,24 @@
-//! Reservations, and sales from the pool. They change counters in place, and name no shelf.
+//! Reservations and planned sales. Those from the pool change counters in place, and read no shelf.
 
-use super::item_change::{update_counts, update_item};
+use std::sync::Arc;
+
+use super::{
+    bound,
+    item_change::{update_copy, update_counts, update_item},
+};
 use crate::{
     disk::level::ONE_QUEUE,
-    model::{Event, Item, ItemId, SaleTerms},
+    model::{Event, Held, Item, ItemId, Pickup, SaleTerms},
     state::State,
 };
 
 /// Reserves units that a plan has found.
-pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64) {
+pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64, pickup: Option<&Pickup>) {
+    if let Some(Pickup { location, is_in_hand }) = pickup {
+        return update_copy(state, id, Event::Reserved, |state, item| {
+            bound::change(state, item, location, |bound, _| bound.reserve(units, *is_in_hand))
+        });
+    }
     update_counts(state, id, Event::Reserved, |item| {
         item.reserve(units).expect("availability was checked in the plan");
     });
@@ -18,10 +28,17 @@ pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64) {
 #[inline]
 pub(crate) fn sell(
     state: &mut State,
-    id: ItemId,
+    (id, pickup): (ItemId, Option<&Arc<str>>),
     (units, reserved): (u64, u64),
     terms: SaleTerms,
 ) -> u64 {
+    if let Some(location) = pickup {
+        let held = Held::of(None, reserved, terms.withheld);
+        let terms = SaleTerms { spares_reserved: true, ..terms };
+        return update_copy(state, id, Event::Sold, |state, item| {
+            bound::sell(state, item, location, (units, held), terms)
+        });
+    }
     let mut waiting = 0;
     update_counts(state, id, Event::Sold, |item| {
         release_units(item, reserved);
@@ -34,10 +51,16 @@ pub(crate) fn sell(
 /// then waiting reservations.
 pub(crate) fn free_units(
     state: &mut State,
-    id: ItemId,
+    (id, pickup): (ItemId, Option<&Pickup>),
     (units, waiting): (u64, u64),
     event: Event,
 ) {
+    if let Some(Pickup { location, .. }) = pickup {
+        let held = Held::of(pickup, units, waiting);
+        return update_copy(state, id, event, |state, item| {
+            bound::change(state, item, location, |bound, _| bound.release(held))
+        });
+    }
     // The item exists, because an item with reserved units cannot be deleted.
     let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
     else {

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use super::{allocation::withdraw, ledger::Rows, movement::Parts, withheld};
+use super::{allocation::withdraw_from_pool, ledger::Rows, movement::Parts, withheld};
 use crate::{
     model::{Item, LocationRefusal, LogTimeMs, MAIN, Shelf, Source, Spot, StockReason, clamped},
     state::State,
@@ -19,17 +19,18 @@ pub(crate) fn begin_shelves(state: &State, item: &mut Item) {
     }
 }
 
-pub(super) fn change(
+pub(super) fn change<R>(
     state: &State,
     item: &mut Item,
     location: &Arc<str>,
-    change: impl FnOnce(&mut Shelf),
-) {
+    change: impl FnOnce(&mut Shelf) -> R,
+) -> R {
     let shelves = item.shelves_mut(state.index());
     let new = || Shelf::empty(location, state.locations().is_pooled(location) == Some(true));
     let mut shelf = shelves.get(location).cloned().unwrap_or_else(new);
-    change(&mut shelf);
+    let result = change(&mut shelf);
     shelves.put(shelf);
+    result
 }
 
 /// Adds units to a shelf. If its last count has seen them, corrects the count instead.
@@ -72,37 +73,42 @@ pub(super) fn hand_over(state: &mut State, item: &mut Item, rows: Rows<'_>, unit
     depart(state, item, rows, units, StockReason::Sold);
 }
 
-/// The order gives up its claim, and the pool loses what its shelves give.
-pub(super) fn ship(
-    state: &mut State,
-    item: &mut Item,
-    rows: Rows<'_>,
-    (allocated, waiting): (u64, u64),
-    parts: &Parts,
-) {
+/// An order gives up its claim on the pool, and its units stay sold.
+pub(super) fn close_in_pool(state: &State, item: &mut Item, (allocated, waiting): (u64, u64)) {
     item.shelves_mut(state.index()).gained += i128::from(allocated);
     item.close(allocated, waiting);
     item.owed -= waiting;
+}
+
+/// Takes the units of a parcel from their shelves, after their order has given up its claim.
+pub(super) fn ship(state: &mut State, item: &mut Item, rows: Rows<'_>, units: u64, parts: &Parts) {
     if parts.is_empty() {
-        depart(state, item, rows, allocated + waiting, StockReason::Shipped);
+        depart(state, item, rows, units, StockReason::Shipped);
     }
     for (at, units) in parts {
         depart(state, item, Rows { at, ..rows }, *units, StockReason::Shipped);
     }
 }
 
-/// Refuses a plan for which a shelf lacks the units.
+/// Refuses a plan for which a shelf lacks the units, or has only bound ones.
 pub(crate) fn check_units(
     item: &Item,
     location: &Arc<str>,
     requested: u64,
 ) -> Result<(), LocationRefusal> {
-    let on_hand = clamped(item.units_at(location));
-    if requested <= on_hand {
+    let (on_hand, spare) = (clamped(item.units_at(location)), clamped(spare_at(item, location)));
+    if requested <= spare {
         return Ok(());
     }
-    let (name, location) = (item.name(), Arc::clone(location));
-    Err(LocationRefusal::Lacks { item: item.id, name, location, requested, on_hand })
+    let (item, name, location) = (item.id, item.name(), Arc::clone(location));
+    Err(match spare < on_hand {
+        true => LocationRefusal::Bound { item, name, location, requested, spare },
+        false => LocationRefusal::Lacks { item, name, location, requested, on_hand },
+    })
+}
+
+fn spare_at(item: &Item, location: &str) -> i128 {
+    item.shelf_at(location).map_or(0, |shelf| shelf.spare())
 }
 
 /// The same for unsold units, which go to another location or out of the books. No customer may
@@ -118,7 +124,7 @@ pub(crate) fn check_removal(
         let own = item.shelf_at(location).map(|shelf| shelf.is_pooled);
         if own.or(state.locations().is_pooled(location)) == Some(true) { units } else { 0 }
     };
-    let arriving = |to: &Arc<str>| requested.saturating_sub(clamped(-item.units_at(to)));
+    let arriving = |to: &Arc<str>| requested.saturating_sub(clamped(-spare_at(item, to)));
     let lost: u64 = in_pool(from, requested);
     match lost.saturating_sub(to.map_or(0, |to| in_pool(to, arriving(to)))) <= item.free() {
         true => Ok(()),
@@ -131,7 +137,8 @@ pub(crate) fn check_removal(
 
 /// The shelves from which sold units leave. Without a location they leave `main`, then the rest of
 /// the pool, and its safety stocks last. If `main` alone gave them, it would have unbooked units
-/// while the pool still offered the goods that have gone.
+/// while the pool still offered the goods that have gone. No guess takes bound units, unless they
+/// are the last ones at `main`.
 ///
 /// The units that a later count has seen cannot have left. So such a shelf gives those that the
 /// count has missed, and its present ones only if no other shelf has any. An empty shelf gives
@@ -148,8 +155,8 @@ pub(crate) fn origins(item: &Item, at: &Spot, units: u64) -> Vec<(Arc<str>, u64)
         pool().filter(|shelf| shelf.units > 0).map(move |shelf| {
             let kept = if shelf.location == *MAIN { 0 } else { shelf.kept() };
             let turns = match withheld::missed_since(item, shelf, at) {
-                Some(missed) => [missed, 0, shelf.on_hand()],
-                None => [shelf.on_hand() - kept, kept, 0],
+                Some(missed) => [missed, 0, clamped(shelf.spare())],
+                None => [clamped(shelf.spare()) - kept, kept, 0],
             };
             (&shelf.location, turns[turn])
         })
@@ -197,7 +204,7 @@ pub(super) fn settle_pool(state: &mut State, item: &mut Item) {
     let gained = std::mem::take(&mut Arc::make_mut(shelves).gained);
     let lost = clamped(-gained).min(item.pooled());
     item.gain(clamped(gained));
-    withdraw(state, item, lost.saturating_sub(item.unsold()));
+    withdraw_from_pool(state, item, lost.saturating_sub(item.unsold()));
     item.lose(lost);
 }
 

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
+    bound,
     item_change::update_item,
     movement::{Kind, Movement, Parts, Returned},
     shelves,
@@ -10,7 +11,8 @@ use super::{
 use crate::{
     disk::level::ONE_QUEUE,
     model::{
-        Event, Item, ItemId, LogIndex, LogTimeMs, OrderId, Rejection, Sale, Spot, StockReason,
+        Amendment, Event, Item, ItemId, LogIndex, LogTimeMs, OrderId, Rejection, Sale, Spot,
+        StockReason,
     },
     state::State,
 };
@@ -23,6 +25,8 @@ pub(crate) struct Restocked {
     reference: Option<Arc<str>>,
     /// See [`Returned::earliest_ms`].
     earliest_ms: LogTimeMs,
+    /// The location to which the order is bound.
+    pickup: Option<Arc<str>>,
     /// In the order of the lines.
     items: Vec<TakenBack>,
     places: BTreeMap<ItemId, usize>,
@@ -35,23 +39,29 @@ pub(crate) struct TakenBack {
     unshipped: i64,
     /// Whether the last count has seen the others.
     is_counted: bool,
+    pickup: Option<Arc<str>>,
 }
 
 impl TakenBack {
     /// Makes units unsold again, some of which were allocated or waiting.
     pub(crate) fn restock(
         &mut self,
+        state: &State,
         units: u64,
         (allocated, waiting): (u64, u64),
     ) -> Result<(), Rejection> {
         let counted = if self.is_counted { units - allocated - waiting } else { 0 };
         self.unshipped += (allocated + waiting).cast_signed();
         self.item.write_off_sold(counted).ok_or(Rejection::Overflow)?;
+        self.item.sold = self.item.sold.checked_sub(units - counted).ok_or(Rejection::Overflow)?;
+        if let Some(location) = self.pickup.as_ref().filter(|_| allocated + waiting > 0) {
+            bound::change(state, &mut self.item, location, |it, _| it.close((allocated, waiting)));
+            return Ok(());
+        }
         self.item.close(allocated, waiting);
         // With shelves, the units that come back reach the pool through theirs.
         let pooled =
             if self.item.shelves.is_some() { allocated + waiting } else { units - counted };
-        self.item.sold = self.item.sold.checked_sub(units - counted).ok_or(Rejection::Overflow)?;
         self.item.gain(pooled);
         Ok(())
     }
@@ -70,6 +80,13 @@ impl TakenBack {
         shipped_ms: Option<LogTimeMs>,
     ) -> Option<u64> {
         let item = &mut self.item;
+        if let Some(location) = &self.pickup {
+            let is_delivered = units <= item.delivered();
+            return is_delivered.then(|| {
+                bound::change(state, item, location, |bound, _| bound.waiting += units);
+                units
+            });
+        }
         // The parcel has never left, so a count since then has seen its units.
         let is_counted = shipped_ms < item.counted_ms;
         let has_queue = item.waiting > 0 && state.level() >= ONE_QUEUE && !is_counted;
@@ -93,13 +110,15 @@ impl TakenBack {
 }
 
 impl Restocked {
-    pub(crate) fn new(order: OrderId, at: Spot, reference: Option<Arc<str>>) -> Self {
-        Self { order, at, reference, earliest_ms: 0, items: Vec::new(), places: BTreeMap::new() }
+    pub(crate) fn new(of: &Amendment, at: Spot, reference: Option<Arc<str>>) -> Self {
+        let (order, pickup) = (of.order, of.pickup_location.clone());
+        let (items, places) = (Vec::new(), BTreeMap::new());
+        Self { order, at, reference, earliest_ms: 0, pickup, items, places }
     }
 
-    pub(crate) fn of_sale(order: OrderId, sale: &Sale, at: Spot) -> Self {
+    pub(crate) fn of_sale(of: &Amendment, sale: &Sale, at: Spot) -> Self {
         let late = sale.order.as_ref().filter(|order| order.leaves_at_booking);
-        Self { earliest_ms: late.map_or(0, |order| order.placed_ms), ..Self::new(order, at, None) }
+        Self { earliest_ms: late.map_or(0, |order| order.placed_ms), ..Self::new(of, at, None) }
     }
 
     /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
@@ -122,6 +141,7 @@ impl Restocked {
                 unshipped: 0,
                 is_counted: sold.is_counted_since(&self.at)
                     && Some(self.earliest_ms) < sold.counted_at(self.at.shelf()),
+                pickup: self.pickup.clone(),
             });
             self.items.len() - 1
         });
@@ -134,7 +154,7 @@ impl Restocked {
     pub(crate) fn store(self, state: &mut State, reason: StockReason, is_sellable: bool) {
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
-        for TakenBack { mut item, units, unshipped, is_counted } in self.items {
+        for TakenBack { mut item, units, unshipped, is_counted, .. } in self.items {
             let how = Returned {
                 reason,
                 unshipped,

@@ -38,6 +38,10 @@ pub struct ChangeOrder {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
+    /// With [`OrderChange::Patch`]: moves it to a location, or with `Some(None)` to the pool.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<Option<String>>,
 }
 
 /// A change of an order.
@@ -166,6 +170,7 @@ impl ChangeOrder {
             is_unique: false,
             happened_ms: None,
             location: None,
+            pickup_location: None,
         }
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::ReferenceSearch;
 use crate::{
     disk::Since,
-    model::{DatedLines, GoneUnits, LogTimeMs, ReportedUnits, Spot},
+    model::{DatedLines, GoneUnits, LogTimeMs, ReportedUnits, ReservationId, Spot},
 };
 
 /// See [`Command::ChannelOrder`](super::Command::ChannelOrder).
@@ -31,6 +31,15 @@ pub struct ChannelOrder {
     /// By SKU. The sums of the report, and `gone`, include these units.
     #[serde(with = "Since::<16>")]
     pub(crate) dated: BTreeMap<String, DatedLines>,
+    /// The location to which it is bound, or `Some(None)` for the pool. `None` keeps the order's.
+    #[serde(with = "Since::<16>")]
+    pub pickup_location: Option<Option<String>>,
+    /// For a hold: whether the customer has the goods, by default at the author's location.
+    #[serde(with = "Since::<16>")]
+    pub is_in_hand: bool,
+    /// A bound reservation that has put units aside for this order.
+    #[serde(with = "Since::<16>")]
+    pub reservation: Option<ReservationId>,
 }
 
 /// A promise or a fact.
@@ -58,6 +67,9 @@ impl ChannelOrder {
             gone: BTreeMap::new(),
             created_ms: None,
             dated: BTreeMap::new(),
+            pickup_location: None,
+            is_in_hand: false,
+            reservation: None,
         }
     }
 

@@ -42,7 +42,8 @@ impl ChangeOrder {
     pub fn for_earlier_level(&self, sale: Option<&Order>) -> Option<Command> {
         let is_plain = self.version.or(self.happened_ms).is_none()
             && self.reference.is_none()
-            && self.location.is_none();
+            && self.location.is_none()
+            && self.pickup_location.is_none();
         let order = is_plain.then_some(self.order)?;
         Some(match self.change.clone() {
             OrderChange::Patch { label, metadata, customer: None, reference: None } => {

@@ -118,9 +118,11 @@ impl<'a> OrderChecks<'a> {
             self.findings.expect(is_right, || {
                 format!("line {at} of order {id} has {sold} units, but {progress:?} and {open:?}")
             });
-            let tally = derived.tallies.entry(line.item).or_default();
-            tally.allocated += i128::from(open.map_or(0, OpenLine::counted));
-            tally.waiting += i128::from(progress.waiting);
+            if amendment.pickup_location.is_none() {
+                let tally = derived.tallies.entry(line.item).or_default();
+                tally.allocated += i128::from(open.map_or(0, OpenLine::counted));
+                tally.waiting += i128::from(progress.waiting);
+            }
         }
         let is_later = row.cancellation.as_ref().is_none_or(|one| match one.imported_ms {
             Some(_) => one.index == order.index,

@@ -43,8 +43,10 @@ pub(super) fn check_report(
         while let Some(&OpenLine { allocated, waiting, .. }) =
             open.next_if(|open| (open.line, open.item) == (at, item))
         {
-            tally.allocated += i128::from(allocated);
-            tally.waiting += i128::from(waiting);
+            if amendment.pickup_location.is_none() {
+                tally.allocated += i128::from(allocated);
+                tally.waiting += i128::from(waiting);
+            }
             unshipped += i128::from(allocated) + i128::from(waiting);
         }
         let is_right =

@@ -12,7 +12,7 @@ use pygmy_storage::{
 };
 
 use crate::state_machine::{
-    Machine, at, channel_orders, locations, plain_order, reserve, stock_policy,
+    Machine, at, bound, channel_orders, locations, plain_order, stock_policy,
 };
 
 pub(in super::super) const PLACES: [&str; 4] = ["main", "town", "port", "van"];
@@ -32,6 +32,13 @@ pub(super) struct Parcel {
     pub(super) returned: u64,
 }
 
+/// Where a customer wants the goods.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Ask {
+    pub(super) pickup: Option<usize>,
+    pub(super) is_in_hand: bool,
+}
+
 /// `id` is the world's number of an order.
 #[derive(Debug, Clone)]
 pub(super) enum Fact {
@@ -40,7 +47,7 @@ pub(super) enum Fact {
     Count { at: usize, units: u64 },
     Receipt { id: usize, at: usize, units: u64 },
     Parcel { id: usize, parcel: Parcel },
-    ChannelOrder { id: usize, open: u64, parcels: Vec<Parcel> },
+    ChannelOrder { id: usize, open: u64, pickup: Option<usize>, parcels: Vec<Parcel> },
 }
 
 pub(super) struct Books {
@@ -77,6 +84,20 @@ impl Books {
         self.item().available()
     }
 
+    pub(super) fn on_offer_at(&self, at: usize) -> u64 {
+        self.item().available_at(PLACES[at])
+    }
+
+    /// Whether an order is told that its goods are ready.
+    pub(super) fn is_ready(&self, id: usize) -> bool {
+        let row = self.numbers.get(&id).and_then(|order| self.m.state().amendment(*order));
+        row.is_some_and(|row| row.open.iter().all(|line| line.waiting == 0))
+    }
+
+    pub(super) fn has_pickups(&self) -> bool {
+        self.m.state().level() > FACTS
+    }
+
     pub(super) fn committed(&self) -> u64 {
         self.item().committed()
     }
@@ -100,20 +121,32 @@ impl Books {
 
     fn run_for(&mut self, id: usize, command: Command) -> Result<Outcome, Rejection> {
         self.run(command).inspect(|outcome| match outcome {
-            Outcome::Reservation(hold) => self.numbers.extend([(id, hold.id)]),
-            Outcome::Ordered(order) => self.numbers.extend([(id, *order)]),
+            Outcome::Reservation(hold) if !hold.is_stock_only => {
+                self.numbers.extend([(id, hold.id)])
+            }
+            Outcome::Ordered(order) | Outcome::Amended(order) => {
+                self.numbers.extend([(id, *order)])
+            }
             _ => {}
         })
     }
 
     /// Asks whether an order may have these units in all.
-    pub(super) fn hold(&mut self, id: usize, is_channel: bool, units: u64) -> bool {
+    pub(super) fn hold(&mut self, id: usize, is_channel: bool, units: u64, ask: Ask) -> bool {
+        let place = ask.pickup.map(|at| PLACES[at]);
         let call = ChannelCall::Hold { lines: vec![(SKU.to_owned(), units)], ttl_ms: HOLD_MS };
         let command = match is_channel {
-            true => channel_orders::call(id as u64, call),
-            false => reserve(&[(ITEM, units)], HOLD_MS),
+            true => bound::with(channel_orders::call(id as u64, call), |call| {
+                call.pickup_location = self.has_pickups().then(|| place.map(Into::into));
+                call.is_in_hand = ask.is_in_hand;
+            }),
+            false => bound::put_aside(ITEM, place, units, HOLD_MS),
         };
         self.run_for(id, command).is_ok()
+    }
+
+    pub(super) fn move_to(&mut self, id: usize, pickup: Option<usize>) -> bool {
+        self.run(bound::patch_place(self.numbers[&id], pickup.map(|at| PLACES[at]))).is_ok()
     }
 
     pub(super) fn confirm(&mut self, id: usize) {
@@ -181,8 +214,12 @@ impl Books {
                 (request.happened_ms, request.location) = (happened_ms, Some(PLACES[at].into()));
                 self.run(Command::ChangeOrder(request))
             }
-            Fact::ChannelOrder { id, open, ref parcels } => {
-                self.run(self.report(id, time, open, parcels))
+            Fact::ChannelOrder { id, open, pickup, ref parcels } => {
+                let report = bound::with(self.report(id, time, open, parcels), |call| {
+                    let place = pickup.map(|at| PLACES[at].to_owned());
+                    call.pickup_location = self.has_pickups().then_some(place);
+                });
+                self.run_for(id, report)
             }
         };
         match result {

@@ -3,7 +3,7 @@
 use pygmy_storage::disk::Level;
 
 pub(super) use super::books::PLACES;
-use super::books::{Books, Fact, Parcel, VAN};
+use super::books::{Ask, Books, Fact, Parcel, VAN};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Act {
@@ -13,6 +13,8 @@ pub(super) enum Act {
     Count,
     SellAtTill { is_channel: bool },
     Hold { is_channel: bool },
+    HoldToCollect { is_channel: bool },
+    Move { to_pool: bool },
     Pay,
     AddUnits,
     RemoveUnits,
@@ -45,6 +47,8 @@ pub(super) enum Late {
 #[derive(Default)]
 struct Order {
     is_channel: bool,
+    /// Where its customer collects it.
+    pickup: Option<usize>,
     held: u64,
     /// Paid units that have not left.
     open: u64,
@@ -72,6 +76,8 @@ pub(super) struct World {
     /// Since the last count of each shelf.
     stolen: Vec<u64>,
     stolen_in_all: u64,
+    /// The units that have left the pool for the van, and those that the van has promised itself.
+    van: [u64; 2],
     /// Whether a count has met units, present or stolen, whose arrival was not reported.
     has_surprise: bool,
     /// If found units are withheld, the time of the first such count. Present units then surprise
@@ -85,13 +91,14 @@ impl World {
     pub(super) fn new(level: Level, late: Late, places: usize, units: u64) -> Self {
         let (books, stolen) = (Books::new(level, places, units), vec![0; places]);
         let shelves = [&[units], &stolen[1..]].concat();
-        let (stolen_in_all, has_surprise, withholds_until, orders, mail) = Default::default();
+        let (stolen_in_all, van, has_surprise, withholds_until, orders, mail) = Default::default();
         Self {
             books,
             late,
             shelves,
             stolen,
             stolen_in_all,
+            van,
             has_surprise,
             withholds_until,
             orders,
@@ -113,6 +120,7 @@ impl World {
             }
             self.deliver_mail(self.books.now);
             self.judge_promises()?;
+            self.judge_branches()?;
         }
         // A return waits for its parcel, so it may need a second attempt.
         self.deliver_mail(u64::MAX);
@@ -127,7 +135,8 @@ impl World {
         let (claimed, real) = (promised + self.books.on_offer(), self.shelves.iter().sum::<u64>());
         // A theft can break earlier promises, but excuses an offer only until it is counted.
         let excused = match self.books.on_offer() {
-            0 => self.stolen_in_all,
+            // Loading the van can break them, too, and the van may sell what it has got.
+            0 => self.stolen_in_all + self.van[0].min(self.van[1]),
             // In one stocktake, stolen and found units look like a transfer.
             _ if self.withholds_until.is_some_and(|time| time < u64::MAX) => self.stolen_in_all,
             _ => self.stolen.iter().sum(),
@@ -138,6 +147,30 @@ impl World {
         }
     }
 
+    /// The units that customers are to collect at a place, or that are to be sent from anywhere.
+    fn promised(&self, pickup: Option<usize>, units: fn(&Order) -> u64) -> u64 {
+        self.orders.iter().filter(|order| order.pickup == pickup).map(units).sum()
+    }
+
+    /// While the store knows everything, no customer comes to a branch in vain.
+    fn judge_branches(&self) -> Result<(), String> {
+        for at in (0..self.shelves.len()).filter(|_| self.mail.is_empty()) {
+            let orders = self.orders.iter().enumerate().filter(|(_, it)| it.pickup == Some(at));
+            let ready = orders.filter(|(id, _)| self.books.is_ready(*id)).map(|(_, it)| it.open);
+            let claimed = match self.books.on_offer_at(at) {
+                0 => ready.sum(),
+                offer => offer + self.promised(Some(at), |order| order.held + order.open),
+            };
+            if claimed > self.shelves[at] + self.stolen[at] {
+                let (place, real) = (PLACES[at], self.shelves[at]);
+                return Err(format!(
+                    "{claimed} units are ready or on offer at {place}, not {real}"
+                ));
+            }
+        }
+        Ok(())
+    }
+
     fn judge_books(&mut self) -> Result<(), String> {
         let real = Vec::from_iter(self.shelves.iter().zip(&self.stolen).map(|(a, b)| a + b));
         let booked = Vec::from_iter((0..real.len()).map(|at| self.books.shelf(at)));
@@ -146,10 +179,17 @@ impl World {
         }
         self.books.close();
         let sold = self.orders.iter().map(|order| order.open).sum();
-        let unsold = real.iter().take(VAN).sum::<u64>().saturating_sub(sold);
-        match (self.books.committed(), self.books.on_offer()) {
-            shown if shown == (sold, unsold) => Ok(()),
-            shown => Err(format!("{sold} are to ship and {unsold} for sale, not {shown:?}")),
+        // The van keeps the units that its own customers do not need.
+        let spare = |at: usize| real[at].saturating_sub(self.promised(Some(at), |it| it.open));
+        let in_van = if real.len() > VAN { spare(VAN) } else { 0 };
+        let unsold = (real.iter().sum::<u64>() - in_van).saturating_sub(sold);
+        let at_places =
+            (0..real.len()).map(|at| if at == VAN { in_van } else { spare(at).min(unsold) });
+        let expected = (sold, unsold, Vec::from_iter(at_places));
+        let offers = (0..real.len()).map(|at| self.books.on_offer_at(at)).collect();
+        match (self.books.committed(), self.books.on_offer(), offers) {
+            shown if shown == expected => Ok(()),
+            shown => Err(format!("{expected:?} are to ship and for sale, not {shown:?}")),
         }
     }
 
@@ -170,6 +210,7 @@ impl World {
                 let (to, units) = (to % self.shelves.len(), present?);
                 self.shelves[at] -= units;
                 self.shelves[to] += units;
+                self.van[0] += if to == VAN && at != VAN { units } else { 0 };
                 (to != at).then_some(Fact::Transfer { from: at, to, units })
             }
             Act::Steal => {
@@ -190,7 +231,9 @@ impl World {
                 Some(Fact::Count { at, units: self.shelves[at] })
             }
             Act::SellAtTill { is_channel } if self.late == Late::Transfers => {
-                let id = self.hold(is_channel, present?)?;
+                let is_in_hand = is_channel && self.books.has_pickups();
+                let ask = Ask { pickup: is_in_hand.then_some(at), is_in_hand };
+                let id = self.hold(is_channel, present?, ask)?;
                 self.pay(id);
                 self.carry(id, at, (present?, 0))
             }
@@ -200,11 +243,25 @@ impl World {
                 let report = self.carry(id, at, (units, 0));
                 if is_channel { report } else { Some(Fact::Receipt { id, at, units }) }
             }
-            Act::Hold { is_channel } => self.hold(is_channel, units).and(None),
+            Act::Hold { is_channel } => self.hold(is_channel, units, Ask::default()).and(None),
+            Act::HoldToCollect { is_channel } => {
+                self.hold(is_channel, units, Ask { pickup: Some(at), is_in_hand: false }).and(None)
+            }
+            Act::Move { to_pool } => {
+                let (id, pickup) = (choose(|order| order.open > 0)?, (!to_pool).then_some(at));
+                // A shop asks for a move, and then repeats the new place in its reports.
+                let is_booked = self.mail.is_empty() && self.orders[id].can_change;
+                self.orders[id].pickup =
+                    (is_booked && self.books.move_to(id, pickup)).then_some(pickup)?;
+                self.van[1] += if pickup == Some(VAN) { self.orders[id].open } else { 0 };
+                None
+            }
             Act::Pay => self.pay(choose(|order| order.held > 0)?),
             Act::Ship => {
                 let id = choose(|order| order.open > 0)?;
-                self.carry(id, at, (present?.min(self.orders[id].open), 0))
+                let at = self.orders[id].pickup.unwrap_or(at);
+                let units = units.min(self.shelves[at]).min(self.orders[id].open);
+                self.carry(id, at, (Some(units).filter(|units| *units > 0)?, 0))
             }
             Act::Return => {
                 let id = choose(|order| order.with_customer() > 0)?;
@@ -216,10 +273,11 @@ impl World {
         }
     }
 
-    fn hold(&mut self, is_channel: bool, held: u64) -> Option<usize> {
+    fn hold(&mut self, is_channel: bool, held: u64, ask: Ask) -> Option<usize> {
         let id = self.orders.len();
-        self.books.hold(id, is_channel, held).then(|| {
-            self.orders.push(Order { is_channel, held, ..Order::default() });
+        self.books.hold(id, is_channel, held, ask).then(|| {
+            self.van[1] += if ask.pickup == Some(VAN) { held } else { 0 };
+            self.orders.push(Order { is_channel, held, pickup: ask.pickup, ..Order::default() });
             id
         })
     }
@@ -236,10 +294,12 @@ impl World {
     /// The office does not know the parcels whose reports are in the mail, so it may cancel them.
     fn edit(&mut self, id: usize, &Event { act, units, .. }: &Event) -> Option<Fact> {
         let (order, books) = (&mut self.orders[id], &mut self.books);
+        let open = order.open;
         let sold = order.open + order.parcels.iter().map(|one| one.shipped).sum::<u64>();
         match act {
             Act::AddUnits if order.is_channel => {
-                order.open += books.hold(id, true, sold + units).then_some(units)?;
+                let ask = Ask { pickup: order.pickup, is_in_hand: false };
+                order.open += books.hold(id, true, sold + units, ask).then_some(units)?;
             }
             Act::AddUnits => order.open += books.add(id, units).then_some(units)?,
             Act::RemoveUnits if order.is_channel || books.cancel(id, Some(units)) => {
@@ -251,6 +311,7 @@ impl World {
             }
             _ => {}
         }
+        self.van[1] += if order.pickup == Some(VAN) { order.open.saturating_sub(open) } else { 0 };
         self.report(id)
     }
 
@@ -264,8 +325,8 @@ impl World {
     }
 
     fn report(&self, id: usize) -> Option<Fact> {
-        let Order { is_channel, open, ref parcels, .. } = self.orders[id];
-        is_channel.then(|| Fact::ChannelOrder { id, open, parcels: parcels.clone() })
+        let Order { is_channel, open, pickup, ref parcels, .. } = self.orders[id];
+        is_channel.then(|| Fact::ChannelOrder { id, open, pickup, parcels: parcels.clone() })
     }
 
     fn post(&mut self, fact: &Fact, delays: &[u64]) {

@@ -159,6 +159,7 @@ impl Store {
                 missing: Vec::new(),
                 is_stock_only: false,
                 order_created_ms: None,
+                pickup: None,
                 source: Default::default(),
             }));
         }

@@ -1,0 +1,109 @@
+//! What a location can promise, and what a promise can have if it moves to another place.
+//!
+//! ```text
+//! spare[l]     = units[l] - bound[l]
+//! free         = sum of pooled spare + sum of negative unpooled spare - unbound - withheld
+//! available[l] = min(spare[l], free) if l is pooled, else spare[l]; at least 0
+//! ```
+
+use std::sync::Arc;
+
+use super::{Item, MAIN, Pickup, Shelf, clamped};
+
+/// The units of an item that a promise has already.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Own<'a> {
+    pub(crate) pickup: Option<&'a Pickup>,
+    pub(crate) units: u64,
+    /// Those that it may keep, whatever other promises lack.
+    pub(crate) certain: u64,
+}
+
+#[doc(hidden)]
+impl Item {
+    /// The units that a new promise can bind to one of its shelves.
+    pub fn available_on(&self, shelf: &Shelf) -> u64 {
+        room(shelf, shelf.spare(), self.unpromised())
+    }
+
+    /// The same for a location, which may have no shelf.
+    pub fn available_at(&self, location: &str) -> u64 {
+        self.shelf_at(location).map_or(0, |shelf| self.available_on(&shelf))
+    }
+
+    /// The units that a planned transfer can take from one of its shelves, above its safety stock.
+    pub fn transferable(&self, shelf: &Shelf) -> u64 {
+        room(shelf, shelf.spare() - i128::from(shelf.safety), self.free().into())
+    }
+
+    /// The units that all reservations hold, also the bound ones.
+    pub fn held(&self) -> u64 {
+        self.reserved.saturating_add(self.of_shelves(|all| all.in_holds))
+    }
+
+    /// `free` in the formulas. Negative if promises lack units.
+    pub(crate) fn unpromised(&self) -> i128 {
+        let claimed = [self.reserved, self.owed, self.doubted()].map(i128::from);
+        i128::from(self.stock) - claimed.iter().sum::<i128>()
+    }
+
+    /// The reserved and the unsold units of the pool, or of the queue at a location.
+    pub(crate) fn reserved_and_unsold(&self, location: Option<&Arc<str>>) -> (u64, u64) {
+        let Some(location) = location else { return (self.reserved, self.unsold()) };
+        let shelf = self.shelf_at(location);
+        shelf.map_or((0, 0), |it| (it.counters().reserved, it.counters().unsold(it.on_hand())))
+    }
+
+    /// The units that a new promise can have at a location, or in the pool.
+    #[inline]
+    pub(crate) fn sellable_at(&self, pickup: Option<&Pickup>) -> u64 {
+        if pickup.is_none() { self.sellable() } else { self.offer(pickup, Own::default()) }
+    }
+
+    /// The same for a promise that gives up its `own` units.
+    pub(crate) fn offer(&self, pickup: Option<&Pickup>, own: Own<'_>) -> u64 {
+        let (free, returned) = self.without(own);
+        let units = match pickup {
+            Some(pickup) => self.offer_at(pickup, own, (free, returned)),
+            None => {
+                let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(clamped(-free));
+                let offered = (free - i128::from(self.kept())).max(returned.min(free));
+                clamped(offered).saturating_add(beyond)
+            }
+        };
+        units.min(self.countable().saturating_add(own.units))
+    }
+
+    /// `free` after a promise has ended, and the units that the pool gains by that.
+    fn without(&self, own: Own<'_>) -> (i128, i128) {
+        let (free, units) = (self.unpromised(), i128::from(own.units));
+        let Some(shelf) = own.pickup.and_then(|pickup| self.shelf_at(&pickup.location)) else {
+            return (free + units, own.certain.into());
+        };
+        let spared = (shelf.spare() + units).max(0) - shelf.spare().max(0);
+        if shelf.is_pooled { (free + units, spared) } else { (free + units - spared, 0) }
+    }
+
+    fn offer_at(&self, pickup: &Pickup, own: Own<'_>, (free, returned): (i128, i128)) -> u64 {
+        let shelf = self.shelf_at(&pickup.location).unwrap_or_else(|| Shelf::empty(&MAIN, true));
+        let (units, certain) = match own.pickup.filter(|it| it.location == pickup.location) {
+            // Units that were in hand need not be in the books of the shelf.
+            Some(before) if before.is_in_hand && !pickup.is_in_hand => (own.units, 0),
+            Some(_) => (own.units, own.certain),
+            None => (0, 0),
+        };
+        let spare = shelf.spare() + i128::from(units);
+        let is_put_aside = shelf.bound() > units && shelf.on_hand() > certain;
+        // What the shelf lacks must have come from another one.
+        let beyond = match pickup.is_in_hand && !is_put_aside {
+            true if shelf.is_pooled => clamped(free),
+            true => clamped(spare.max(0) + free.max(0)),
+            false => 0,
+        };
+        room(&shelf, spare, free.max(returned)).max(beyond).max(certain)
+    }
+}
+
+fn room(shelf: &Shelf, spare: i128, free: i128) -> u64 {
+    clamped(if shelf.is_pooled { spare.min(free) } else { spare })
+}
