@@ -9,6 +9,7 @@ import * as files from "./steps/files.mjs";
 import * as forms from "./steps/forms.mjs";
 import * as items from "./steps/items.mjs";
 import * as locations from "./steps/locations.mjs";
+import * as pickup from "./steps/pickup.mjs";
 import * as orders from "./steps/orders.mjs";
 import * as sales from "./steps/sales.mjs";
 import * as scans from "./steps/scans.mjs";
@@ -102,6 +103,9 @@ const STEPS = [
   locations.refusedShipmentStatesOutcomeOnce,
   locations.shelfNumbersCanBeLeftOut,
   locations.shelfBelowZeroHasRemedies,
+  pickup.soldOutListBecomesTransfer,
+  pickup.unitIsPutAside,
+  pickup.orderIsMovedAndCollected,
   serving.facadeServesPagesWithoutNodes,
 ];
 

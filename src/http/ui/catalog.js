@@ -24,10 +24,12 @@ export function availability({ available, active, track_stock, reorder_point = L
   return badge(`${number(available)} available`, available <= reorder_point ? "warn" : "good");
 }
 
-const parametersOf = ({ available_below, ...others }) =>
-  ["reorder", "below_zero"].includes(available_below)
-    ? { ...others, [available_below]: true }
-    : { ...others, available_below };
+export function parametersOf({ available_below, refill_from, ...others }) {
+  const parameters = { ...others, refill_from: others.location && refill_from };
+  return ["reorder", "below_zero"].includes(available_below)
+    ? { ...parameters, [available_below]: true }
+    : { ...parameters, available_below };
+}
 
 /** The chosen topic stays an option without items, or the filter would be invisible. */
 function topicSelect(topics, chosen) {
@@ -37,7 +39,7 @@ function topicSelect(topics, chosen) {
   return select("Topic", "topic", options, chosen);
 }
 
-/** `render` gets the items, the currency and all topics. The address keeps all filters. */
+/** `render` gets the items, the currency, all topics and the filters. */
 export function catalog(context, render, furtherFilter) {
   const { query } = context;
   const topic = topicSelect([], query.get("topic"));
@@ -73,7 +75,8 @@ export function catalog(context, render, furtherFilter) {
     ]);
     patch(topic.control, [...topicSelect(topics, topic.control.value).control.options]);
     const reason = topics.length ? "No item matches." : "No items yet. Add some on the Stock page.";
-    patch(results, rows.length ? render(rows, currency, topics) : empty(reason), hasMore && more);
+    const shown = rows.length ? render(rows, currency, topics, valuesOf(form)) : empty(reason);
+    patch(results, shown, hasMore && more);
     patch(summary, `${count(rows.length, "item")} shown`);
   });
   return [form, results, summary];

@@ -55,7 +55,7 @@ export function ask(form) {
 
   function render() {
     const { hint, state, fields, obstacle } = form;
-    const inputs = contents.querySelectorAll("input, [name=location]");
+    const inputs = contents.querySelectorAll("input, [name$=location]");
     const title = h("div", h("h2", name), h("p.muted", obstacle ? null : hint));
     contents.replaceChildren();
     patch(contents, title, state, obstacle ? h("p.note.plain", obstacle) : fields);

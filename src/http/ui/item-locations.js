@@ -5,6 +5,7 @@ import { ask, units } from "./dialog.js";
 import { badge, button, card, h, link, table } from "./dom.js";
 import { count, number, withSku } from "./format.js";
 import { hasLocations, shelvesOf, titleOf } from "./locations.js";
+import { putAside } from "./pickup.js";
 import { usedColumns } from "./source.js";
 import { can } from "./token.js";
 
@@ -68,18 +69,26 @@ export function stockByLocation(item) {
     link(url("/stock", { location }), titleOf(location)),
     !pooled && [" ", badge("Not pooled")],
   ];
-  const actions = (shelf) =>
-    h(
-      "div.row.end",
-      hasLocations() && button("Move goods", () => moveFrom(shelf), { about: titleOf(shelf.id) }),
-      button("Set safety stock", () => setSafetyStock(item, shelf), { about: titleOf(shelf.id) }),
-    );
+  function actions(shelf) {
+    const about = titleOf(shelf.id);
+    const canPutAside = can("order") && item.active !== false && shelf.available > 0;
+    const buttons = [
+      canPutAside && button("Put aside", () => putAside(item, shelf.id), { about }),
+      can("stock") && hasLocations() && button("Move goods", () => moveFrom(shelf), { about }),
+      can("stock") && button("Set safety stock", () => setSafetyStock(item, shelf), { about }),
+    ];
+    return buttons.some(Boolean) && h("div.row.end", buttons);
+  }
+  const promised = ({ bound, on_hand }) =>
+    bound && [number(bound), bound > on_hand && [" ", badge("More than on hand", "warn")]];
   const columns = usedColumns(shelves, [
     ["Location", name, "wide"],
     ["On hand", (shelf) => number(shelf.on_hand), "right"],
     ["Unbooked", ({ unbooked }) => unbooked && badge(number(unbooked), "warn"), "right"],
     ["Safety stock", ({ safety_stock }) => safety_stock && number(safety_stock), "right"],
-    ["Actions", (shelf) => can("stock") && actions(shelf), "actions"],
+    ["Bound", promised, "right"],
+    ["Available", (shelf) => "available" in shelf && number(shelf.available), "right"],
+    ["Actions", actions, "actions"],
   ]);
   return card("Stock by location", table("Locations", shelves, columns));
 }

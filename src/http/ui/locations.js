@@ -28,16 +28,22 @@ export async function loadLocations(signal) {
 }
 
 export const hasLocations = () => titles.size > 0;
+export const locationNames = () => [...titles.keys()];
 export const titleOf = (name) => titles.get(name) ?? name;
 /** Where a fact is booked unless the clerk chooses. Undefined in a store with one place. */
 export const ownLocation = () => token?.location ?? (hasLocations() ? MAIN : undefined);
 
 export const shelvesOf = (item) =>
-  item.locations ?? [{ location: MAIN, pooled: true, on_hand: item.stock }];
+  item.locations ?? [
+    { location: MAIN, pooled: true, on_hand: item.stock, available: item.available },
+  ];
 export const shelfOf = (item, name) =>
   shelvesOf(item).find(({ location }) => location === name) ?? { on_hand: 0 };
 /** The units at a location, or without one all units. */
 export const onHandAt = (item, name) => (name ? shelfOf(item, name).on_hand : item.stock);
+
+/** The units that a location can promise. Nodes of earlier versions do not say that. */
+export const availableAt = (item, name) => shelfOf(item, name).available ?? onHandAt(item, name);
 
 /** `none` is the text of an option for no location, and `textOf` returns that of the others. */
 export function locationSelect(label, chosen, { name = "location", none, textOf = titleOf } = {}) {

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 53] = files![
+static FILES: [File; 55] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -73,6 +73,8 @@ static FILES: [File; 53] = files![
     "item-actions.js",
     "item-locations.js",
     "locations.js",
+    "pickup.js",
+    "refill.js",
     "reservations.js",
     "reservation-list.js",
     "order-units.js",

@@ -34,6 +34,8 @@ async function shipmentRule(order) {
   return (line) => tracked.has(line.item);
 }
 
+const shipAction = (order) => (order.pickup_location ? "Hand over" : "Ship");
+
 async function shipmentForm(order, change) {
   const needsShipment = await shipmentRule(order);
   const open = order.lines
@@ -49,17 +51,19 @@ async function shipmentForm(order, change) {
     const some = lines.filter(({ quantity }) => quantity);
     // Without lines the store ships everything, so a form of zeros is sent as it is, and refused.
     const body = { lines: isAll ? undefined : some.length ? some : lines };
-    const { reference, location } = values;
+    const { reference, location = order.pickup_location } = values;
     return change("POST", "/ship", { ...body, reference, location });
   }
 
   return {
-    action: "Ship",
+    action: shipAction(order),
     obstacle: !isReady && "No units are ready to ship.",
     hint: [order.customer, order.reference].filter(Boolean).join(" · "),
     fields: [
-      field("Tracking number (optional)", "reference"),
-      originSelect("Ship from"),
+      !order.pickup_location && [
+        field("Tracking number (optional)", "reference"),
+        originSelect("Ship from"),
+      ],
       h("div.packing", open.map(input)),
     ],
     request,
@@ -77,7 +81,7 @@ export function shipButton(order, hasShipments) {
   const isReady = (line) => isOpen(order, line, hasShipments) && unshipped(line) > 0;
   if (!canChange(order) || !order.lines.some(isReady)) return null;
   const about = `order ${order.id}`;
-  return button("Ship", () => openForm(order, shipmentForm), { about, primary: true });
+  return button(shipAction(order), () => openForm(order, shipmentForm), { about, primary: true });
 }
 
 const canTakeBack = (order, { index, lines }) =>

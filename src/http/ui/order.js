@@ -8,12 +8,14 @@ import { titleOf } from "./locations.js";
 import { orderActions, paid, returnButton, takeBackButton } from "./order-actions.js";
 import { timeline } from "./order-timeline.js";
 import { kept, uncancelled } from "./order-units.js";
+import { moveButton } from "./pickup.js";
 
 function state(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
   if (!order.lines.some(uncancelled)) return badge("All units cancelled", "bad");
-  if (order.fulfillment === "waiting") return badge("Waiting for stock", "warn");
-  if (order.fulfillment === "ready") return badge("Ready to ship", "good");
+  const at = order.pickup_location ? ` at ${titleOf(order.pickup_location)}` : "";
+  if (order.fulfillment === "waiting") return badge(`Waiting for stock${at}`, "warn");
+  if (order.fulfillment === "ready") return badge(at ? `To collect${at}` : "Ready to ship", "good");
   if (order.lines.some((line) => line.returned)) {
     return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
   }
@@ -44,7 +46,7 @@ function render(order, hasShipments, hasChannels, canGrow) {
   const ifUsed = (name, key) =>
     order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
-    heading(`Order ${order.id}`, status(order), actions),
+    heading(`Order ${order.id}`, status(order), moveButton(order), actions),
     order.stock_only && h("p.note.plain", "Change this order in the system that has sold it."),
     card(
       "Lines",

@@ -21,6 +21,7 @@ import { shipButton } from "./order-actions.js";
 import { PAGE_ORDERS, orderSearch } from "./order-search.js";
 import { uncancelled } from "./order-units.js";
 import { status } from "./order.js";
+import { pickupFilter } from "./pickup.js";
 import { sourceFilter, sourceOf, usedColumns } from "./source.js";
 import { can } from "./token.js";
 
@@ -39,12 +40,13 @@ const NO_SHIPMENTS =
   "pygmy policy set commit_until_shipped=true";
 
 /** The parameters of the listing. Open orders are a queue, so the oldest comes first. */
-function parametersOf({ state, label, from, to }) {
+function parametersOf({ state, label, from, to, pickup_location }) {
   const isOpen = ["ready", "waiting"].includes(state);
   return {
     [isOpen ? "fulfillment" : "status"]: state,
     sort: isOpen ? "id" : "-id",
     label: label.trim(),
+    pickup_location,
     from: from && startOf(from).toISOString(),
     to: to && startOf(to, 1).toISOString(),
   };
@@ -85,6 +87,7 @@ export function page(context) {
     () => restart(valuesOf(form)),
     input("Find", "q", { type: "search", placeholder: "Part of a name, number, reference, SKU" }),
     select("State", "state", STATES, query.get("state")),
+    pickupFilter(query),
     input("Label", "label"),
     input("From", "from", { type: "date", max: "9998-12-31" }),
     input("To", "to", { type: "date", max: "9998-12-31" }),

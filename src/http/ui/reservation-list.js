@@ -4,8 +4,9 @@ import { hasChannels, list } from "./api.js";
 import { empty, field, filters, h, heading, link, patch, select, table, valuesOf } from "./dom.js";
 import { money, time } from "./format.js";
 import { listing } from "./listing.js";
+import { pickupColumn, pickupFilter } from "./pickup.js";
 import { actions, contentsOf, shortage } from "./reservations.js";
-import { sourceColumns, sourceFilter } from "./source.js";
+import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
 
 const PAGE_ROWS = 50;
 const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
@@ -18,6 +19,7 @@ const columnsOf = (rows, canSellLate) => [
   ["Items", contentsOf, "wide"],
   ["Customer", (row) => row.customer],
   ["Reference", (row) => row.reference],
+  ...usedColumns(rows, [pickupColumn]),
   ...sourceColumns(rows),
   ["Expires", (row) => time(row.expires_at)],
   ["Status", status],
@@ -26,9 +28,10 @@ const columnsOf = (rows, canSellLate) => [
 ];
 
 /** A clerk who looks for a reference does not know whether its reservation has ended. */
-function parametersOf({ reference, state }) {
-  if (reference.trim()) return { reference: reference.trim() };
-  return state === "short" ? { short: true } : { status: state || "held" };
+function parametersOf({ reference, state, pickup_location }) {
+  if (reference.trim()) return { reference: reference.trim(), pickup_location };
+  const filter = state === "short" ? { short: true } : { status: state || "held" };
+  return { ...filter, pickup_location };
 }
 
 export function page(context) {
@@ -42,6 +45,7 @@ export function page(context) {
       value: query.get("reference"),
     }),
     select("State", "state", STATES, query.get("state")),
+    pickupFilter(query),
     source.fields,
   );
   const results = h("div.card");

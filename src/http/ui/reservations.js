@@ -4,8 +4,9 @@ import { hasChannels, list, prepare } from "./api.js";
 import { ask, askAbout, units } from "./dialog.js";
 import { badge, button, card, h, table } from "./dom.js";
 import { money, number, time, withSku } from "./format.js";
+import { pickupColumn } from "./pickup.js";
 import { placed, sale, saleFields } from "./shop.js";
-import { sourceColumns } from "./source.js";
+import { sourceColumns, usedColumns } from "./source.js";
 import { can } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
@@ -98,6 +99,7 @@ export async function reservationsOf(item, signal) {
       ["Number", (row) => row.id],
       ["Customer", (row) => row.customer],
       ["Reference", (row) => row.reference],
+      ...usedColumns(rows, [pickupColumn]),
       ...sourceColumns(rows),
       ["Expires", (row) => time(row.expires_at)],
       ["Units", (row) => [number(quantity(row)), shortage(own(row))], "right"],

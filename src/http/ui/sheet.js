@@ -5,7 +5,9 @@ import { units } from "./dialog.js";
 import { button, card, field, h, heading, patch, valuesOf } from "./dom.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
+import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
+import { refillLines } from "./refill.js";
 import { furtherPallet, reword } from "./refusal.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
@@ -180,6 +182,17 @@ export function page({ id, query, signal }) {
     if (inputs.inert) throw new Error("A booking is being sent. Add it to the next one.");
     if (file) throw new Error("Book or discard the file first.");
     draft.add(item, quantity);
+  }
+
+  /** Adds the list of the Stock page once, and keeps the lines that the transfer has. */
+  async function refill() {
+    const lines = await refillLines(query, signal);
+    const known = new Set(draft.lines().map(({ id }) => id));
+    for (const [item, units] of lines.reverse()) if (!known.has(item.id)) add(item, units);
+    setQuery({ location: place.at, to: place.fields.to });
+  }
+  if (kind.isTransfer && query.has("refill")) {
+    refill().catch(({ message }) => signal.aborted || notify("bad", `Nothing added. ${message}`));
   }
 
   function choose(chosen) {

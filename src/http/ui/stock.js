@@ -3,18 +3,22 @@
 import { Problem, get, hasFacts, hasShipments, list, prepare, readAt, url } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
-import { badge, button, field, h, heading, link, linkButton, patch, table } from "./dom.js";
+import { badge, button, field, h, heading, link, linkButton, patch, select, table } from "./dom.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { createItem } from "./item-actions.js";
 import {
   MAIN,
+  availableAt,
   hasLocations,
   locationFilter,
+  locationNames,
   locationSelect,
   onHandAt,
   ownLocation,
   titleOf,
 } from "./locations.js";
+import { refillColumn, transferLinks } from "./refill.js";
+import { usedColumns } from "./source.js";
 import { can } from "./token.js";
 import { notify } from "./write.js";
 
@@ -215,8 +219,8 @@ const name = (item) => [
   link(`/items/${item.id}`, item.title),
   h("p.muted", [`Item ${item.id}`, item.sku].filter(Boolean).join(" · ")),
 ];
-const state = (item) => [
-  availability(item),
+const state = (item, place) => [
+  availability(place ? { ...item, available: availableAt(item, place) } : item),
   awaited(item) && [" ", badge(`${number(awaited(item))} back-ordered`, "warn")],
   item.unbooked && [" ", badge(`${number(item.unbooked)} below zero`, "warn")],
   item.withheld && [" ", badge(`${number(item.withheld)} withheld`, "warn")],
@@ -225,17 +229,30 @@ const state = (item) => [
   "reorder_point" in item && h("p.muted", `Reorder point ${number(item.reorder_point)}`),
 ];
 
-const render = (items, currency, place) =>
+/** A store with more locations has a column only for the chosen one. */
+const LOCATION_COLUMNS_MAX = 4;
+
+function locationColumns(place) {
+  const names = locationNames().length <= LOCATION_COLUMNS_MAX ? locationNames() : [];
+  const column = (name) => [`At ${titleOf(name)}`, (item) => number(onHandAt(item, name)), "right"];
+  return [...new Set([...names, place].filter(Boolean))].map(column);
+}
+
+const render = (items, currency, { location: place, ...filter }) =>
   h(
     "div.card",
+    can("stock") &&
+      items.some(refillColumn[1]) &&
+      h("div.row.end", transferLinks(items, { location: place, ...filter })),
     table("Items", items, [
       ["Item", name, "wide"],
       ["Price", (item) => money(item.price_cents, currency), "right"],
-      ...(place ? [[`At ${titleOf(place)}`, (one) => number(onHandAt(one, place)), "right"]] : []),
-      [place ? "In all" : "On hand", (item) => number(item.stock), "right"],
+      ...locationColumns(place),
+      [hasLocations() ? "In all" : "On hand", (item) => number(item.stock), "right"],
       ["Committed", (item) => number(item.committed ?? 0), "right"],
       ["Reserved", (item) => (item.reserved ? number(item.reserved) : null), "right"],
-      ["Available", state],
+      [place ? `Available at ${titleOf(place)}` : "Available", (item) => state(item, place)],
+      ...usedColumns(items, [refillColumn]),
       ["Actions", (item) => h("div.row.end", stockActions(item, currency, place)), "actions"],
     ]),
   );
@@ -253,10 +270,19 @@ const top = (location) =>
     can("stock") && button("New item", createItem, { primary: true }),
   );
 
+const REFILLS = { "": "Any", "*": "Can send what is missing" };
+
 export function page(context) {
   const filter = locationFilter(context.query);
   const place = () => filter?.control.value;
   const head = top(place());
-  filter?.addEventListener("input", () => patch(head, [...top(place()).children]));
-  return [head, catalog(context, (items, currency) => render(items, currency, place()), filter)];
+  const source = context.query.get("refill_from");
+  const refill = select("Other locations", "refill_from", REFILLS, source);
+  refill.hidden = !place();
+  filter?.addEventListener("input", () => {
+    refill.hidden = !place();
+    patch(head, [...top(place()).children]);
+  });
+  const rows = (items, currency, _, values) => render(items, currency, values);
+  return [head, catalog(context, rows, filter && [filter, refill])];
 }
