@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable
 
+from rush import Rush
 from secured import Cluster
 from shop import PRICES, Shelf, Till, WebShop
 from week import TOKENS, Week, expect, sums
@@ -34,6 +35,11 @@ class BranchWeek(Week):
 
     def steps(self) -> list[Callable[[], None]]:
         return [self.van_supplies_branches, *super().steps(), self.pier_reports_before_the_driver]
+
+    def play(self) -> None:
+        super().play()
+        Rush(self.cluster).play()
+        self.check_replicas()
 
     def carry(self, start: str, end: str, units: int) -> None:
         for sku in PRICES:
