@@ -168,6 +168,7 @@ pub struct ExportFile {
     /// Only the orders or rows of an actor or a channel.
     pub source: SourceFilter,
     pub(crate) by: Option<String>,
+    pub(crate) reference: Option<String>,
 }
 
 impl ExportFile {
@@ -181,7 +182,12 @@ impl ExportFile {
         Self { what: "ledger", ..Exported::Orders.into() }
     }
 
-    /// The units of each item by location, as exact CSV.
+    /// The differences that the count with a reference has booked, as exact CSV.
+    pub fn differences(reference: impl Into<String>) -> Self {
+        Self { what: "differences", reference: Some(reference.into()), ..Exported::Items.into() }
+    }
+
+    /// The units of each item by location, as exact CSV. With `to`, those at that time.
     pub fn stock() -> Self {
         Self { what: "stock", ..Exported::Items.into() }
     }
@@ -208,6 +214,7 @@ impl From<Exported> for ExportFile {
             spreadsheet_decimal: None,
             source: SourceFilter::default(),
             by: None,
+            reference: None,
         }
     }
 }
@@ -303,6 +310,7 @@ impl Client {
         add_query(&mut url, "channel", options.source.channel.as_ref());
         add_query(&mut url, "location", options.source.location.as_ref());
         add_query(&mut url, "by", options.by.as_ref());
+        add_query(&mut url, "reference", options.reference.as_ref());
         let response = self.download(url, format.media_type()).await?;
         Ok(self.chunks(response))
     }

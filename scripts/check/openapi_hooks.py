@@ -210,7 +210,9 @@ def can_export(query):
     what = query.get("what", "items")
     # Items and their stock have no time and no source.
     is_filtered = query.keys() & {"from", "to", "time_zone", "actor", "channel"}
-    if what in ("items", "stock") and is_filtered:
+    if what in ("items", "stock", "differences") and is_filtered:
+        return False
+    if (what == "differences") != ("reference" in query):
         return False
     if what == "items" and "location" in query:
         return False
@@ -225,7 +227,7 @@ def can_export(query):
 def can_list(query):
     """Whether the filters of a listing fit each other, and its item numbers have 64 bits."""
     filters = query.keys() - {"consistency", *FRESHNESS}
-    if filters & {"ids", "skus"} and len(filters) > 1:
+    if filters & {"ids", "skus", "code"} and len(filters) > 1:
         return False
     return not filters >= {"item", "sku"} and not re.search("[0-9]{20}", str(query.get("ids")))
 

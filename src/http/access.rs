@@ -42,6 +42,7 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
     let [scope, narrow @ ..] = endpoint.scopes else { return Ok(()) };
     if client.scopes.contains(scope)
         || client.channel_only && narrow.contains(&Scope::Channel)
+        || client.clerk && narrow.contains(&Scope::Clerk)
         || client.narrow_scopes.iter().any(|one| narrow.contains(one))
     {
         return Ok(());

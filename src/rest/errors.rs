@@ -11,14 +11,11 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::model::{
-    Fulfillment, LocationRefusal, OrderStatus, Outcome, RefusedLine, Rejection, TokenRefusal,
-    WrongState,
+    Fulfillment, LocationRefusal, OrderStatus, Outcome, RefusedLine, Rejection, StockroomRefusal,
+    TokenRefusal, WrongState,
 };
 
-use crate::{
-    Node,
-    render::{time, with_write_headers},
-};
+use crate::{Node, render::with_write_headers};
 
 /// Marks the error of a write that has no log entry.
 pub(super) fn not_applied(error: ApiError) -> ApiError {
@@ -174,24 +171,15 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::ReferenceTaken { .. } => " It is booked already.",
         Rejection::Location(why) => &format!(" Nothing was changed.{}", advice(why)),
         Rejection::AlreadyBooked(()) => " Nothing was changed.",
-        Rejection::BookedOtherwise {
-            item,
-            booked,
-            requested,
-            delivered_ms: Some(ms),
-            location,
-            ..
-        } => &format!(
-            " Nothing was changed. A further delivery needs another reference. If the first \
-                 number was a mistake, leave this row out, and run: pygmy stock {item} \
-                 --delta={} --reason correction --happened-at {}{}",
-            requested.saturating_sub(*booked),
-            time(*ms),
-            location.as_ref().map(|name| format!(" --location {name}")).unwrap_or_default()
-        ),
-        Rejection::BookedOtherwise { .. } => {
-            " Nothing was changed. Give a new or corrected count or transfer another reference."
+        Rejection::BookedOtherwise { delivered_ms: Some(_), .. } => {
+            " Nothing was changed. A further delivery needs another reference. If the first one \
+             was a mistake, send all of its lines again with `replace`."
         }
+        Rejection::BookedOtherwise { .. } => {
+            " Nothing was changed. Give a new count or transfer another reference. To correct a \
+             transfer, send all of its lines again with `replace`."
+        }
+        Rejection::Stockroom(why) => &format!(" Nothing was changed.{}", stockroom_advice(why)),
         Rejection::WrongState(WrongState::OrderReturned { .. }) => {
             " If it was a mistake, book a sale of its units for the refunded amount."
         }
@@ -261,6 +249,30 @@ fn advice(why: &LocationRefusal) -> &'static str {
         LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
             " To use another location, first change the order's `pickup_location`."
         }
+        _ => "",
+    }
+}
+
+fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
+    match why {
+        StockroomRefusal::CodeTaken { .. } => {
+            " If that is wrong, remove it from the `codes` of that item with `pygmy patch-item`."
+        }
+        StockroomRefusal::TooManyCodes(_) => " Remove the codes that are no longer used.",
+        StockroomRefusal::UnknownPaper(_) => {
+            " Check the reference. A delivery that is only on order needs `expected`."
+        }
+        StockroomRefusal::LongPaper => " Give the further lines another reference.",
+        StockroomRefusal::TooManyExpected { .. } => {
+            " Close those that will not arrive, with `expected` and `undo`."
+        }
+        StockroomRefusal::ExpectedOtherwise { .. } => {
+            " To correct it, send all of its lines again with `replace`."
+        }
+        StockroomRefusal::TooManyParts => " Finish or discard open counts first.",
+        StockroomRefusal::OpenAt { .. } => " Close that order, or discard that count, first.",
+        StockroomRefusal::CountChanged => " Check its parts, and finish it again.",
+        StockroomRefusal::CountBooked(_) => " Give a further count another reference.",
         _ => "",
     }
 }
@@ -354,6 +366,13 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             LocationRefusal::Unnamed { item, .. } => {
                 ApiError::new(Code::WrongState, detail).item(*item)
             }
+            _ => ApiError::new(Code::WrongState, detail),
+        },
+        Rejection::Stockroom(why) => match why {
+            StockroomRefusal::CodeTaken { item, .. } => {
+                ApiError::new(Code::SkuTaken, detail).item(*item)
+            }
+            StockroomRefusal::UnknownPaper(_) => ApiError::new(Code::NotFound, detail),
             _ => ApiError::new(Code::WrongState, detail),
         },
         Rejection::Time(why) => {

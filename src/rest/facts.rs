@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use pygmy_client::api::{CreateToken, REFERENCE_BYTES_MAX};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::model::{Author, Command, KeyClaim, LogTimeMs, SourceFilter};
+use pygmy_storage::model::{
+    Author, BookStock, Booking, Command, KeyClaim, LogTimeMs, SourceFilter,
+};
 
 use crate::{errors::not_applied, validation::Validator};
 
@@ -83,8 +85,49 @@ pub(super) fn confine(
         }
         _ => {}
     }
+    if author.is_clerk {
+        confine_clerk(author, command).map_err(not_applied)?;
+    }
     author.confine_keys(key, command);
     Ok(())
+}
+
+fn confine_clerk(author: &Author, command: &Command) -> Result<(), ApiError> {
+    match command {
+        Command::ChangeStock(change) | Command::ChangeStockOfSku { change, .. } => {
+            check_place(author, change.fact.location.as_deref())
+        }
+        Command::BookStock(request) => confine_sheet(author, request),
+        Command::SetCountPart(part) => check_place(author, Some(&part.location)),
+        Command::Reserve(request) if request.pickup_location.is_none() => Err(ApiError::new(
+            Code::Forbidden,
+            "A clerk puts only the goods of the own location aside. Add `pickup_location`.",
+        )),
+        Command::Reserve(request) => check_place(author, request.pickup_location.as_deref()),
+        _ => Ok(()),
+    }
+}
+
+/// Keeps a sheet at the location of a clerk. A transfer may begin or end there.
+pub(super) fn confine_sheet(author: &Author, request: &BookStock) -> Result<(), ApiError> {
+    if let Booking::Transfer { to, .. } = &request.booking
+        && check_place(author, Some(to)).is_ok()
+    {
+        return Ok(());
+    }
+    let named = request.lines.keys().map(|(_, location)| location.as_deref());
+    named.chain([request.fact.location.as_deref()]).try_for_each(|name| check_place(author, name))
+}
+
+/// Refuses a clerk at another location than that of the token.
+pub(super) fn check_place(author: &Author, named: Option<&str>) -> Result<(), ApiError> {
+    match author.location.as_deref().zip(named) {
+        Some((own, named)) if author.is_clerk && own != named => Err(ApiError::new(
+            Code::Forbidden,
+            format!("This token is for the goods at {own} only, and not for those at {named}."),
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Keeps a listing within the channel of a confined author, unless it has only the promises that

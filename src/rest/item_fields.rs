@@ -9,8 +9,8 @@ use pygmy_storage::{
         level::{SHOWN_UNBOOKED, STOCK_AND_MONEY},
     },
     model::{
-        AbsentFields, Command, CreateItem, Item, ItemFlags, MAIN, PatchItem, Precondition, PutItem,
-        PutItemsRow, Shelf,
+        AbsentFields, Command, CreateItem, Item, ItemFlags, MAIN, NewCodes, PatchItem,
+        Precondition, PutItem, PutItemsRow, Shelf,
     },
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
@@ -47,7 +47,15 @@ pub(super) const OPTIONAL_COLUMNS: &[Column] = &[
         |item| item.reorder_point.into(),
         |row| Some(row.flags.reorder_point?.into()),
     ),
+    // A row only offers its codes, so it has no value that the item is sure to get.
+    ("codes", |item| codes(item).into(), |_| None),
 ];
+
+const _: () = assert!(api::ItemCodes::COUNT_MAX == pygmy_storage::model::CODES_MAX);
+
+pub(super) fn codes(item: &Item) -> Vec<String> {
+    item.further_codes().iter().map(ToString::to_string).collect()
+}
 
 /// The fields of an item in an export. If any item uses a switch, each row has it.
 pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
@@ -59,6 +67,7 @@ pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
         customer_limit: Some(item.customer_limit).filter(|limit| *limit > 0),
         requires_shipping: item.requires_shipping,
         reorder_point: item.reorder_point,
+        codes: Some(codes(item)).filter(|codes| !codes.is_empty()),
     }
 }
 
@@ -89,6 +98,7 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.customer_limit = item.customer_limit;
     details.requires_shipping = item.requires_shipping;
     details.reorder_point = item.reorder_point;
+    (details.codes, details.incoming) = (codes(item), item.incoming(None));
     if level >= SHOWN_UNBOOKED {
         (details.unbooked, details.withheld) = (item.below_zero(), item.withheld());
     }
@@ -126,6 +136,7 @@ pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
         metadata: optional.metadata.into_iter().flatten().collect(),
         backorder_limit: optional.backorder_limit.unwrap_or(0),
         customer_limit: optional.customer_limit.unwrap_or(0),
+        codes: optional.codes.map(NewCodes::Only),
     }))
 }
 
@@ -156,6 +167,7 @@ pub(super) fn put(
         backorder_limit: optional.backorder_limit,
         customer_limit: optional.customer_limit,
         on_hand,
+        codes: optional.codes.map(NewCodes::Only),
     }))
 }
 
@@ -181,6 +193,7 @@ pub(super) fn patch(
         requires_shipping: None,
         reorder_point: body.reorder_point.flatten(),
         customer_limit: body.customer_limit.map(Option::unwrap_or_default),
+        codes: body.codes.map(Option::unwrap_or_default),
     };
     check_optional(&optional, &mut validator);
     if let Some(id) = id {
@@ -210,7 +223,16 @@ pub(super) fn patch(
         customer_limit: optional.customer_limit,
         stock,
         on_hand,
+        codes: optional.codes.map(NewCodes::Only),
     })
+}
+
+pub(super) fn add_codes(id: u64, body: api::ItemCodes) -> Result<Command, ApiError> {
+    let mut validator = Validator::default();
+    check_codes(&body.codes, &mut validator);
+    validator.finish()?;
+    let unchanged = patch(Some(id), api::PatchItemBody::default(), Ok(Precondition::None))?;
+    Ok(Command::PatchItem(PatchItem { codes: Some(NewCodes::Added(body.codes)), ..unchanged }))
 }
 
 /// The row of a log entry.
@@ -223,7 +245,11 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         topic: topic.is_none(),
         price: price_cents.is_none(),
     };
+    // Many shops have the barcode as their SKU.
+    let codes = optional.codes.iter().flatten().filter(|code| Some(*code) != sku.as_ref());
+    let codes = Some(Vec::from_iter(codes.cloned())).filter(|codes| !codes.is_empty());
     PutItemsRow {
+        codes: codes.map(NewCodes::Offered),
         id: id.unwrap_or_default(),
         title: title.unwrap_or_default(),
         topic: topic
@@ -256,13 +282,25 @@ pub(super) fn check_optional(fields: &OptionalFields, validator: &mut Validator)
         track_stock: _,
         requires_shipping: _,
         reorder_point,
+        codes,
     } = fields;
+    check_codes(codes.as_deref().unwrap_or_default(), validator);
     if let Some(metadata) = metadata {
         validator.check_metadata(metadata, "/metadata");
     }
     check_amount(*backorder_limit, format_args!("/backorder_limit"), validator);
     check_amount(*customer_limit, format_args!("/customer_limit"), validator);
     check_amount(*reorder_point, format_args!("/reorder_point"), validator);
+}
+
+fn check_codes(codes: &[String], validator: &mut Validator) {
+    let most = api::ItemCodes::COUNT_MAX;
+    validator.check(codes.len() <= most, "/codes", format_args!("must have at most {most} codes"));
+    for (at, code) in codes.iter().enumerate().take(most) {
+        if let Err(detail) = pygmy_table::check_code(code) {
+            validator.check(false, format_args!("/codes/{at}"), detail);
+        }
+    }
 }
 
 /// The two names of the stock, as a command has them: `on_hand` only if it differs.

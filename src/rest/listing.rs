@@ -11,10 +11,17 @@ use crate::extract::{self, Params};
 pub(super) enum Cart {
     Ids(Vec<u64>),
     Skus(Vec<String>),
+    /// A scan.
+    Code(String),
 }
 
-/// Takes `ids` or `skus`. They leave no other parameter of a listing.
+/// Takes `ids`, `skus` or `code`. They leave no other parameter of a listing.
 pub(super) fn cart(params: &mut Params) -> Option<Cart> {
+    if let Some(code) = params.text("code") {
+        // A client that iterates over pages sends it with each listing.
+        params.limit();
+        return Some(Cart::Code(code));
+    }
     let (name, text) =
         ["ids", "skus"].into_iter().find_map(|name| Some((name, params.text(name)?)))?;
     let names = text.split(',').take(LINES_MAX + 1);

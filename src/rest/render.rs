@@ -132,16 +132,27 @@ pub fn time(ms: LogTimeMs) -> String {
     DateTimePrinter::new().precision(Some(3)).timestamp_to_string(&time)
 }
 
-/// The number of items that fit on a page, at least one. Only metadata and locations count:
+/// The number of items that fit on a page, at least one. Only metadata, codes and locations count:
 /// without them, a page has as many rows as were requested.
 pub(super) fn items_of_page(items: &[Arc<Item>]) -> usize {
     let mut bytes = 0;
     let fitting = items.iter().take_while(|item| {
         let shelves = item.stored_shelves().iter().map(|one| one.location.len() + SHELF_BYTES);
-        bytes += item.metadata.bytes() + shelves.sum::<usize>();
+        let codes = item.further_codes().iter().map(|code| code.len() + 3);
+        bytes += item.metadata.bytes() + shelves.chain(codes).sum::<usize>();
         bytes <= PAGE_BYTES_MAX
     });
     fitting.count().max(1)
+}
+
+/// The time of this machine. Log time stands still while the cluster is idle.
+pub(super) fn wall_clock_ms() -> LogTimeMs {
+    jiff::Timestamp::now().as_millisecond().unsigned_abs()
+}
+
+/// The beginning of a title. It keeps the report of a whole shelf within the limit of a reply.
+pub(super) fn short_title(item: &Item) -> String {
+    item.title.chars().take(60).collect()
 }
 
 /// The decimals of a currency in a reply. Two are left out, because released clients may refuse

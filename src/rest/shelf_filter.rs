@@ -41,7 +41,8 @@ impl ShelfFilter {
             return item.shelf_at(&self.location).is_some_and(|shelf| shelf.is_in_use());
         }
         let (units, is_tracked) = (item.available_at(&self.location), !item.is_untracked);
-        let is_low = is_tracked && !item.is_inactive && item.reorder_point >= Some(units);
+        let ahead = units.saturating_add(item.incoming(Some(&self.location)));
+        let is_low = is_tracked && !item.is_inactive && item.reorder_point >= Some(ahead);
         self.in_stock.is_none_or(|wanted| wanted == (units > 0 || !is_tracked))
             && self.available_below.is_none_or(|limit| is_tracked && units < limit)
             && self.reorder.is_none_or(|wanted| wanted == is_low)

@@ -3,9 +3,13 @@
 
 use std::{borrow::Cow, mem::replace};
 
-use pygmy_client::api::{ItemFileRow, Metadata, NewItemBody, PreviewRow, PutItemBody};
+use pygmy_client::api::{ItemCodes, ItemFileRow, Metadata, NewItemBody, PreviewRow, PutItemBody};
 
-use crate::{amount::DecimalMark, cells::line_breaks, number, short};
+use crate::{
+    amount::DecimalMark,
+    cells::{is_invisible, line_breaks},
+    number, short,
+};
 
 /// The topic of an item that has no category in a catalog of another program.
 pub const TOPIC_DEFAULT: &str = "Uncategorized";
@@ -51,6 +55,7 @@ pub struct OptionalFields {
     pub customer_limit: Option<u64>,
     pub requires_shipping: Option<bool>,
     pub reorder_point: Option<u64>,
+    pub codes: Option<Vec<String>>,
 }
 
 /// A type of the API with all [`OptionalFields`]. It has them one by one, as it was released.
@@ -75,6 +80,7 @@ macro_rules! has_optional_fields {
                     customer_limit: replace(&mut self.customer_limit, new.customer_limit),
                     requires_shipping: replace(&mut self.requires_shipping, new.requires_shipping),
                     reorder_point: replace(&mut self.reorder_point, new.reorder_point),
+                    codes: replace(&mut self.codes, new.codes),
                 }
             }
         }
@@ -102,6 +108,8 @@ pub(crate) enum Field {
     CustomerLimit,
     RequiresShipping,
     ReorderPoint,
+    /// Any number of columns can feed it.
+    Codes,
 }
 
 /// What the cells of a column contain.
@@ -229,6 +237,14 @@ pub(crate) static COLUMNS: &[Column] = &[
     optional!(CustomerLimit, customer_limit, Count, count, digits),
     optional!(RequiresShipping, requires_shipping, Switch, switch, word),
     optional!(ReorderPoint, reorder_point, Count, count, digits),
+    Column {
+        field: Field::Codes,
+        name: "codes",
+        pointer: "/codes",
+        form: Form::Text,
+        read: |value, item| add_codes(value, &mut item.optional.codes),
+        write: Some(|item| item.codes.as_deref().unwrap_or_default().join("|").into()),
+    },
 ];
 
 impl Field {
@@ -362,6 +378,34 @@ pub(crate) fn sku(value: Value<'_>) -> Result<Option<String>, String> {
     Ok(Some(one_line(value)?).filter(|sku| !sku.is_empty()))
 }
 
+/// Errors: the rest of a sentence about a text that cannot be a further code of an item.
+pub fn check_code(text: &str) -> Result<(), String> {
+    sku(Value { text, decimal: None, currency_decimals: 0, is_formatted: false })?;
+    let most = ItemCodes::BYTES_MAX;
+    let is_plain = text.trim() == text && !text.contains(|c: char| c == '|' || c.is_control());
+    let detail =
+        || format!("must be 1 to {most} bytes, without |, control characters or outer spaces");
+    (is_plain && (1..=most).contains(&text.len())).then_some(()).ok_or_else(detail)
+}
+
+/// Adds the codes of a cell. Tills put commas between barcodes, which a supplier's number can have.
+fn add_codes(value: Value<'_>, codes: &mut Option<Vec<String>>) -> Result<(), String> {
+    let Some(text) = sku(value)?.map(|text| text.replace(is_invisible, "")) else { return Ok(()) };
+    let are_barcodes =
+        text.split([',', ';']).all(|it| it.trim().len() >= 8 && it.trim().parse::<u64>().is_ok());
+    for code in text.split(|c| c == '|' || are_barcodes && matches!(c, ',' | ';')) {
+        // Shopify marks each text that begins like a number.
+        let code = code.trim().trim_start_matches('\'');
+        check_code(code)?;
+        let all = codes.get_or_insert_default();
+        if all.len() == ItemCodes::COUNT_MAX {
+            return Err("has too many codes".to_owned());
+        }
+        all.push(code.to_owned());
+    }
+    Ok(())
+}
+
 fn metadata(Value { text, .. }: Value<'_>) -> Result<Option<Metadata>, String> {
     let parsed = (!text.is_empty()).then(|| serde_json::from_str(text)).transpose();
     parsed.map_err(|error| {
@@ -392,7 +436,7 @@ mod tests {
     fn each_written_cell_reads_back() {
         let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
             "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true,
-            "customer_limit":5,"requires_shipping":true,"reorder_point":0}"#;
+            "customer_limit":5,"requires_shipping":true,"reorder_point":0,"codes":["f,1","g"]}"#;
         let item: ItemFileRow = serde_json::from_str(json).unwrap();
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {

@@ -57,7 +57,7 @@ pub use self::{
     columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS},
     fields::{
         HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
-        parse_switch,
+        check_code, parse_switch,
     },
     json::locate_error,
     reader::{Reader, Step},

@@ -2,6 +2,10 @@
 
 use crate::folded;
 
+/// In a map, `(none)=topic` says that a table without topics is a catalog, and `(none)=quantity`
+/// that each row is one unit.
+pub(crate) const NO_COLUMN: &str = "(none)";
+
 /// What a column can be mapped to.
 pub(crate) trait Target: Copy {
     fn parse(name: &str) -> Option<Self>;
@@ -79,6 +83,6 @@ impl<T: Target> Map<T> {
     /// The mapped columns that are not among these folded names.
     pub(crate) fn missing(&self, names: &[String]) -> impl Iterator<Item = &str> {
         let missing = self.0.iter().filter(|mapping| !names.contains(&mapping.folded));
-        missing.map(|mapping| mapping.column.as_str())
+        missing.map(|mapping| mapping.column.as_str()).filter(|name| *name != NO_COLUMN)
     }
 }

@@ -43,6 +43,14 @@ const ODD_REORDER_POINT: Remark = Remark {
     rows: "Rows whose reorder point is not a whole number",
     effect: "They were read without it.",
 };
+const ODD_CODE: Remark = Remark {
+    rows: "Rows with a barcode or another code that cannot be used",
+    effect: "They were read without it. An item has up to 16 codes of 64 bytes.",
+};
+const SHORTENED_CODE: Remark = Remark {
+    rows: "Rows with a barcode that a spreadsheet has shortened or rounded, as in 4.0123E+12",
+    effect: "They were read without it. Export the file again, and open that column as text.",
+};
 const CLOSING: Remark =
     Remark { rows: "Closing lines such as totals", effect: "They were left out." };
 const FURTHER_LOCATION: Remark = Remark {
@@ -293,13 +301,23 @@ impl RowReader {
         let has_default_topic = self.columns.has_default_topic;
         inferred.written_topic.take_if(|topic| topic == row.text(Field::Topic));
         let mut values = ItemValues { has_default_topic, inferred, ..ItemValues::default() };
-        for (field, cell) in &row.fields {
+        // A workbook can have a date or an error in any column.
+        let is_code = |field: &Field, cell: &Cell<'_>| {
+            *field != Field::Codes || !matches!(cell.kind, Kind::Other(_))
+        };
+        for (field, cell) in row.fields.iter().filter(|(field, cell)| is_code(field, cell)) {
             if let Err(detail) = self.set(&mut values, *field, cell) {
                 if !self.columns.all.iter().any(|it| it.field == Some(*field) && it.is_incidental())
                 {
                     return Err(fault(*field, detail));
                 }
-                row.remarks.push(ODD_REORDER_POINT);
+                let is_shortened =
+                    number::is_shortened(&cell.text) || cell.kind == Kind::FormattedNumber;
+                row.remarks.push(match field {
+                    Field::Codes if is_shortened => SHORTENED_CODE,
+                    Field::Codes => ODD_CODE,
+                    _ => ODD_REORDER_POINT,
+                });
             }
         }
         self.add_surcharge(row, &mut values).map_err(|detail| fault(Field::Price, detail))?;

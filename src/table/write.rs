@@ -24,7 +24,15 @@ const TIME: &str = "_at";
 const AT: &str = "at";
 const DATE: &str = "date";
 /// The columns with truth values or signed numbers, which must not become texts.
-const VALUES: [&str; 5] = ["delta", "requires_shipping", "active", "track_stock", "tax_included"];
+const VALUES: [&str; 7] = [
+    "delta",
+    "difference",
+    "expected",
+    "requires_shipping",
+    "active",
+    "track_stock",
+    "tax_included",
+];
 /// The one amount that a cancelled order has.
 const CANCEL_REFUND: &str = "cancel_refund_cents";
 /// The column with the number of an order line, from 1.

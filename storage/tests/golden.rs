@@ -63,8 +63,8 @@ fn item_with_sku() -> Item {
 
 #[test]
 fn former_sku_has_golden_bytes() {
-    let codes = Some(codec::decode(b"\x01\x01S", "one former SKU").unwrap());
-    let golden = "100101540158020300050101060507fb2c010000000000000000000000000000000101015300";
+    let codes = Some(codec::decode(b"\x01\x01S\x00", "one former SKU").unwrap());
+    let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000001010153000000";
     check_sealed(&Item { codes, ..item() }, golden);
 }
 
@@ -75,12 +75,35 @@ fn withheld_units_have_golden_bytes() {
     let item = Item { discrepancies, ..item() };
     assert_eq!(item.withheld(), 5);
     let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000\
-                  0105040201017409030607080c0d0e0101750a0b";
+                  0105040201017409030607080c0d0e0101750a0b00";
     check_sealed(&item, golden);
     check_sealed(&Command::DismissWithheld(7), "102907");
     let mut location = pygmy_storage::model::Location::default();
     location.withholds_found = Some(true);
     check_sealed(&location, "100000000101");
+}
+
+#[test]
+fn stockroom_has_golden_bytes() {
+    use pygmy_storage::model::{
+        BookStock, Booking, CountPart, FinishCount, NewCodes, StockFact, StockroomRefusal,
+    };
+    let expected = Some(codec::decode(b"\x01\x01r\x01t\x05\x02", "an expected line").unwrap());
+    let item = Item { expected, ..item() };
+    assert_eq!(item.incoming(Some("t")), 3);
+    let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000\
+                  000101017201740502";
+    check_sealed(&item, golden);
+    let [reference, location, name] = ["r", "t", "a"].map(str::to_owned);
+    let part = CountPart { reference, location, name, lines: vec![(1, 2, 3)] };
+    check_sealed(&Command::SetCountPart(part), "102a01720174016101010203");
+    let mut sheet = BookStock::new(StockReason::Received, None, StockFact::default());
+    (sheet.booking, sheet.replaces) = (Booking::Expected(()), true);
+    sheet.times.insert((1, None), 9);
+    sheet.finishes = Some(FinishCount { version: 7, is_last: true });
+    check_sealed(&sheet, "1000030000000000000101000901010701");
+    check(&NewCodes::Offered(vec!["c".into()]), "02010163");
+    check_sealed(&Rejection::Stockroom(StockroomRefusal::CountBooked("r".into())), "1032080172");
 }
 
 #[test]
@@ -136,6 +159,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             counted: None,
             shelf: None,
             other_location: None,
+            takes_back: false,
             source: Default::default(),
         },
         "01030101017203040105",
@@ -439,6 +463,7 @@ fn chunk_summaries_have_golden_bytes() {
         counted: None,
         shelf: None,
         other_location: None,
+        takes_back: false,
         source: Default::default(),
     };
     let ledger = Chunk { first: 1024, rows: vec![Arc::new(row)] };

@@ -39,7 +39,7 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
          GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
-         GET /v1/channel-orders/{reference}",
+         GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, GET /v1/transfers",
     ),
     (
         "order",
@@ -56,7 +56,7 @@ const ROUTES: [(&str, &str); 5] = [
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
          POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
-         DELETE /v1/items/{id}/withheld, \
+         DELETE /v1/items/{id}/withheld, POST /v1/items/{id}/codes, \
          POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks",
     ),
     (
@@ -78,7 +78,18 @@ const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET
     GET /v1/policy/money, GET /v1/policy/stock, GET /v1/locations";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
-const NARROW: [(&str, [&str; 2]); 5] = [
+const NARROW: [(&str, [&str; 2]); 6] = [
+    (
+        "clerk",
+        [
+            CATALOG_ROUTES,
+            "POST /v1/items/{id}/codes, POST /v1/items/{id}/stock, POST /v1/skus/{sku}/stock, \
+             GET /v1/deliveries, POST /v1/deliveries, GET /v1/counts, POST /v1/counts, \
+             GET /v1/transfers, POST /v1/transfers, GET /v1/reservations, POST /v1/reservations, \
+             GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
+             POST /v1/reservations/{id}/extend",
+        ],
+    ),
     (
         "channel",
         [
@@ -165,9 +176,8 @@ async fn each_route_needs_its_scope() {
 
     let mut clients = SCOPES.map(|scope| (scope, client(&cluster, scope))).to_vec();
     for (scope, _) in NARROW {
-        let token =
-            as_admin(&cluster, &["token", "create", scope, "--scope", scope, "--channel", "town"])
-                .await;
+        let place = if scope == "clerk" { "--location=main" } else { "--channel=town" };
+        let token = as_admin(&cluster, &["token", "create", scope, "--scope", scope, place]).await;
         clients.push((scope, cluster.http.with_token(&token)));
     }
     clients.push(("invalid", cluster.http.clone()));

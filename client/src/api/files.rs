@@ -48,6 +48,10 @@ pub struct ItemFileRow {
     /// Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
+    /// Its barcodes, and the numbers of its suppliers; with `|` between them in a cell of a table.
+    /// An existing item also keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub codes: Option<Vec<String>>,
 }
 
 /// The result of `POST /v1/import`.
@@ -194,6 +198,9 @@ pub struct PreviewRow {
     /// It is to be reordered at this many available units, or fewer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reorder_point: Option<u64>,
+    /// Its barcodes, and the numbers of its suppliers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub codes: Option<Vec<String>>,
 }
 
 /// The problem of a refused row of an import.

@@ -71,6 +71,8 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing)]
     withheld: Computed,
     #[serde(default, skip_serializing)]
+    incoming: Computed,
+    #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
@@ -103,6 +105,11 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub reorder_point: Option<u64>,
+    /// Its barcodes, and the numbers of its suppliers. Without it, or with null, an item that is
+    /// replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 16))]
+    pub codes: Option<Vec<String>>,
 }
 
 impl PutItemBody {
@@ -123,6 +130,8 @@ impl PutItemBody {
             backordered: Computed,
             unbooked: Computed,
             withheld: Computed,
+            incoming: Computed,
+            codes: None,
             created_at: Computed,
             updated_at: Computed,
             active: None,
@@ -240,6 +249,10 @@ pub struct NewItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub reorder_point: Option<u64>,
+    /// Its barcodes, and the numbers of its suppliers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 16))]
+    pub codes: Option<Vec<String>>,
 }
 
 impl NewItemBody {
@@ -260,6 +273,7 @@ impl NewItemBody {
             requires_shipping: None,
             reorder_point: None,
             customer_limit: None,
+            codes: None,
         }
     }
 
@@ -379,6 +393,8 @@ pub struct PatchItemBody {
     #[serde(default, skip_serializing)]
     withheld: Computed,
     #[serde(default, skip_serializing)]
+    incoming: Computed,
+    #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
@@ -415,6 +431,10 @@ pub struct PatchItemBody {
         schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
     )]
     pub reorder_point: Option<Option<u64>>,
+    /// All of its barcodes and numbers of suppliers; null or an empty list removes them.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Vec<String>>, max_items = 16))]
+    pub codes: Option<Option<Vec<String>>>,
 }
 
 impl PatchItemBody {
@@ -446,5 +466,28 @@ impl PatchItemBody {
     #[must_use]
     pub fn reorder_point(self, units: Option<u64>) -> Self {
         Self { reorder_point: Some(units), ..self }
+    }
+}
+
+/// `POST /v1/items/{id}/codes`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ItemCodes {
+    /// Barcodes or numbers of suppliers, each of 1 to 64 bytes and without `|`.
+    #[cfg_attr(feature = "openapi", schema(max_items = 16))]
+    pub codes: Vec<String>,
+}
+
+impl ItemCodes {
+    /// The most codes of an item.
+    pub const COUNT_MAX: usize = 16;
+    /// The longest code, in bytes.
+    pub const BYTES_MAX: usize = 64;
+
+    /// A list of codes.
+    pub fn new(codes: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { codes: codes.into_iter().map(Into::into).collect() }
     }
 }

@@ -76,6 +76,12 @@ pub struct ItemDetails {
     /// lower `available`. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub withheld: u64,
+    /// Its barcodes, and the numbers of its suppliers. Missing if it has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub codes: Vec<String>,
+    /// Units of expected deliveries that have not arrived. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub incoming: u64,
 }
 
 /// `GET /v1/topics`.

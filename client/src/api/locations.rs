@@ -97,14 +97,16 @@ pub struct ItemLocation {
 #[non_exhaustive]
 pub struct Transfer {
     /// The location that gives the units.
-    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required = true, pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub from: String,
     /// The location that gets them.
-    #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required = true, pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub to: String,
     /// The units, without a `location`. Lines of one item add up.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100_000))]
+    #[serde(default, deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(required = true, max_items = 100_000))]
     pub lines: Vec<StockSheetLine>,
     /// The number of the transfer. Only a dry run needs none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -122,6 +124,12 @@ pub struct Transfer {
     /// When they have moved, RFC 3339 with an offset. Implies `already_moved`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// The route and the lines replace all that the reference has, at the time of the original.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replace: bool,
+    /// Takes back all that the reference has moved. It takes no lines, and needs no route.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub undo: bool,
 }
 
 impl Transfer {

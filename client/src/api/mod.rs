@@ -24,6 +24,7 @@ mod metadata;
 mod new_orders;
 pub(crate) mod object;
 mod orders;
+mod papers;
 mod past_orders;
 mod prices;
 mod problem;
@@ -56,7 +57,7 @@ pub use confirmations::{ConfirmBody, ConfirmLine};
 pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
 pub use edits::{EditOrder, OrderAddition};
 pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};
-pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
+pub use item_writes::{ItemCodes, NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
 pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer};
@@ -72,6 +73,7 @@ pub use orders::{
     OrderDetails, OrderDetailsPage, OrderLineDetails, OrderReturn, OrderReturnLine, OrderShipment,
     OrderShipmentLine,
 };
+pub use papers::{StockPaper, StockPaperLine, StockPaperPage, StockPaperPart};
 pub use past_orders::{
     PastNamesake, PastOrder, PastOrderLine, PastOrderProblem, PastOrderSums, PastOrders,
     PastOrdersReport, PastRefund, PastReturnLine,

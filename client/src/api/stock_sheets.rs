@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ImportColumn, object};
+use super::{ImportColumn, is_zero, object};
 
 /// `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -10,9 +10,10 @@ use super::{ImportColumn, object};
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct StockSheet {
-    /// The units. Lines of one item and location add up.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100_000))]
+    /// The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need
+    /// none.
+    #[serde(default, deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(required = true, max_items = 100_000))]
     pub lines: Vec<StockSheetLine>,
     /// The number of the delivery note, or a name for the count. Dry runs and safety stocks need
     /// none.
@@ -32,6 +33,31 @@ pub struct StockSheet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// For a delivery: the lines replace all that the reference has, at the time of the original.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replace: bool,
+    /// Takes a delivery back, closes an expected one, or discards an open count or its `part`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub undo: bool,
+    /// For a delivery: the units are on order. They are `incoming`, and not for sale.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expected: bool,
+    /// For a count: the name of a part, which waits for `finish`. It replaces a part of this name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub part: Option<String>,
+    /// For a count: adds up its parts, and books them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub finish: bool,
+    /// For a count: also sets the items of its location to 0 that it has not counted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub full: bool,
+    /// With `finish` or `full`: the `next_cursor` of the last reply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
 }
 
 impl StockSheet {
@@ -60,7 +86,7 @@ pub struct StockSheetLine {
     /// The item number. Either `item` or `sku` names the item.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item: Option<u64>,
-    /// The item's SKU.
+    /// The item's SKU, or one of its codes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
@@ -76,6 +102,12 @@ pub struct StockSheetLine {
     /// The name or the title of its location; without it, that of the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// For a count: when this item was counted; without it, at the time of the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub happened_at: Option<String>,
+    /// `true`: if the catalog lacks the item, the line is left out with a note.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub optional: bool,
 }
 
 impl StockSheetLine {
@@ -111,6 +143,16 @@ pub struct StockReport {
     pub columns: Vec<ImportColumn>,
     /// How a file was read, and warnings.
     pub notes: Vec<String>,
+    /// For a count without `full`: the number of items that the books have at its locations, and
+    /// that it has left out. A replayed reply has the present ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uncounted_count: Option<u64>,
+    /// The SKUs of the first 100 of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncounted: Vec<String>,
+    /// With `finish` or `full`: more items are left. Send the request again with this `cursor`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_cursor: Option<String>,
 }
 
 /// The result for one item. A replayed reply has the same `difference`, but the present item.
@@ -128,7 +170,8 @@ pub struct StockReportLine {
     /// The delivered or counted units.
     pub quantity: u64,
     /// `booked`; `already_booked` with this reference; or `before_count`, if a later count has
-    /// seen these units.
+    /// seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full
+    /// count sets it to 0; or `recount`, if it has moved during the count and stays as it is.
     pub status: String,
     /// The units that this request has added, or removed if negative.
     pub difference: i64,
@@ -141,4 +184,8 @@ pub struct StockReportLine {
     /// The location, for a transfer its start. Missing in a store with only one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// The units that the expected delivery with this reference still lacks. Missing if there are
+    /// none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub incoming: u64,
 }

@@ -28,6 +28,8 @@ pub enum Scope {
     Backup,
     /// Read items, and see and change the reservations and orders of one channel.
     Channel,
+    /// Read items, add codes to them, and move and put aside the goods of one location.
+    Clerk,
 }
 
 /// Released clients that were generated from the document refuse further values of `Scope`, so the
@@ -44,9 +46,8 @@ mod schema {
     pub(super) struct NarrowScope;
 
     fn names(is_narrow: bool, description: &str) -> RefOr<Schema> {
-        let scopes = Scope::ALL
-            .iter()
-            .filter(|scope| scope.is_narrow() == is_narrow && **scope != Scope::Channel);
+        let listed = Scope::ALL.iter().filter(|scope| !scope.has_own_field());
+        let scopes = listed.filter(|scope| scope.is_narrow() == is_narrow);
         let schema = ObjectBuilder::new().schema_type(Type::String).description(Some(description));
         schema.enum_values(Some(scopes.map(|scope| scope.as_str()))).into()
     }
@@ -79,6 +80,7 @@ impl Scope {
         Self::Monitoring,
         Self::Backup,
         Self::Channel,
+        Self::Clerk,
     ];
 
     /// The name in JSON.
@@ -93,6 +95,7 @@ impl Scope {
             Self::Monitoring => "monitoring",
             Self::Backup => "backup",
             Self::Channel => "channel",
+            Self::Clerk => "clerk",
         }
     }
 
@@ -108,10 +111,11 @@ impl Scope {
             || match other {
                 Self::Read | Self::Monitoring => !self.is_narrow(),
                 Self::Catalog => {
-                    !self.is_narrow() || matches!(self, Self::Checkout | Self::Channel)
+                    !self.is_narrow()
+                        || matches!(self, Self::Checkout | Self::Channel | Self::Clerk)
                 }
                 Self::Checkout | Self::Channel => self == Self::Order,
-                Self::Order | Self::Stock | Self::Admin | Self::Backup => false,
+                Self::Order | Self::Stock | Self::Admin | Self::Backup | Self::Clerk => false,
             }
     }
 
@@ -120,14 +124,20 @@ impl Scope {
     pub fn is_narrow(self) -> bool {
         !matches!(self, Self::Read | Self::Order | Self::Stock | Self::Admin)
     }
+
+    /// Released programs refuse these names in both lists.
+    fn has_own_field(self) -> bool {
+        matches!(self, Self::Channel | Self::Clerk)
+    }
 }
 
-/// The wide scopes, the narrow ones, and whether there is `channel`. Released programs refuse that
-/// name in both lists.
-fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, bool) {
-    let listed = all.iter().filter(|scope| **scope != Scope::Channel);
+/// The wide scopes, the narrow ones, and whether there are `channel` and `clerk`.
+fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, bool, bool) {
+    let listed = all.iter().filter(|scope| !scope.has_own_field());
     let (narrow, wide) = listed.partition(|scope| scope.is_narrow());
-    (wide, narrow, all.contains(&Scope::Channel))
+    // A program may ask for all scopes that its client knows.
+    let is_clerk = all.contains(&Scope::Clerk) && !all.contains(&Scope::Admin);
+    (wide, narrow, all.contains(&Scope::Channel), is_clerk)
 }
 
 /// `POST /v1/tokens`.
@@ -161,6 +171,9 @@ pub struct CreateToken {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clerk: bool,
 }
 
 impl CreateToken {
@@ -172,7 +185,7 @@ impl CreateToken {
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        let (scopes, narrow_scopes, channel_only) = divide(scopes);
+        let (scopes, narrow_scopes, channel_only, clerk) = divide(scopes);
         Self {
             name: name.into(),
             scopes,
@@ -181,6 +194,7 @@ impl CreateToken {
             channel: None,
             location: None,
             channel_only,
+            clerk,
         }
     }
 }
@@ -236,13 +250,16 @@ pub struct Token {
     /// The location of its facts that name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clerk: bool,
 }
 
 impl Token {
     #[doc(hidden)]
     pub fn new(name: String, scopes: Vec<Scope>, created_at: String) -> Self {
-        let (scopes, narrow_scopes, channel_only) = divide(scopes);
-        Self { name, scopes, created_at, narrow_scopes, channel_only, ..Self::default() }
+        let (scopes, narrow_scopes, channel_only, clerk) = divide(scopes);
+        Self { name, scopes, created_at, narrow_scopes, channel_only, clerk, ..Self::default() }
     }
 }
 
@@ -287,6 +304,9 @@ pub struct Identity {
     /// The location of its facts that name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clerk: bool,
 }
 
 impl Identity {
@@ -295,8 +315,8 @@ impl Identity {
         let includes = |all: &[Scope], scope: Scope| all.iter().any(|one| one.includes(scope));
         let held = || Scope::ALL.iter().copied().filter(|scope| includes(granted, *scope));
         let scopes: Vec<_> = held().filter(|scope| !scope.is_narrow()).collect();
-        let (_, narrow_scopes, channel_only) =
+        let (_, narrow_scopes, channel_only, clerk) =
             divide(held().filter(|scope| !includes(&scopes, *scope)).collect());
-        Self { name, scopes, narrow_scopes, channel_only, ..Self::default() }
+        Self { name, scopes, narrow_scopes, channel_only, clerk, ..Self::default() }
     }
 }

@@ -6,8 +6,8 @@ use super::{Parts, Request};
 use crate::{
     ItemFilter, Precondition,
     api::{
-        ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody, PricesDetails, PutItemBody,
-        Topics,
+        ItemCodes, ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody, PricesDetails,
+        PutItemBody, Topics,
     },
 };
 
@@ -62,6 +62,11 @@ requests! {
         Parts::new(Method::PATCH, &["skus", sku]).body(patch)
     }
 
+    /// Gives an item further codes. Refused if another item has one of them.
+    AddCodes<'a>(id: u64, codes: &'a ItemCodes) -> ItemDetails {
+        Parts::new(Method::POST, &["items", &id.to_string(), "codes"]).body(codes)
+    }
+
     /// Deletes an item. Refused while reservations hold units of it.
     DeleteItem(id: u64) -> () {
         Parts::new(Method::DELETE, &["items", &id.to_string()]).without_reply()
@@ -86,6 +91,11 @@ impl GetItems {
     pub fn with_skus(skus: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let escaped = |sku: &str| sku.replace('%', "%25").replace(',', "%2C");
         Self { parameter: "skus", names: skus.into_iter().map(|s| escaped(s.as_ref())).collect() }
+    }
+
+    /// A request for the item that a scan means: by its SKU, or else by one of its codes.
+    pub fn with_code(code: impl Into<String>) -> Self {
+        Self { parameter: "code", names: vec![code.into()] }
     }
 }
 

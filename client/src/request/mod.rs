@@ -34,8 +34,8 @@ pub use self::{
         SetMaintenance, StartPurge, Verify,
     },
     items::{
-        CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics, SetItem,
-        UpdateItem, UpdateItemOfSku,
+        AddCodes, CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics,
+        SetItem, UpdateItem, UpdateItemOfSku,
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},
@@ -52,7 +52,7 @@ pub use self::{
     },
     stock::{
         AdjustStock, BookStock, ChangeStockOfItem, ChangeStockOfSku, DismissWithheld, ListLedger,
-        ListLedgerDetails,
+        ListLedgerDetails, ListPapers,
     },
     tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };

@@ -6,8 +6,8 @@ use super::{Parts, Request};
 use crate::{
     LedgerQuery, SourceFilter,
     api::{
-        ChangeStock, ChangeStockBody, ItemDetails, LedgerDetailsPage, LedgerPage, StockReport,
-        StockSheet,
+        ChangeStock, ChangeStockBody, ItemDetails, LedgerDetailsPage, LedgerPage, StockPaperPage,
+        StockReport, StockSheet,
     },
 };
 
@@ -112,5 +112,56 @@ impl Request for BookStock<'_> {
     fn into_parts(self) -> Parts<Self::Reply> {
         let parts = Parts::new(Method::POST, &[self.collection]);
         parts.query("dry_run", self.dry_run.then_some(true)).body(self.sheet)
+    }
+}
+
+/// Reads a page of deliveries, transfers or counts, those with the newest change first.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct ListPapers {
+    collection: &'static str,
+    /// Only the one with this reference, with its lines.
+    pub reference: Option<String>,
+    /// Only what has happened at this location.
+    pub location: Option<String>,
+    /// In place of the booked ones: the expected deliveries, or the open counts.
+    pub open: bool,
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+impl ListPapers {
+    fn of(collection: &'static str) -> Self {
+        Self { collection, reference: None, location: None, open: false, limit: None, cursor: None }
+    }
+
+    /// A request for the deliveries.
+    pub fn deliveries() -> Self {
+        Self::of("deliveries")
+    }
+
+    /// A request for the transfers.
+    pub fn transfers() -> Self {
+        Self::of("transfers")
+    }
+
+    /// A request for the counts.
+    pub fn counts() -> Self {
+        Self::of("counts")
+    }
+}
+
+impl Request for ListPapers {
+    type Reply = StockPaperPage;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        Parts::new(Method::GET, &[self.collection])
+            .query("reference", self.reference)
+            .query("location", self.location)
+            .query("open", self.open.then_some(true))
+            .query("limit", self.limit)
+            .query("cursor", self.cursor)
     }
 }

@@ -16,6 +16,7 @@ import * as scans from "./steps/scans.mjs";
 import * as serving from "./steps/serving.mjs";
 import * as sheets from "./steps/sheets.mjs";
 import * as shop from "./steps/shop.mjs";
+import * as stockroom from "./steps/stockroom.mjs";
 import * as tokens from "./steps/tokens.mjs";
 
 const STEPS = [
@@ -106,6 +107,9 @@ const STEPS = [
   pickup.soldOutListBecomesTransfer,
   pickup.unitIsPutAside,
   pickup.orderIsMovedAndCollected,
+  stockroom.unknownScanGetsItsItem,
+  stockroom.deliveryIsClosedAndUndone,
+  stockroom.partsOfCountAddUp,
   serving.facadeServesPagesWithoutNodes,
 ];
 

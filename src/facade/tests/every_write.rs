@@ -82,7 +82,8 @@ fn shown(reply: &UpstreamReply) -> (StatusCode, Option<HeaderValue>, Value) {
     let text = text.replace(r#""replayed":true"#, r#""replayed":false"#);
     let mut body: Value = serde_json::from_str(&text).unwrap_or_else(|_| text.clone().into());
     if let Some(fields) = body.as_object_mut() {
-        fields.retain(|name, _| name != "Stock" && name != "Time");
+        fields
+            .retain(|name, _| name != "Stock" && name != "Time" && !name.starts_with("uncounted"));
         // A key's record cannot keep the 10,000 items of a delivery or a count.
         let lines = fields.get_mut("lines").and_then(Value::as_array_mut).into_iter().flatten();
         for line in

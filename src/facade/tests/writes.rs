@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 54] = [
+pub(super) const ALL: [Write; 55] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -110,6 +110,7 @@ pub(super) const ALL: [Write; 54] = [
         send(net, "PUT", "/v1/items/2", &item(n));
         request("DELETE", "/v1/items/2", &Value::Null)
     },
+    |_, n| request("POST", "/v1/items/2/codes", &json!({ "codes": [format!("c{n}")] })),
     |_, _| request("DELETE", "/v1/items/2/withheld", &Value::Null),
     |_, _| request("POST", "/v1/items/2/stock", &json!({ "delta": 1, "reason": "received" })),
     |net, _| {

@@ -174,7 +174,10 @@ mod tests {
     /// Otherwise a facade could give a token of one channel the reply for another.
     #[test]
     fn replies_for_channels_are_not_cached() {
-        for row in ENDPOINTS.iter().filter(|row| row.scopes.contains(&Scope::Channel)) {
+        let is_confined = |row: &Endpoint| {
+            [Scope::Channel, Scope::Clerk].iter().any(|scope| row.scopes.contains(scope))
+        };
+        for row in ENDPOINTS.iter().filter(|row| is_confined(row)) {
             assert!(
                 row.writes() || matches!(row.effect, Effect::Read { cached: Items::None, .. }),
                 "{row:?}"

@@ -64,15 +64,22 @@ table! {
         read(&[Read], CATALOG, NO, &[]);
     ITEM_PRICES = "/v1/items/{id}/prices":
         read(&[Read, Catalog], CATALOG, NO, &[]);
+    ITEM_CODES = "/v1/items/{id}/codes": write("POST", &[Stock, Clerk], InPath, WithKey, &[]);
     ITEM_STOCK = "/v1/items/{id}/stock":
-        write("POST", &[Stock], InPath, WithKey, &[Versioned]);
+        write("POST", &[Stock, Clerk], InPath, WithKey, &[Versioned]);
     ITEM_WITHHELD = "/v1/items/{id}/withheld": write("DELETE", &[Stock], InPath, WithKey, &[]);
     SKU = "/v1/skus/{sku}": write("PATCH", &[Stock], Shown, WithKey, &[Versioned]);
     SKU_STOCK = "/v1/skus/{sku}/stock":
-        write("POST", &[Stock], Shown, WithKey, &[Versioned]);
-    DELIVERIES = "/v1/deliveries": write("POST", &[Stock], All, WithKey, &[Sheet]);
-    COUNTS = "/v1/counts": write("POST", &[Stock], All, WithKey, &[Sheet]);
-    TRANSFERS = "/v1/transfers": write("POST", &[Stock], All, WithKey, &[Sheet]);
+        write("POST", &[Stock, Clerk], Shown, WithKey, &[Versioned]);
+    DELIVERIES = "/v1/deliveries":
+        read(&[Read, Clerk], CATALOG, NO, &[]),
+        write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
+    COUNTS = "/v1/counts":
+        read(&[Read, Clerk], CATALOG, NO, &[]),
+        write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
+    TRANSFERS = "/v1/transfers":
+        read(&[Read, Clerk], CATALOG, NO, &[]),
+        write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
     SAFETY_STOCKS = "/v1/safety-stocks": write("POST", &[Stock], All, WithKey, &[Sheet]);
     LOCATIONS = "/v1/locations": read(&[Read, Catalog], ANY, NO, &[]);
     LOCATION = "/v1/locations/{name}":
@@ -115,15 +122,15 @@ table! {
         read(&[Read], ORDER, NO, &[Slow]);
 
     RESERVATIONS = "/v1/reservations":
-        read(&[Read, Channel], ORDER, NO, &[]),
-        write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[]);
+        read(&[Read, Channel, Clerk], ORDER, NO, &[]),
+        write("POST", &[Order, Checkout, Channel, Clerk], Ordered, WithKey, &[]);
     RESERVATION = "/v1/reservations/{id}":
-        read(&[Read, Channel], ORDER, NO, &[]),
-        write("DELETE", &[Order, Checkout, Channel], Ordered, WithKey, &[Versioned]);
+        read(&[Read, Channel, Clerk], ORDER, NO, &[]),
+        write("DELETE", &[Order, Checkout, Channel, Clerk], Ordered, WithKey, &[Versioned]);
     RESERVATION_CONFIRM = "/v1/reservations/{id}/confirm":
         write("POST", &[Order, Checkout, Channel], Ordered, WithKey, &[Versioned]);
     RESERVATION_EXTEND = "/v1/reservations/{id}/extend":
-        write("POST", &[Order, Checkout, Channel], NO, WithKey, &[Versioned]);
+        write("POST", &[Order, Checkout, Channel, Clerk], NO, WithKey, &[Versioned]);
     // Only a header of the reply has the items that it has removed.
     RESERVATION_LINES = "/v1/reservations/{id}/lines":
         write("PUT", &[Order, Checkout, Channel], All, WithKey, &[Versioned]);
@@ -181,7 +188,12 @@ table! {
         read(&[Read, Catalog], ANY, NO, &[]),
         write("PUT", &[Admin], NO, WithKey, &[]);
     IDENTITY = "/v1/identity":
-        read(&[Read, Catalog, Checkout, Channel, Monitoring, Backup], ANY, NO, &[Stale, Polled]);
+        read(
+            &[Read, Catalog, Checkout, Channel, Clerk, Monitoring, Backup],
+            ANY,
+            NO,
+            &[Stale, Polled],
+        );
     TOKENS = "/v1/tokens":
         read(&[Admin], ANY, NO, &[]),
         write("POST", &[Admin], NO, WithKey, &[]);

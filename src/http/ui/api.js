@@ -1,6 +1,6 @@
 // Requests to the REST API of the server that served this page.
 
-import { isConfined, setToken, token } from "./token.js";
+import { isClerk, isConfined, setToken, token } from "./token.js";
 
 const TIMEOUT_MS = 20_000;
 /** The headers of a refusal that holds for all attempts. Earlier versions send only the second. */
@@ -117,11 +117,12 @@ export const hasShipments = async (signal) =>
 const CHANNELS_LEVEL = 14;
 const FACTS_LEVEL = 15;
 const WITHHELD_LEVEL = 16;
+const STOCKROOM_LEVEL = 16;
 let level = 0;
 
 async function hasLevel(wanted, signal) {
   // Such a token cannot read the level, but exists only from this one on.
-  if (isConfined()) return wanted <= FACTS_LEVEL;
+  if (isConfined()) return wanted <= (isClerk() ? STOCKROOM_LEVEL : FACTS_LEVEL);
   // A level never falls.
   if (level < wanted) level = (await get("/v1/cluster", {}, signal)).level ?? 1;
   return level >= wanted;
@@ -133,6 +134,8 @@ export const hasChannels = (signal) => hasLevel(CHANNELS_LEVEL, signal);
 export const hasFacts = (signal) => hasLevel(FACTS_LEVEL, signal);
 /** Whether it lists the items with shelves below zero or with withheld units. */
 export const hasWithheld = (signal) => hasLevel(WITHHELD_LEVEL, signal);
+/** Whether items have codes, and deliveries can be expected and corrected. */
+export const hasStockroom = (signal) => hasLevel(STOCKROOM_LEVEL, signal);
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {
@@ -181,7 +184,7 @@ function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
   const isMovement = ["received", "damaged"].includes(body?.reason);
   if (kind === "items" && (isMovement || body?.happened_at)) return false;
-  if (path.endsWith("/withheld")) return false;
+  if (/\/(withheld|codes)$/.test(path)) return false;
   const isPatch = kind === "items" && method === "PATCH";
   return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
 }

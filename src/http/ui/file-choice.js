@@ -13,7 +13,8 @@ export function columnChooser(fields, onchange) {
   function choose({ name }, field) {
     // A field has one column, and both kinds of prices are one field.
     const isRival = (other) => fieldOf(other).replace("_cents", "") === field.replace("_cents", "");
-    if (field) for (const rival of shown.filter(isRival)) chosen.set(rival.name, "");
+    if (field && field !== "codes")
+      for (const rival of shown.filter(isRival)) chosen.set(rival.name, "");
     chosen.set(name, field);
     onchange();
   }
@@ -48,14 +49,17 @@ export function columnChooser(fields, onchange) {
     show([]);
   }
 
-  /** Lets a table without topics create items. */
-  function allowNewItems() {
-    chosen.set("(none)", "topic");
+  /** Says that the file needs no column for a field. */
+  function without(field) {
+    chosen.set("(none)", field);
     onchange();
   }
 
+  /** Lets a table without topics create items. */
+  const allowNewItems = () => without("topic");
+
   const map = () => [...chosen].map((pair) => pair.join("=")).join();
-  return { element, show, reset, map, leaveOutOthers, allowNewItems };
+  return { element, show, reset, map, leaveOutOthers, allowNewItems, without };
 }
 
 /** Calls `choose` with a file that is dropped anywhere on the page. */

@@ -1,6 +1,6 @@
 // The page for imports and exports.
 
-import { h, heading } from "./dom.js";
+import { field, h, heading } from "./dom.js";
 import { exporter } from "./export.js";
 import { importer } from "./import.js";
 import { hasLocations } from "./locations.js";
@@ -13,10 +13,15 @@ export function page({ query, signal }) {
   // This page reads no rows, and a store without tokens can have channels.
   source.reveal([{ channel: true }]);
   const filtered = (what) => ({ what, ...source.values() });
-  const stock = () =>
-    hasLocations() ? [{ what: "stock", location: source.values().location }] : [];
+  const day = field("Stock at the start of (optional)", "to", { type: "date" });
+  function stock() {
+    const to = day.control.value;
+    const time_zone = to && Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const parameters = { what: "stock", location: source.values().location, to, time_zone };
+    return hasLocations() || to ? [parameters] : [];
+  }
   const links = () => [{ what: "items" }, ...stock(), filtered("orders"), filtered("ledger")];
-  const exports = exporter(links, source.fields);
+  const exports = exporter(links, [source.fields, day]);
   return [
     heading("Import and export", "The catalog, the orders and the stock ledger as files."),
     h("div.columns", chooser, exports.element),

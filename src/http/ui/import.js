@@ -33,6 +33,7 @@ const FIELDS = {
   backorder_limit: "Back-order limit",
   customer_limit: "Limit per customer",
   reorder_point: "Reorder point",
+  codes: "Barcodes",
   active: "For sale",
   track_stock: "Has stock",
   requires_shipping: "Is shipped",

@@ -1,6 +1,6 @@
 // The forms that create, edit, deactivate and delete an item.
 
-import { get, getMoney, hasChannels, hasFacts, prepare } from "./api.js";
+import { get, getMoney, hasChannels, hasFacts, hasStockroom, prepare } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link, select } from "./dom.js";
 import { count, storeCurrency, toCents, withSku } from "./format.js";
@@ -8,6 +8,8 @@ import { hasLocations, ownLocation, titleOf } from "./locations.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
+
+const codesOf = ({ codes = [] }) => codes.join(" | ");
 
 function shippingField({ requires_shipping: own }) {
   const options = { "": "If orders take units from the stock", true: "Always", false: "Never" };
@@ -18,6 +20,7 @@ function shippingField({ requires_shipping: own }) {
 export const newerFields = async (signal) => ({
   shipping: await hasChannels(signal),
   reorder: await hasFacts(signal),
+  codes: await hasStockroom(signal),
 });
 
 const fieldsOf = (item, currency, newer, topics = []) => [
@@ -29,6 +32,8 @@ const fieldsOf = (item, currency, newer, topics = []) => [
     topics.map(({ topic }) => h("option", { value: topic })),
   ),
   field("SKU (optional)", "sku", { value: item.sku }),
+  newer.codes &&
+    field("Barcodes, with | between them (optional)", "codes", { value: codesOf(item) }),
   h(
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
@@ -60,7 +65,11 @@ const DEFAULTS = {
 };
 
 /** The fields that differ from `item`. Sending others would undo a concurrent change of them. */
-function changes(item, { title, topic, sku, price, tracks, ships, ...limits }, currency) {
+function changes(
+  item,
+  { title, topic, sku, price, tracks, ships, codes = "", ...limits },
+  currency,
+) {
   const before = { ...DEFAULTS, ...item };
   const after = {
     title,
@@ -74,7 +83,9 @@ function changes(item, { title, topic, sku, price, tracks, ships, ...limits }, c
     requires_shipping: ships ? ships === "true" : null,
   };
   const isChanged = ([name, value]) => value !== before[name];
-  return Object.fromEntries(Object.entries(after).filter(isChanged));
+  const changed = Object.fromEntries(Object.entries(after).filter(isChanged));
+  const list = codes.split("|").map((code) => code.trim());
+  return codes === codesOf(item) ? changed : { ...changed, codes: list.filter(Boolean) };
 }
 
 async function creationForm() {

@@ -7,7 +7,7 @@ import { count, number, withSku } from "./format.js";
 import { hasLocations, shelvesOf, titleOf } from "./locations.js";
 import { putAside } from "./pickup.js";
 import { usedColumns } from "./source.js";
-import { can } from "./token.js";
+import { can, canAt } from "./token.js";
 
 function setSafetyStock(item, { location, safety_stock = 0 }) {
   ask({
@@ -56,7 +56,12 @@ export function belowZero(item) {
     "Below zero",
     unbooked && h("p.note.warn", lacking),
     withheld && h("p.note.warn", counted),
-    withheld && can("stock") && h("div.row", button("Offer again", () => dismissWithheld(item))),
+    withheld &&
+      can("stock") &&
+      h(
+        "div.row",
+        button("Offer again", () => dismissWithheld(item)),
+      ),
   );
 }
 
@@ -71,10 +76,11 @@ export function stockByLocation(item) {
   ];
   function actions(shelf) {
     const about = titleOf(shelf.id);
-    const canPutAside = can("order") && item.active !== false && shelf.available > 0;
+    const canPutAside = canAt("order", shelf.id) && item.active !== false && shelf.available > 0;
+    const canMove = canAt("stock", shelf.id) && hasLocations();
     const buttons = [
       canPutAside && button("Put aside", () => putAside(item, shelf.id), { about }),
-      can("stock") && hasLocations() && button("Move goods", () => moveFrom(shelf), { about }),
+      canMove && button("Move goods", () => moveFrom(shelf), { about }),
       can("stock") && button("Set safety stock", () => setSafetyStock(item, shelf), { about }),
     ];
     return buttons.some(Boolean) && h("div.row.end", buttons);

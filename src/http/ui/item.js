@@ -25,7 +25,7 @@ import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
 import { stockActions } from "./stock.js";
-import { can } from "./token.js";
+import { can, canAt } from "./token.js";
 
 const PAGE_ROWS = 50;
 /** The ledger subtracts units when they are sold, and not when they are shipped. */
@@ -137,12 +137,14 @@ export function page(context) {
         Available: number(item.available),
         Backordered: item.backordered,
         "Reorder point": item.reorder_point,
+        Incoming: item.incoming,
       }),
       belowZero(item),
-      can("stock") && h("div.row", stockActions(item, currency, location)),
+      canAt("stock") && h("div.row", stockActions(item, currency, location)),
       stockByLocation(item),
       h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),
       reservations,
+      item.codes && card("Codes", h("p", item.codes.join(", "))),
       item.metadata && card("Metadata", facts(item.metadata)),
     );
     source.reveal(rows);

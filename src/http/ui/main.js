@@ -4,7 +4,7 @@ import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
 import { loadLocations } from "./locations.js";
 import "./scanner.js";
-import { isConfined, setToken, token } from "./token.js";
+import { isClerk, isConfined, setToken, token } from "./token.js";
 
 /** The pattern of the path, the module, and the entry of the navigation. */
 const ROUTES = [
@@ -16,6 +16,7 @@ const ROUTES = [
   [/^\/reservations$/, "./reservation-list.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
   [/^\/(receive|count|move)$/, "./sheet.js", "Stock"],
+  [/^\/(deliveries|counts|transfers)$/, "./papers.js", "Stock"],
   [/^\/files$/, "./files.js", "Stock"],
   [/^\/sales$/, "./sales.js", "Sales"],
   [/^\/cluster$/, "./cluster.js", "Cluster"],
@@ -24,7 +25,8 @@ const ROUTES = [
 const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
 /** The pages that show more than one channel. */
 const STORE_WIDE = ["/files", "/sales", "/cluster", "/numbers"];
-const isClosed = (path) => isConfined() && STORE_WIDE.includes(path);
+const isClosed = (path) =>
+  (isConfined() && STORE_WIDE.includes(path)) || (isClerk() && path.startsWith("/orders"));
 
 let needsToken = false;
 /** Ends the requests and listeners of the current page. */
@@ -62,7 +64,10 @@ async function show() {
   patch(document.querySelector("#token"), signOut);
   showConnection(null);
   const failure = file ? "It could not be loaded. Reload to try again." : "It does not exist.";
-  const closed = `This token shows only items, and the orders of the channel ${token?.channel}.`;
+  const own = isClerk()
+    ? "the stock of its location"
+    : `the orders of the channel ${token?.channel}`;
+  const closed = `This token shows only items, and ${own}.`;
   const contents = module
     ? module.page({ id, query: new URLSearchParams(query), memory, signal })
     : heading("No page", isClosed(path) ? closed : failure);

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 55] = files![
+static FILES: [File; 58] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -95,6 +95,9 @@ static FILES: [File; 55] = files![
     "sheet-draft.js",
     "sheet-place.js",
     "sheet-report.js",
+    "sheet-steps.js",
+    "papers.js",
+    "codes.js",
     "file-choice.js",
     "files.js",
     "import.js",

@@ -9,7 +9,7 @@ import { enteredLines, lineInput, openForm } from "./order-form.js";
 import { swapForm } from "./order-swap.js";
 import { describeUnits } from "./order-timeline.js";
 import { cancellable, isOpen, namesUnitsToShip, returnable, unshipped } from "./order-units.js";
-import { can } from "./token.js";
+import { can, token } from "./token.js";
 
 const reasonField = () => field("Reason (optional)", "reason");
 const RECORDED_ONLY = "The store records the refund, and does not pay it.";
@@ -125,7 +125,7 @@ const returnForm = (position, hasShipments) => (order, change) => {
       amount("Refund (optional)", "refund", order, { placeholder: "The amount paid for them" }),
       reasonField(),
       checkbox("Put the units back into the stock", "restock", true),
-      locationSelect("Returned at", ownLocation()),
+      locationSelect("Returned at", token?.location ?? order.location ?? ownLocation()),
     ],
     request: ({ quantity, refund, reason, restock, location }) =>
       change("POST", "/return", {

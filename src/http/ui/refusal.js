@@ -8,7 +8,7 @@ const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
 const CENTS = /(\d+) cents/g;
 const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
 /** The advice for a delivery note that is booked with another quantity. */
-const FOR_COMMAND_LINE = /A further delivery .* pygmy stock .*/;
+const FOR_COMMAND_LINE = /A further delivery .* `replace`\./;
 
 export const furtherPallet = (reference) =>
   `A further pallet needs its own reference, such as “${reference.trim()}/2”.`;
@@ -43,8 +43,8 @@ export function reword(problem, form, lines = []) {
 
   const named = (problem.errors ?? []).map(describe).filter(Boolean);
   const forClerk = () =>
-    `${furtherPallet(form.elements.reference.value)} If the first number was a mistake, leave ` +
-    "this item out, and use “Count” on its page.";
+    `${furtherPallet(form.elements.reference.value)} If the first number was a mistake, enter ` +
+    "all lines, and choose “Replaces the earlier one”.";
   const message = problem.message.replace(FOR_COMMAND_LINE, forClerk).replace(FOR_PROGRAMS, "");
   return named.join(" ") || plain(message);
 }

@@ -7,7 +7,7 @@ import { money, number, time, withSku } from "./format.js";
 import { pickupColumn } from "./pickup.js";
 import { placed, sale, saleFields } from "./shop.js";
 import { sourceColumns, usedColumns } from "./source.js";
-import { can } from "./token.js";
+import { can, canAt } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
 const SEARCHED_MAX = 1000;
@@ -73,10 +73,11 @@ const releaseForm = (reservation, change) => ({
 
 export function actions({ id, status }, canSellLate) {
   const isHeld = status === "held";
-  if (!can("order") || !(isHeld || (canSellLate && status === "expired"))) return null;
+  if (!canAt("order") || !(isHeld || (canSellLate && status === "expired"))) return null;
   const opener = (text, formOf) =>
     button(text, () => askAbout("reservation", id, formOf), { about: `reservation ${id}` });
-  return h("div.row.end", opener("Sell", saleForm), isHeld && opener("Release", releaseForm));
+  const sell = can("order") && opener("Sell", saleForm);
+  return h("div.row.end", sell, isHeld && opener("Release", releaseForm));
 }
 
 /** The card with the reservations of an item, if it has any. */

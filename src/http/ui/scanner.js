@@ -1,12 +1,15 @@
-// What a scanned code does: it names an item by its SKU, or a note says why it had no effect.
+// What a scanned code does: it names an item, or a note says why it had no effect.
 
-import { get } from "./api.js";
+import { giveCode } from "./codes.js";
 import { button, h, labelOf } from "./dom.js";
 import { watchKeys } from "./scan-keys.js";
+import { withCode } from "./search.js";
+import { canAt } from "./token.js";
 import { notify } from "./write.js";
 
 /** A longer code is a barcode, and not a quantity or an amount that was typed fast. */
 const NUMBER_LENGTH_MAX = 6;
+const UNKNOWN = "No item has this SKU or code.";
 
 export const openItem = (item) => (location.hash = `/items/${item.id}`);
 const openDialog = () => document.querySelector("dialog[open]");
@@ -52,9 +55,21 @@ function ignore(code, typed, reason) {
   const offer = fits && button(`Use as “${labelOf(typed.field)}”`, accept);
   // The offer would replace what is typed later.
   if (offer) typed.field.addEventListener("input", () => offer.remove(), { once: true });
+  const handler = handle;
+  // The ignored scans count once their item is known.
+  function replay(item) {
+    note.remove();
+    try {
+      for (let scan = 0; scan < times && handler === handle; scan++) handler(item);
+    } catch ({ message }) {
+      notify("bad", `Scan “${code}” again. ${message}`);
+    }
+  }
+  const give = reason === UNKNOWN && canAt("stock") && (() => giveCode(code, replay));
+  const offers = [give && button("Give it to an item", give), offer];
   // A dialog covers the notices.
   const place = openDialog()?.querySelector(".scans");
-  const note = place ? h("p.note.warn.row", text, offer) : notify("bad", text, offer);
+  const note = place ? h("p.note.warn.row", text, offer) : notify("bad", text, offers);
   Object.assign(note, { key, times });
   place?.replaceChildren(note);
   note.scrollIntoView({ block: "nearest" });
@@ -64,8 +79,8 @@ watchKeys((code, typed) => {
   if (openDialog()) return ignore(code, typed, "This form is unchanged.");
   const handler = handle;
   async function lookUp() {
-    const [item] = (await get("/v1/items", { sku: code })).items;
-    if (!item) throw new Error("No item has this SKU.");
+    const [item] = (await withCode(code)).items;
+    if (!item) throw new Error(UNKNOWN);
     if (handler !== handle || openDialog()) throw new Error("The page has changed meanwhile.");
     handler(item);
   }

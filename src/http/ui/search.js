@@ -1,4 +1,4 @@
-// Finds items by SKU, by number and by words.
+// Finds items by SKU or code, by number and by words.
 
 import { get, list } from "./api.js";
 
@@ -8,11 +8,21 @@ export const isNumber = (text) => /^[1-9]\d{0,18}$/.test(text);
 /** The rows without repetitions, in the order of their first occurrence. */
 export const distinct = (rows) => [...new Map(rows.map((row) => [row.id, row])).values()];
 
-/** The items with exactly this SKU or number. The SKU comes first: barcodes are digits, too. */
+/** A page with the item that has this SKU, or else this code. */
+export const withCode = (code, signal) =>
+  get("/v1/items", { code }, signal).catch((problem) => {
+    // Nodes of earlier versions know only SKUs.
+    if (problem.status !== 400) throw problem;
+    return get("/v1/items", { sku: code }, signal);
+  });
+
+/** The items with exactly this SKU, code or number. The number is last: codes are digits, too. */
 export async function findExactly(code, signal) {
-  const filters = [code && { sku: code }, isNumber(code) && { ids: code }].filter(Boolean);
-  const pages = await Promise.all(filters.map((filter) => get("/v1/items", filter, signal)));
-  return pages.flatMap(({ items }) => items);
+  const pages = await Promise.all([
+    code && withCode(code, signal),
+    isNumber(code) && get("/v1/items", { ids: code }, signal),
+  ]);
+  return pages.filter(Boolean).flatMap(({ items }) => items);
 }
 
 /** The exact matches of `parameters.q`, and then up to `count` items that match all parameters. */

@@ -5,14 +5,19 @@ import { units } from "./dialog.js";
 import { button, field, h, valuesOf } from "./dom.js";
 import { time } from "./format.js";
 import { onHandAt } from "./locations.js";
+import { stepFields } from "./sheet-steps.js";
 
 export const UNITS = { min: 0, max: 1e9 };
 
-/** Returns the forms `details` and `list`. `onchange` is called after each change of them. */
-export function createDraft({ path, isCount, referenceLabel, timeLabel }, place, onchange, signal) {
+/**
+ * Returns the forms `details` and `list`. `onchange` is called after each change of them. `given`
+ * has the details of a link to this page.
+ */
+export function createDraft(kind, place, given, onchange, signal) {
+  const { path, isCount, referenceLabel, timeLabel } = kind;
   const key = `pygmy-draft:${path}${place.key}`;
   /** The details that were entered without lines. They return when another tab's lines are gone. */
-  let ownDetails = {};
+  let ownDetails = given;
   let isDetached = false;
   const form = (selector, ...fields) =>
     h(selector, { oninput: save, onsubmit: () => false }, fields);
@@ -24,6 +29,7 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, place,
       step: 1,
       max: "9998-12-31T00:00",
     }),
+    stepFields(kind),
   );
   const list = form("form.sheet");
   const rows = () => [...list.children];
@@ -42,10 +48,13 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, place,
     return Object.assign(row, { line });
   }
 
-  function show({ lines = [], reference, happened_at = "" }) {
+  function show({ lines = [], reference, happened_at = "", steps = "", part = "", full }) {
     const proposed = `count-${new Date().toLocaleString("sv").replace(" ", "-")}`;
     details.elements.reference.value = reference ?? (isCount ? proposed : "");
     details.elements.happened_at.value = happened_at;
+    if (isCount)
+      [details.elements.part.value, details.elements.full.checked] = [part, Boolean(full)];
+    else details.elements.steps.value = steps;
     list.replaceChildren(...lines.map(rowOf));
   }
 
@@ -112,7 +121,10 @@ export function createDraft({ path, isCount, referenceLabel, timeLabel }, place,
     const identity = ({ id, at, quantity }) => `${id} ${at} ${quantity}`;
     const gone = new Set(booked.map(identity));
     const left = lines().filter((line) => !gone.has(identity(line)));
-    show(left.length ? { ...valuesOf(details), lines: left } : {});
+    // The next part belongs to the same count, and must not replace this one.
+    const { reference, part } = valuesOf(details);
+    const next = part ? { reference } : {};
+    show(left.length ? { ...valuesOf(details), part: "", lines: left } : next);
     save();
     // The browser tells only the other tabs.
     if (signal.aborted) dispatchEvent(new StorageEvent("storage", { key }));

@@ -6,7 +6,13 @@ import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
 
 const SHOWN_MAX = 500;
-const SKIPPED = { already_booked: "Booked already", before_count: "Counted again since" };
+const NAMED_MAX = 10;
+const NOTES = {
+  already_booked: "Booked already",
+  before_count: "Counted again since",
+  uncounted: "Not counted",
+  recount: "Has moved: count it again",
+};
 
 /** `state` is "waiting" or "ready". An order with several items can be in several reports. */
 function orders(reports, state, tone, text) {
@@ -15,6 +21,18 @@ function orders(reports, state, tone, text) {
   const links = ids.map((id, place) => [place > 0 && ", ", link(`/orders/${id}`, `Order ${id}`)]);
   const more = hasMore && [" and ", link(`/orders?state=${state}`, "more")];
   return ids.length > 0 && h(`p.note.${tone}`, `${text}: `, links, more);
+}
+
+/** A preview in several requests has the lines of the others among those that each leaves out. */
+function uncounted(reports) {
+  const { dry_run, uncounted_count, uncounted = [] } = reports.at(-1);
+  const earlier = dry_run ? reports.slice(0, -1).flatMap((one) => one.lines) : [];
+  const left = uncounted_count - earlier.filter((line) => line.on_hand !== line.difference).length;
+  const counted = new Set(earlier.map(({ sku, item }) => sku ?? `item ${item}`));
+  const names = uncounted.filter((name) => !counted.has(name)).slice(0, NAMED_MAX);
+  const more = left > names.length ? " and others" : "";
+  const text = `Not counted, and unchanged: ${count(left || 0, "item")} with stock here`;
+  return left > 0 && h("p.muted", `${text} (${names.join(", ")}${more}).`);
 }
 
 export function describe(reports, { unitsLabel, isTransfer }) {
@@ -27,9 +45,10 @@ export function describe(reports, { unitsLabel, isTransfer }) {
   const columns = usedColumns(shown, [
     ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
     ["Location", (line) => titleOf(line.location)],
-    ["Note", ({ status }) => SKIPPED[status] && badge(SKIPPED[status], "warn")],
+    ["Note", ({ status }) => NOTES[status] && badge(NOTES[status], "warn")],
     [unitsLabel, (line) => number(line.quantity), "right"],
     ["Difference", (line) => h("strong", signed(line.difference)), "right"],
+    ["Incoming", ({ incoming }) => incoming && number(incoming), "right"],
     ["On hand", (line) => number(line.on_hand), "right"],
     [`Committed${total}`, (line) => number(line.committed), "right"],
     [`Available${total}`, (line) => number(line.available), "right"],
@@ -45,6 +64,7 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     orders(reports, "ready", "good", "No longer waiting as a result"),
     table("Stock afterwards", shown, columns),
     others > 0 && h("p.muted", `Not listed: ${count(others, "item")} with no larger difference.`),
-    reports.flatMap((one) => one.notes).map((note) => h("p.muted", note)),
+    uncounted(reports),
+    [...new Set(reports.flatMap((one) => one.notes))].map((note) => h("p.muted", note)),
   ];
 }

@@ -2,7 +2,7 @@
 
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
 import { units } from "./dialog.js";
-import { button, card, field, h, heading, patch, valuesOf } from "./dom.js";
+import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
@@ -14,7 +14,8 @@ import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
 import { placeOf } from "./sheet-place.js";
 import { describe } from "./sheet-report.js";
-import { can } from "./token.js";
+import { paged, stepsOf } from "./sheet-steps.js";
+import { canAt } from "./token.js";
 import { notify } from "./write.js";
 
 const POLL_MS = 60_000;
@@ -47,12 +48,15 @@ const KINDS = {
     unitsLabel: "Moved",
   },
 };
-const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units" };
+const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units", pack: "Size of a pack" };
 
 const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
 
 /** The selects take the place of the store's advice about `map`. */
-const withoutMaps = (text) => text.replace(/If it is (.*?), add map=.*?=\w+['"]?\./g, "Is it $1?");
+const withoutMaps = (text) =>
+  text
+    .replace(/If it is (.*?), add map=.*?=\w*['"]?\./g, "Is it $1?")
+    .replace(/ If (each row|that column).*? map=.*?=\w+'\./, "");
 
 /** What a count includes depends on the stock policy. */
 function countingRule(page) {
@@ -76,10 +80,10 @@ function movedWarning(lines) {
 }
 
 /** The store cannot tell a repeated delivery from a further pallet with the same quantity. */
-function skippedWarning({ isCount }, reports, reference) {
+function skippedWarning({ isCount }, reports, { reference, steps }) {
   const lines = reports.flatMap((one) => one.lines);
   const skipped = lines.filter((line) => line.status === "already_booked");
-  if (isCount || !skipped.length) return null;
+  if (isCount || steps || !skipped.length) return null;
   const names = skipped.slice(0, NAMED_MAX).map(({ sku, title }) => sku ?? title);
   const more = skipped.length > NAMED_MAX && ` and ${skipped.length - NAMED_MAX} more`;
   return [
@@ -113,7 +117,7 @@ function entryForm(add, signal) {
 
 export function page({ id, query, signal }) {
   const kind = KINDS[id];
-  if (!can("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
+  if (!canAt("stock")) return heading(kind.title, "This page needs a token with the scope stock.");
   const place = placeOf(kind, query);
   if (place.isMissing) {
     takeScans(signal, () => {
@@ -124,8 +128,10 @@ export function page({ id, query, signal }) {
   let file, fileTime;
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;
-  const draft = createDraft(kind, place, invalidate, signal);
-  const fields = place.at ? { ...FIELDS, location: "Location" } : FIELDS;
+  const given = { reference: query.get("reference") ?? undefined, steps: query.get("steps") ?? "" };
+  const draft = createDraft(kind, place, given, invalidate, signal);
+  const ends = kind.isTransfer && { from: "From", to: "To" };
+  const fields = place.at ? { ...FIELDS, location: "Location", ...ends } : FIELDS;
   const columns = columnChooser(fields, check);
   const typed = card("Scan or type", entryForm(add, signal), draft.list);
   const fileName = h("strong");
@@ -210,18 +216,26 @@ export function page({ id, query, signal }) {
   function requests(dry_run) {
     const values = valuesOf(draft.details);
     const reference = values.reference.trim() || undefined;
+    const steps = stepsOf(values);
     // A count since the scans has seen the delivery. One time keeps the delivery in one request.
-    const arrivedAt = !file && !kind.isTransfer && Math.max(...draft.lines().map(({ at }) => at));
+    const isArrival = !file && !kind.isTransfer && !values.steps;
+    const arrivedAt = isArrival && Math.max(...draft.lines().map(({ at }) => at));
     const timeOf = (own) => stamp(values.happened_at || (kind.isCount ? own : arrivedAt));
+    const terms = { reference, ...steps, ...place.fields };
     if (file) {
-      const parameters = { dry_run, reference, happened_at: timeOf(fileTime), map: columns.map() };
-      return [prepareFile(kind.path, file, { ...parameters, ...place.fields })];
+      const parameters = { ...terms, dry_run, happened_at: timeOf(fileTime), map: columns.map() };
+      return [paged((cursor) => prepareFile(kind.path, file, { ...parameters, cursor }))];
     }
-    return [...Map.groupBy(draft.lines(), ({ at }) => timeOf(at))].map(([happened_at, own]) => {
-      const lines = own.map(({ id, quantity }) => ({ item: BigInt(id), quantity: +quantity }));
-      const body = { reference, happened_at, lines, ...place.fields };
-      return prepare("POST", url(kind.path, { dry_run }), body);
-    });
+    const sender = (body) =>
+      paged((cursor) => prepare("POST", url(kind.path, { dry_run }), { ...body, cursor }));
+    const lineOf = ({ id, quantity }) => ({ item: BigInt(id), quantity: +quantity });
+    if (steps.part || steps.full) {
+      const lines = draft.lines().map((one) => ({ ...lineOf(one), happened_at: timeOf(one.at) }));
+      return [sender({ ...terms, lines })];
+    }
+    return [...Map.groupBy(draft.lines(), ({ at }) => timeOf(at))].map(([happened_at, own]) =>
+      sender({ ...terms, happened_at, lines: own.map(lineOf) }),
+    );
   }
 
   function offer(reports) {
@@ -230,7 +244,7 @@ export function page({ id, query, signal }) {
       .flatMap((one) => one.lines)
       .filter((one) => one.status !== "already_booked");
     const details = describe(reports, kind);
-    const skipped = skippedWarning(kind, reports, valuesOf(draft.details).reference);
+    const skipped = skippedWarning(kind, reports, valuesOf(draft.details));
     if (!due.length) {
       return show("warn", ["Nothing is left to book.", skipped], details, ["Preview", check]);
     }
@@ -252,7 +266,9 @@ export function page({ id, query, signal }) {
     if (problem.columns?.length) {
       columns.show(problem.columns);
       const message = [h("strong", "Choose the columns above. "), withoutMaps(problem.message)];
-      return show("warn", message, null, again);
+      const isLog = problem.message.includes("(none)=quantity");
+      const eachRow = isLog && button("Each row is one unit", () => columns.without("quantity"));
+      return show("warn", message, eachRow && h("div.row", eachRow), again);
     }
     // The message names only the first rows.
     const rows = problem.code === "not_found" && problem.errors?.map((one) => h("li", one.detail));
@@ -292,15 +308,19 @@ export function page({ id, query, signal }) {
   async function book(sends, reports) {
     inputs.inert = true;
     status.focus();
-    const [lines, { reference }] = [draft.lines(), valuesOf(draft.details)];
+    const [lines, values] = [draft.lines(), valuesOf(draft.details)];
+    const { reference, part } = values;
     const unmark = !file && draft.markSent(reference);
     show("plain", "Booking…");
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
       if (!file) draft.removeBooked(lines);
       else if (!signal.aborted) clear();
-      const skipped = skippedWarning(kind, reports, reference);
-      const [tone, message] = [skipped ? "warn" : "good", [`“${reference}” is booked.`, skipped]];
+      const skipped = skippedWarning(kind, reports, values);
+      const result = part?.trim()
+        ? `The part “${part}” is kept. After the last part, finish “${reference}” under “Papers”.`
+        : `“${reference}” is booked.`;
+      const [tone, message] = [skipped ? "warn" : "good", [result, skipped]];
       if (signal.aborted) notify(tone, message);
       else show(tone, message, describe(reports, kind));
     } catch (problem) {
@@ -317,5 +337,6 @@ export function page({ id, query, signal }) {
   takeScans(signal, add);
   invalidate();
   const about = [kind.about, kind.isCount && countingRule(signal)];
-  return [heading(kind.title, about), inputs, h("div.card", status, outcome)];
+  const papers = linkButton(url(kind.path.slice("/v1".length), { location: place.at }), "Papers");
+  return [heading(kind.title, about, papers), inputs, h("div.card", status, outcome)];
 }

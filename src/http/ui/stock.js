@@ -19,7 +19,7 @@ import {
 } from "./locations.js";
 import { refillColumn, transferLinks } from "./refill.js";
 import { usedColumns } from "./source.js";
-import { can } from "./token.js";
+import { can, canAt } from "./token.js";
 import { notify } from "./write.js";
 
 /** Unbooked and withheld units count as back-ordered, but no customer waits for them. */
@@ -56,6 +56,7 @@ const MOVEMENTS_SHOWN = 3;
 
 /** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
 async function lastMovements(item) {
+  if (!can("read")) return null;
   const filter = (await hasFacts()) ? { sales: false } : {};
   const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
   const movement = ({ at, delta, reason, reference, location }) =>
@@ -100,6 +101,7 @@ async function deliveryForm({ id }, place) {
 
 /** The write-offs that were booked after this version of the item. */
 async function writeOffsSince({ id, version }, cursor) {
+  if (!can("read")) return [];
   const page = await get(`/v1/items/${id}/ledger`, { sales: false, cursor });
   const newer = page.rows.filter(({ index }) => index > version);
   const hasMore = newer.length === page.rows.length && page.next_cursor;
@@ -204,14 +206,14 @@ function setPrice(item, currency) {
 
 /** The forms propose the location `place`, if there is one. */
 export function stockActions(item, currency, place) {
-  if (!can("stock")) return null;
+  if (!canAt("stock")) return null;
   const about = item.title;
   const open = (formOf) => askAbout("item", item.id, (...parts) => formOf(...parts, place));
   return [
     button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
     button("Write off", () => open(writeOffForm), { about }),
     button("Count", () => open(countForm), { about }),
-    button("Set price", () => setPrice(item, currency), { about }),
+    can("stock") && button("Set price", () => setPrice(item, currency), { about }),
   ];
 }
 
@@ -226,6 +228,7 @@ const state = (item, place) => [
   item.withheld && [" ", badge(`${number(item.withheld)} withheld`, "warn")],
   (item.unbooked || item.withheld) &&
     h("p", link(`/items/${item.id}`, "Enter the missing transfer or delivery")),
+  item.incoming && h("p.muted", `${number(item.incoming)} incoming`),
   "reorder_point" in item && h("p.muted", `Reorder point ${number(item.reorder_point)}`),
 ];
 
@@ -241,7 +244,7 @@ function locationColumns(place) {
 const render = (items, currency, { location: place, ...filter }) =>
   h(
     "div.card",
-    can("stock") &&
+    canAt("stock") &&
       items.some(refillColumn[1]) &&
       h("div.row.end", transferLinks(items, { location: place, ...filter })),
     table("Items", items, [
@@ -261,11 +264,12 @@ const top = (location) =>
   heading(
     "Stock",
     "Items, deliveries, counts and prices.",
-    can("stock") && [
+    canAt("stock") && [
       linkButton(url("/receive", { location }), "Receive a delivery"),
       linkButton(url("/count", { location }), "Count the stock"),
       hasLocations() && linkButton(url("/move", { location }), "Move goods"),
     ],
+    canAt("read") && linkButton(url("/deliveries", { location }), "Papers"),
     can("read") && linkButton(url("/files", { location }), "Import and export"),
     can("stock") && button("New item", createItem, { primary: true }),
   );

@@ -4,7 +4,7 @@ import { hasFacts, hasWithheld, list } from "./api.js";
 import { h, patch, stats } from "./dom.js";
 import { count } from "./format.js";
 import { poll } from "./live.js";
-import { token } from "./token.js";
+import { isClerk, token } from "./token.js";
 
 const POLL_MS = 5000;
 /** The API has no totals, so the page counts rows. */
@@ -23,7 +23,8 @@ const workAt = (name) => [
 ];
 
 export function today(page) {
-  const work = token?.location ? [...WORK, ...workAt(token.location)] : WORK;
+  const all = token?.location ? [...WORK, ...workAt(token.location)] : WORK;
+  const work = all.filter(([, noun]) => noun !== "order" || !isClerk());
   const unknown = Object.fromEntries(work.map(([name]) => [name, "…"]));
   const view = h("section", { "aria-label": "Today’s work" }, stats(unknown));
   poll(page, POLL_MS, async (signal) => {

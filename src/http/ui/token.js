@@ -20,9 +20,14 @@ export function setToken(value) {
   document.dispatchEvent(new Event("token"));
 }
 
+/** Whether the token only moves and puts aside the goods of its location. */
+export const isClerk = () => Boolean(token?.clerk);
 /** Whether the token sees only items, and the reservations and orders of its channel. */
-export const isConfined = () => Boolean(token?.channel_only);
+export const isConfined = () => Boolean(token?.channel_only) || isClerk();
 
 /** Without a token everything is offered: a store that requires one asks for it. */
 export const can = (scope) =>
-  isConfined() ? scope === "order" : (token?.scopes.includes(scope) ?? true);
+  isConfined() ? scope === "order" && !isClerk() : (token?.scopes.includes(scope) ?? true);
+/** Whether it may do what a scope allows, or that part of it at a location which a clerk may. */
+export const canAt = (scope, location = token?.location) =>
+  can(scope) || (isClerk() && location === token.location);

@@ -179,10 +179,16 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     let decimals = amounts::decimals_if(has_amount, &write.client).await?;
     let mut patch = args.body();
     patch.price_cents = amounts::cents(args.price.as_ref(), decimals)?;
+    if !args.add_code.is_empty() && patch != api::PatchItemBody::default() {
+        return Err(CommandError::usage("--add-code allows no other change; run it by itself"));
+    }
     let number = named_items::number(&write.client, &args.item).await?;
-    let item = write
-        .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await)
-        .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
+    let item = match api::ItemCodes::new(args.add_code) {
+        new if new.codes.is_empty() => write
+            .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await),
+        new => write.execute(request::AddCodes::new(number, &new)).await,
+    };
+    let item = item.map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 

@@ -252,7 +252,10 @@ fn execute_boxed(command: Command) -> BoxFuture<'static, Result<CommandOutput, C
 async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
     let flags = FlagNames::of(&command);
     let result = pending_write::around(Box::pin(dispatch(command))).await;
-    result.map_err(|error| CommandError { message: flags.apply(&error.message), ..error })
+    let note = |output: &CommandOutput| output.note.as_deref().map(|note| flags.apply(note));
+    result
+        .map(|output| CommandOutput { note: note(&output), ..output })
+        .map_err(|error| CommandError { message: flags.apply(&error.message), ..error })
 }
 
 async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {

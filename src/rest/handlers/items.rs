@@ -106,6 +106,7 @@ async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Resp
             Cart::Skus(skus) => {
                 skus.iter().filter_map(|sku| state.item_with_sku(sku)).cloned().collect()
             }
+            Cart::Code(code) => state.item_with_code(code).into_iter().cloned().collect(),
         };
         (found, state.level())
     });
@@ -412,6 +413,41 @@ pub(super) async fn patch_of_sku(
         check_sku_in_path(&sku)?;
         let patch = Box::new(item_fields::patch(None, body, precondition)?);
         Ok(Command::PatchItemOfSku { sku, patch })
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(changed_reply(&api, (&headers, &reply)))
+}
+
+/// `POST /v1/items/{id}/codes`
+#[utoipa::path(
+    post,
+    path = paths::ITEM_CODES,
+    operation_id = "add_item_codes",
+    tag = "items",
+    summary = "Gives an item further barcodes, or numbers of its suppliers",
+    description = "The item keeps the codes that it has. A code that another item has, also as \
+        its SKU, is refused.",
+    params(("id" = u64, Path, description = "The item number"), openapi::Write),
+    request_body = api::ItemCodes,
+    responses(
+        (status = 200, description = "The item after the change", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn add_codes(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ItemCodes>, ApiError>,
+) -> Result<Response, ApiError> {
+    let command = parse_write(|| {
+        params.finish()?;
+        item_fields::add_codes(id, body?.0)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&api, (&headers, &reply)))

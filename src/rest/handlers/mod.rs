@@ -34,6 +34,7 @@ mod members;
 mod metrics;
 mod metrics_history;
 pub(crate) mod orders;
+mod papers;
 mod past_orders;
 mod policy;
 mod purge;
@@ -92,7 +93,7 @@ handlers! {
     export: export;
     health: livez, readyz, clusterz;
     import: import;
-    items: list, create, get, put, patch, patch_of_sku, delete, prices, topics;
+    items: list, create, get, put, patch, patch_of_sku, add_codes, delete, prices, topics;
     journal: list, days;
     legacy: welcome, search, lookup, buy, invalidate, restock, heartbeat;
     locations: list, put, delete;
@@ -105,6 +106,7 @@ handlers! {
     amendments: patch, cancel, ship, unship, return_units, refund;
     edits: edit;
     channel_orders: get, report, hold;
+    papers: deliveries, counts, transfers;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
     purge: get, start;

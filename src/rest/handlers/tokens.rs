@@ -11,7 +11,7 @@ use pygmy_http::{
     problem::{self, ApiError, Code},
 };
 use pygmy_storage::{
-    disk::level::REGISTRY,
+    disk::level::{REGISTRY, STOCKROOM},
     model::{Command, Outcome, TokenChange, TokenHash},
 };
 
@@ -111,6 +111,11 @@ pub(super) async fn create(
                 new.scopes.retain(|scope| *scope != Scope::Channel);
             }
             let mut validator = Validator::default();
+            new.scopes.extend(new.clerk.then_some(Scope::Clerk));
+            if new.scopes.contains(&Scope::Clerk) {
+                check_clerk(&mut new, &mut validator);
+                api.require_level(STOCKROOM, None)?;
+            }
             validator.check_channel(new.channel.as_deref(), "");
             validator.check_location(new.location.as_deref(), "");
             if new.scopes.contains(&Scope::Channel) {
@@ -171,6 +176,18 @@ pub(super) async fn create(
     let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(with_write_headers(&reply, response))
+}
+
+/// The clerks of a location share a channel, so that each sees what the others have put aside.
+fn check_clerk(new: &mut CreateToken, validator: &mut Validator) {
+    validator.check(new.location.is_some(), "/location", "is needed with the scope clerk");
+    validator.check(
+        new.scopes.iter().all(|scope| Scope::Clerk.includes(*scope)),
+        "/scopes",
+        "cannot have others beside clerk, which they would widen",
+    );
+    let channel = format!("clerks-{}", new.location.as_deref().unwrap_or_default());
+    new.channel.get_or_insert(channel.chars().take(CreateToken::NAME_BYTES_MAX).collect());
 }
 
 /// `DELETE /v1/tokens/{name}`

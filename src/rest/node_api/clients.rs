@@ -93,7 +93,8 @@ impl Api {
                 author.actor = client.name.as_deref().map(Arc::from);
                 author.channel = client.channel.as_deref().map(Arc::from);
                 author.location = client.location.as_deref().map(Arc::from);
-                author.is_confined = client.channel_only;
+                author.is_confined = client.channel_only || client.clerk;
+                author.is_clerk = client.clerk;
             }
             _ => {}
         }

@@ -6,9 +6,10 @@ mod shapes;
 
 pub(super) use self::{
     parameters::{
-        Changes, DryRun, Export, Groups, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import,
-        Items, Ledger, Location, Orders, Page, Period, Probe, Read, ReadStale, Reservations, Sheet,
-        SheetLocation, Source, Transfer, WAIT_MS_MAX, Write,
+        Changes, Count, DryRun, EXPORTS, Expected, Export, Groups, IfAbsent, IfMatch, IfMatchRead,
+        IfNoneMatch, Import, Items, Ledger, Location, Orders, Page, Papers, Period, Probe, Read,
+        ReadStale, Replace, Reservations, Sheet, SheetLocation, Source, Transfer, WAIT_MS_MAX,
+        Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,

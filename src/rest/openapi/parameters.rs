@@ -22,6 +22,10 @@ use utoipa::{
 /// The maximum time that a request for a page of changes can wait for one.
 pub(crate) const WAIT_MS_MAX: u64 = 10_000;
 
+/// What can be exported. The first is the default.
+pub(crate) const EXPORTS: [&str; 7] =
+    ["items", "orders", "journal", "ledger", "sales", "stock", "differences"];
+
 /// Declares types that stand for sets of parameters in `params(...)`.
 macro_rules! parameters {
     ($($(#[$doc:meta])* $name:ident: $($parameter:expr),+;)+) => {$(
@@ -56,6 +60,20 @@ parameters! {
         query("from", "For a file: the field `from`.", text()),
         query("to", "For a file: the field `to`.", text()),
         query("already_moved", "For a file: the field `already_moved`.", flag());
+    /// A correction in a file.
+    Replace: query("replace", "For a file: the field `replace`.", flag());
+    /// An expected delivery in a file.
+    Expected: query("expected", "For a file: the field `expected`.", flag());
+    /// A part of a count in a file, or a full count.
+    Count:
+        query("part", "For a file: the field `part`.", text()),
+        query("full", "For a file: the field `full`.", flag()),
+        query("cursor", "For a file: the field `cursor`.", text());
+    /// The filters of a list of deliveries, transfers or counts.
+    Papers:
+        query("reference", "Only the one with this reference, whatever its status.", text()),
+        query("location", "Only what has happened at this location.", text()),
+        query("open", "`true`: the expected deliveries, or the open counts.", flag());
     /// The rows of an item's ledger.
     Ledger: query("sales", "`false`: leave out the rows of sales.", flag());
     /// The rows of a report of sales.
@@ -107,11 +125,12 @@ parameters! {
             text().pattern(Some("^[0-9]+(,[0-9]+)*$")),
         ),
         query("skus", "Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`.", text()),
+        query("code", "The item with this SKU, or else with this code. Like `ids`.", text()),
         query("active", "Only items that are for sale, or only the others.", flag()),
         query(
             "q",
             "Only items whose title or topic has words that begin with these, in any order. Case \
-             and accents are ignored. Also the item with exactly this SKU.",
+             and accents are ignored. Also the item with exactly this SKU or code.",
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
         query("reorder", "Only items at or below their reorder point, or only the others.", flag()),
@@ -258,11 +277,16 @@ parameters! {
             "what",
             "The exported collection.",
             text()
-                .enum_values(Some(["items", "orders", "journal", "ledger", "sales", "stock"]))
+                .enum_values(Some(EXPORTS))
                 .default(Some(json!("items"))),
         ),
         query("from", "Only orders, or rows of journal or ledger, from this time on.", time()),
-        query("to", "Only orders, or rows of journal or ledger, before this time.", time()),
+        query(
+            "to",
+            "Only orders, or rows of journal or ledger, before this time; the stock at this time.",
+            time(),
+        ),
+        query("reference", "For `differences`: the reference of the count.", text()),
         query("time_zone", TIME_ZONE, text()),
         query(
             "for",

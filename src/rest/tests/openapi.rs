@@ -283,7 +283,7 @@ fn operations_name_each_scope_that_allows_them() {
         (
             "/v1/items",
             "get",
-            &["read", "order", "stock", "admin", "catalog", "checkout", "channel"],
+            &["read", "order", "stock", "admin", "catalog", "checkout", "channel", "clerk"],
         ),
     ] {
         let alternatives = scopes.iter().map(|scope| json!({ "token": [scope] }));

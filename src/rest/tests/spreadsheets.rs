@@ -226,7 +226,8 @@ async fn report_and_question_name_columns() {
         "track_stock",
         "customer_limit",
         "requires_shipping",
-        "reorder_point"
+        "reorder_point",
+        "codes"
     ]);
     assert_eq!(reply["fields_without_column"], without);
     assert!(reply["notes"][1].as_str().unwrap().starts_with("No column has the stock"), "{reply}");

@@ -8,11 +8,11 @@ use super::{
     facts::{minutes_ago, table, till},
     shipping::{committing, ok, patch},
 };
-use crate::fixtures::store::{Store, TestRequest, buy, post, request};
+use crate::fixtures::store::{Store, TestRequest, buy, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-async fn shelf() -> Store {
+pub(super) async fn shelf() -> Store {
     let store = committing().await;
     for id in 1..=3 {
         ok(&store, patch(&format!("/v1/items/{id}"), &json!({ "sku": format!("S{id}") }))).await;
@@ -24,7 +24,7 @@ pub(super) fn file(path: &str, text: &str) -> TestRequest {
     request("POST", path).header("content-type", "text/csv").body(text.to_owned())
 }
 
-async fn book(store: &Store, path: &str, text: &str) -> Vec<String> {
+pub(super) async fn book(store: &Store, path: &str, text: &str) -> Vec<String> {
     table(&ok(store, file(path, text)).await["lines"], "sku status difference on_hand")
 }
 
@@ -104,11 +104,8 @@ async fn advice_corrects_mistyped_delivery() {
     let path = format!("/v1/deliveries?reference=a&happened_at={at}");
     book(&store, &path, "SKU,Quantity\nS1,120\n").await;
     let refused = store.send(file(&path, "SKU,Quantity\nS1,12\n")).await;
-    assert!(
-        refused.text().contains(&format!("--delta=-108 --reason correction --happened-at {at}"))
-    );
-    let correction = json!({ "delta": -108, "reason": "correction", "happened_at": at });
-    ok(&store, post("/v1/items/1/stock", &correction)).await;
+    assert!(refused.text().contains("`replace`"));
+    book(&store, "/v1/deliveries?reference=a&replace=true", "SKU,Quantity\nS1,12\n").await;
     let path = format!("/v1/counts?reference=a&happened_at={}", minutes_ago(10));
     assert_eq!(book(&store, &path, "SKU,Counted\nS1,22\n").await, ["S1 booked 0 22"]);
 }

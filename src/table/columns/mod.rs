@@ -15,7 +15,7 @@ use pygmy_client::api::ImportColumn;
 pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
 pub(crate) use self::values::FirstRows;
 use self::{
-    names::{CATALOG_TITLES, LAST_NAMES, NAMES, Names},
+    names::{CATALOG_TITLES, CODE_NAMES, LAST_NAMES, NAMES, Names},
     values::Values,
 };
 use crate::{
@@ -24,7 +24,7 @@ use crate::{
     cells::Cell,
     fields::{COLUMNS, Field, TOPIC_DEFAULT},
     folded,
-    map::{Map, Target},
+    map::{Map, NO_COLUMN, Target},
     profiles::{Origin, Profile, Role, is_in},
     quantities::Units,
     skus::{self, OTHER_SKUS},
@@ -32,9 +32,6 @@ use crate::{
 
 /// The most characters of a name in a report.
 const NAME_CHARS_MAX: usize = 200;
-
-/// In a map, `(none)=topic` says that a table without topics is a catalog.
-const NO_COLUMN: &str = "(none)";
 
 /// The fields that the client gives to columns.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -95,8 +92,7 @@ pub(super) struct TableColumn {
 impl TableColumn {
     fn new(name: &str, at: usize, rows: &FirstRows, profile: &Profile, map: &Map<Field>) -> Self {
         let bare = names::bare(name);
-        let word: String = bare.chars().filter(|c| !c.is_ascii_digit()).collect();
-        let known = profile.roles.iter().find(|(.., names)| is_in(names, &word));
+        let known = profile.role_of(&bare);
         let (mut role, mut derived) = known.map_or((None, None), |known| (Some(known.0), known.1));
         let (mapped, mut field) = (map.get(name), None);
         // A `map` that repeats the `columns` of a report changes nothing.
@@ -131,9 +127,17 @@ impl TableColumn {
 
     /// Whether it is only taken along, so that a cell which does not fit is no fault of the row.
     pub(super) fn is_incidental(&self) -> bool {
-        self.field == Some(Field::ReorderPoint)
-            && !self.is_mapped
-            && Field::parse(&self.name).is_none()
+        self.field == Some(Field::Codes)
+            || self.field == Some(Field::ReorderPoint)
+                && !self.is_mapped
+                && Field::parse(&self.name).is_none()
+    }
+
+    /// Whether its name is that of barcodes, or of a supplier's numbers.
+    fn names_codes(&self, profile: &Profile) -> bool {
+        let own = profile.fields.iter().filter(|(field, _)| *field == Field::Codes);
+        let word = self.bare.trim_end_matches(|c: char| c.is_ascii_digit());
+        own.map(|(_, names)| *names).chain([CODE_NAMES]).any(|names| is_in(names, word))
     }
 
     /// Whether it has a name, and no meaning so far.
@@ -219,15 +223,16 @@ impl Columns {
             sets_stock,
             assumed: Vec::new(),
         };
-        let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
-        let mut questions: Vec<_> = missing.map(Question::not_in_file).collect();
+        let mut questions: Vec<_> = map.missing(&folded).map(Question::not_in_file).collect();
+        let has_codes = !unknown.contains(&Field::Codes);
+        columns.assign_codes(|column| has_codes && column.name == "codes");
         questions.extend(columns.assign(unknown, rows));
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.misspellings(unknown));
         }
         if !questions.iter().any(Question::has_guess) {
-            questions.extend(columns.missing_fields());
+            questions.extend(columns.missing_fields(has_codes));
         }
         // A list of changes has a key, no stock, and nothing but the fields that it changes.
         let is_other = |it: &TableColumn| {
@@ -239,7 +244,16 @@ impl Columns {
                 || columns.has("/stock")
                 || !columns.has_key()
                 || map.get_exact(NO_COLUMN) == Some(Some(Field::Topic)));
+        // Last, because a question may offer the barcode as the SKU.
+        if has_codes && questions.is_empty() {
+            columns.assign_codes(|column| column.names_codes(profile));
+        }
         (columns, questions)
+    }
+
+    fn assign_codes(&mut self, fits: impl Fn(&TableColumn) -> bool) {
+        let fitting = self.all.iter_mut().filter(|column| column.is_open() && fits(column));
+        fitting.for_each(|column| column.field = Some(Field::Codes));
     }
 
     fn lacks_only_topic(&self) -> bool {
@@ -265,7 +279,7 @@ impl Columns {
         fields.sort_by_key(|field| *field != Field::ReorderPoint);
         // The price in cents is found with the price.
         for field in fields {
-            if field != Field::PriceCents && !unknown.contains(&field) {
+            if !matches!(field, Field::PriceCents | Field::Codes) && !unknown.contains(&field) {
                 questions.extend(self.assign_field(field).err());
             }
         }

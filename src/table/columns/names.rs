@@ -5,7 +5,7 @@ use std::{collections::HashSet, sync::LazyLock};
 
 use crate::{
     currency,
-    fields::{COLUMNS, Field, Form},
+    fields::{COLUMNS, Column, Field, Form},
     folded,
     profiles::{SHOPS, is_in},
 };
@@ -74,16 +74,26 @@ pub(super) const NAMES: [Names; 8] = [
     ),
 ];
 
+/// The names of further codes. `Supplier code` is missing, because it can mean the supplier.
+pub(super) const CODE_NAMES: &str = "codes barcode barcodes variantbarcode ean eancode gtin \
+                                     gtinupcean* upc upccode isbn strichcode codebarre codebarres \
+                                     codigodebarras streepjescode suppliersku vendorsku \
+                                     supplierarticleno lieferantenartikelnummer";
+
 /// Usual names that yield to the other usual ones.
 pub(super) const LAST_NAMES: &str = "customlabelsku stockonhand";
 
 /// They mean the title in a catalog. A price list or a delivery note has them only for its reader.
 pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname itemtitle";
 
-/// The field with this folded name in the interface. The switches are missing: other programs use
-/// their names with other meanings.
+/// All but the switches and the codes: other programs use such names with other meanings.
+fn distinctly_named() -> impl Iterator<Item = &'static Column> {
+    COLUMNS.iter().filter(|column| column.form != Form::Switch && column.field != Field::Codes)
+}
+
+/// The field with this folded name in the interface.
 pub(super) fn own_field(name: &str) -> Option<Field> {
-    let mut columns = COLUMNS.iter().filter(|column| column.form != Form::Switch);
+    let mut columns = distinctly_named();
     Some(columns.find(|column| column.name.chars().filter(|c| *c != '_').eq(name.chars()))?.field)
 }
 
@@ -111,8 +121,9 @@ pub(super) fn is_known(name: &str) -> bool {
 
 /// The fields whose own name differs from a folded one by a typing error.
 pub(super) fn misspelled(name: &str) -> impl Iterator<Item = Field> {
-    let columns = COLUMNS.iter().filter(|column| column.form != Form::Switch);
-    columns.filter(|column| is_near(name, &folded(column.name))).map(|column| column.field)
+    distinctly_named()
+        .filter(|column| is_near(name, &folded(column.name)))
+        .map(|column| column.field)
 }
 
 /// Whether two different words differ in one letter at most: another one, one more, or two that are

@@ -69,8 +69,9 @@ pub(super) fn mapped_twice(first: &str, other: &str, field: Field) -> Question {
 
 fn count_of_location(column: &str) -> String {
     format!(
-        "If each location has a column, import that of main, and then book each other one like \
-         this: pygmy count FILE --location NAME --map {}.",
+        "If each location has a column, import that of main. A count of the file then books all \
+         that have the name of a location. For any other: pygmy count FILE --location NAME --map \
+         {}.",
         quoted(&format!("{column}=quantity"))
     )
 }
@@ -205,7 +206,7 @@ impl Columns {
     }
 
     /// Asks for the required fields. A table without titles or prices changes existing items only.
-    pub(super) fn missing_fields(&self) -> Vec<Question> {
+    pub(super) fn missing_fields(&self, has_codes: bool) -> Vec<Question> {
         let [title, topic, price] = ["/title", "/topic", "/price_cents"].map(|at| self.has(at));
         let has_unknown = self.unknown().next().is_some();
         let is_stock_list = self.has_key() && self.has("/stock") && !price;
@@ -223,7 +224,9 @@ impl Columns {
         }
         // A delivery has its own question, and must not be advised to map a stock.
         let has_changes = fed.any(|field| !matches!(field, Field::Id | Field::Sku))
-            || self.with_units(Units::Delivered).next().is_some();
+            || self.with_units(Units::Delivered).next().is_some()
+            || has_codes
+                && self.unknown().map(|it| it.names_codes(self.profile)).min() == Some(true);
         // Each guess changes what the next question can offer, so they come one at a time.
         let question =
             if !title && (may_hide && topic || !self.has_key()) && can_guess(Field::Title) {

@@ -75,11 +75,12 @@ impl Columns {
         (looks_so && self.profile.is_generic()).then(|| STOCK_COMMANDS.to_owned())
     }
 
-    /// The advice for a shop's export that has a row for each location.
+    /// The advice for a shop's export that has a row or a column for each location.
     pub(super) fn count_by_location(&self) -> Option<String> {
         let advice = "An import adds up the locations. To keep them apart, add them with pygmy \
-                      location set, and use pygmy count FILE instead.";
-        let has_column = self.all.iter().any(|it| it.role == Some(Role::Location));
+                      location set, and then run pygmy count FILE.";
+        let with = |role| self.all.iter().filter(|it| it.role == Some(role)).count();
+        let has_column = with(Role::Location) > 0 || with(Role::Count) > 1;
         (has_column && self.profile.origin == Origin::Shop).then(|| advice.to_owned())
     }
 

@@ -23,7 +23,7 @@ mod woocommerce;
 pub(crate) use self::{
     products::Products,
     row::{Remark, SourceRow},
-    shopify::{is_shopify_inventory, shopify_sku},
+    shopify::shopify_sku,
     variants::{LastProduct, SharedTitles},
 };
 use crate::fields::Field;
@@ -135,8 +135,8 @@ const TABLE: Profile = Profile {
         (
             Role::Choice,
             Some(Field::Title),
-            "option optionvalue optionvalues variant variante size color colour große grosse farbe \
-             taille couleur talla maat kleur",
+            "option optionvalue optionvalues variant variante size color colour große grosse \
+             farbe taille couleur talla maat kleur",
         ),
         (
             Role::Location,
@@ -181,6 +181,13 @@ impl Profile {
     /// Whether any person or program may have written such a table.
     pub(crate) fn is_generic(&self) -> bool {
         self.signs.is_empty()
+    }
+
+    /// The role of the column with a folded name, and the field that it feeds.
+    pub(crate) fn role_of(&self, name: &str) -> Option<(Role, Option<Field>)> {
+        let word = name.replace(|c: char| c.is_ascii_digit(), "");
+        let known = self.roles.iter().find(|(.., names)| is_in(names, &word));
+        known.map(|(role, field, _)| (*role, *field))
     }
 
     /// The profile of a folded header. `is_own`: it has only the names of the interface.

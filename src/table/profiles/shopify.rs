@@ -1,6 +1,6 @@
 //! The exports of Shopify. The rows of a product share a handle, and only the first has its texts.
 
-use super::{Content, Origin, Products, Profile, Role, SourceRow, is_in, products::both};
+use super::{Content, Origin, Products, Profile, Role, SourceRow, products::both};
 use crate::{adjacent::Link, fields::Field};
 
 /// A spreadsheet saves the word in its own language.
@@ -52,11 +52,6 @@ pub(super) const INVENTORY: Profile = Profile {
     keep: |_, _| {},
     complete: complete_inventory,
 };
-
-/// Whether a folded header is that of [`INVENTORY`].
-pub(crate) fn is_shopify_inventory(folded: &[String]) -> bool {
-    INVENTORY.signs.iter().all(|list| folded.iter().any(|name| is_in(list, name)))
-}
 
 /// The SKU that an import gives to the variant with these cells.
 pub(crate) fn shopify_sku<'a>(sku: &'a str, roles: Vec<(Role, &'a str)>) -> String {

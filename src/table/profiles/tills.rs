@@ -18,6 +18,7 @@ pub(super) const SQUARE: Profile = Profile {
         (Field::Title, "itemname"),
         (Field::Topic, "categories category"),
         (Field::Topic, "reportingcategory"),
+        (Field::Codes, "defaultvendorcode"),
     ],
     inherits: false,
     keep: |_, _| {},

@@ -3,19 +3,23 @@
 //! Such a file is booked whole or not at all, so any doubtful column or row refuses it.
 
 mod columns;
+mod export;
+mod header;
+mod locations;
 mod rows;
-mod shopify;
 #[cfg(test)]
 mod tests;
 
 use encoding_rs::Encoding;
 use pygmy_client::api::ImportColumn;
 
-use self::{columns::Field, rows::Table, shopify::Shopify};
+use self::{
+    header::{Field, Header},
+    rows::Table,
+};
 use crate::{
     DecimalMark, Refusal,
     cells::Cell,
-    folded,
     map::Map,
     records::{self, Record},
 };
@@ -64,6 +68,10 @@ pub struct StockOptions {
     pub bytes_max: u64,
     /// Whether the store has several locations. Otherwise a column of locations is left out.
     pub has_locations: bool,
+    /// Their names and titles, by which such a column is recognized.
+    pub locations: Vec<String>,
+    /// Whether the count sets the items to 0 that it leaves out, so that no row may be left out.
+    pub is_full: bool,
 }
 
 impl Default for StockOptions {
@@ -76,12 +84,14 @@ impl Default for StockOptions {
             rows_max: ROWS_MAX,
             bytes_max: BYTES_MAX,
             has_locations: false,
+            locations: Vec::new(),
+            is_full: false,
         }
     }
 }
 
 /// A row with a quantity.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StockRow {
     /// Its line in the file, from 1.
@@ -91,6 +101,13 @@ pub struct StockRow {
     pub quantity: u64,
     /// The name or the title of its location, as the file has it.
     pub location: Option<String>,
+    /// The same for the start and the end of a transfer.
+    pub from: Option<String>,
+    pub to: Option<String>,
+    /// When it was counted, if this is the export of a count's differences.
+    pub time: Option<String>,
+    /// Whether an import of this file leaves the row out, so that the catalog may lack its item.
+    pub is_optional: bool,
 }
 
 /// The content of a file.
@@ -101,10 +118,7 @@ pub struct StockFile {
     pub rows: Vec<StockRow>,
     /// The line and the SKU of each row whose quantity is empty: not counted, or not delivered.
     pub blank: Vec<(u64, String)>,
-    /// The names of the two columns. A scanner's list has none, so they are empty.
-    pub sku_column: String,
-    pub quantity_column: String,
-    /// The names of the other columns.
+    /// The names of the columns that were not used.
     pub left_out: Vec<String>,
     /// All columns, as a [`Refusal`] has them.
     pub columns: Vec<ImportColumn>,
@@ -114,14 +128,12 @@ pub struct StockFile {
 
 /// Reads a whole file. That can take seconds, so a server calls it on a blocking thread.
 pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<StockFile, Refusal> {
-    let mut file = read_table(bytes, purpose, options)?;
-    if let Some(current) = unedited_export(&file).filter(|_| purpose == Purpose::Count)
-        && [&current, &file.quantity_column].iter().all(|name| options.map.0.get(name).is_none())
-    {
-        let mut options = options.clone();
-        options.map.0.push(&current, Some(Field::Quantity));
-        file = read_table(bytes, purpose, &options)?;
-    }
+    let mut header = survey(bytes, purpose, options)?;
+    let imported = header.as_mut().and_then(|header| header.import(bytes));
+    let mut table = Table::new(header, imported, purpose, options)?;
+    let note = each_record(bytes, options, &mut |line, cells| table.push(line, cells))?;
+    let mut file = table.finish()?;
+    file.notes.extend(note);
     match file.rows.is_empty() {
         true => Err(Refusal::malformed(
             "The file has no row with a SKU and a quantity. Fill in the units, and save it again.",
@@ -130,38 +142,48 @@ pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<St
     }
 }
 
-/// The column of the current units, if this is Shopify's export without any new count. Beside new
-/// counts, the current units are only what the books expected.
-fn unedited_export(file: &StockFile) -> Option<String> {
-    let names: Vec<_> = file.columns.iter().map(|column| column.name.clone()).collect();
-    let is_unedited = file.rows.is_empty()
-        && folded(&file.quantity_column) == "onhandnew"
-        && Shopify::of(&names).is_some();
-    names.into_iter().find(|name| is_unedited && shopify::is_current(name))
-}
-
-fn read_table(
+/// The header with the values of its columns, which decide on their meaning. `None` for a scanner's
+/// list.
+fn survey<'a>(
     bytes: &[u8],
     purpose: Purpose,
+    options: &'a StockOptions,
+) -> Result<Option<Header<'a>>, Refusal> {
+    let (mut header, mut is_first) = (None::<Header<'_>>, true);
+    each_record(bytes, options, &mut |line, cells| {
+        match (std::mem::take(&mut is_first), cells, &mut header) {
+            (true, Err(why), _) => return Err(rows::refusal(vec![(line, why)], Vec::new())),
+            (true, Ok(cells), _) if rows::is_header(line, cells, &options.map.0)? => {
+                header = Some(Header::new(cells, purpose, options));
+            }
+            (false, Ok(cells), Some(header)) => header.note(cells),
+            _ => {}
+        }
+        Ok(())
+    })?;
+    Ok(header)
+}
+
+/// The cells of a record, or why they cannot be told apart.
+type Cells<'a> = Result<&'a [Cell<'a>], String>;
+
+/// Visits the records that are not empty, from the header on. Returns a note on how it has read.
+fn each_record(
+    bytes: &[u8],
     options: &StockOptions,
-) -> Result<StockFile, Refusal> {
+    visit: &mut dyn FnMut(u64, Cells<'_>) -> Result<(), Refusal>,
+) -> Result<Option<String>, Refusal> {
     let known = |cells: &[Cell<'_>]| {
         cells.iter().filter(|cell| columns::is_known(&cell.text, &options.map.0)).count()
     };
-    let mut table = None::<Table<'_>>;
-    let mut take = |line, record: Record<'_>| match (record, &mut table) {
-        (Record::Json(_), _) => {
-            Err(Refusal::malformed("The file is JSON. Send a table with the columns sku,quantity."))
+    records::read(bytes, options.bytes_max, options.encoding, &known, &mut |line, record| {
+        match record {
+            Record::Json(_) => Err(Refusal::malformed(
+                "The file is JSON. Send a table with the columns sku,quantity.",
+            )),
+            Record::Unreadable(detail) => visit(line, Err(format!("it {detail}"))),
+            Record::Cells(cells) if cells.iter().all(|cell| cell.text.is_empty()) => Ok(()),
+            Record::Cells(cells) => visit(line, Ok(cells)),
         }
-        (Record::Unreadable(detail), _) => Err(rows::bad(line, &format!("it {detail}"))),
-        (Record::Cells(cells), _) if cells.iter().all(|cell| cell.text.is_empty()) => Ok(()),
-        (Record::Cells(cells), Some(table)) => table.push(line, cells),
-        (Record::Cells(cells), None) => {
-            Table::new(line, cells, purpose, options).map(|new| table = Some(new))
-        }
-    };
-    let note = records::read(bytes, options.bytes_max, options.encoding, &known, &mut take)?;
-    let mut file = table.map(Table::finish).transpose()?.unwrap_or_default();
-    file.notes.extend(note);
-    Ok(file)
+    })
 }

@@ -2,21 +2,24 @@
 
 use std::collections::HashMap;
 
-use pygmy_client::api::SKU_BYTES_MAX;
+use pygmy_client::api::{ImportColumn, SKU_BYTES_MAX};
 
 use super::{
-    Purpose, StockFile, StockOptions, StockRow,
-    columns::{Header, is_known},
-    shopify::{self, Shopify},
+    Cells, Purpose, StockFile, StockOptions, StockRow,
+    columns::{Layout, is_known},
+    export::{self, Imported},
+    header::{Field, Header},
 };
 use crate::{
     DecimalMark, Refusal,
+    advice::quoted,
     cells::{Cell, Kind, is_invisible},
     closing,
-    examples::Examples,
     fields::{self, Value},
+    map::Map,
     marks::unmarked,
     number::{self, DecimalMarks},
+    profiles::Role,
     short,
 };
 
@@ -25,11 +28,27 @@ const LISTED_DIGITS_MAX: usize = 5;
 /// The longest title of a location.
 const LOCATION_CHARS_MAX: usize = 200;
 
+/// The refused lines that a message explains, and those that it names at all.
+const EXPLAINED_MAX: usize = 30;
+const FAULTS_MAX: usize = 1000;
+
 const ADDED_UP: &str = "The file names several locations. They were added up, because the store \
                         has only one. To keep them apart, first add them with pygmy location set.";
 
-/// The line of a row without a quantity, by its SKU and its location in lower case.
-type Blanks = HashMap<(String, Option<String>), u64>;
+const NEEDS_HEADER: &str = "without a header, a line has a SKU, or a SKU and whole units; correct \
+                            it, or add a first line that names the columns, such as sku,quantity";
+
+/// A line, and why it is refused.
+type Fault = (u64, String);
+
+/// A row whose numbers are not read yet, because a later row may show what `1.000` means.
+struct Pending {
+    row: StockRow,
+    /// The place of its units, their cell, and that of the size of a pack.
+    column: usize,
+    units: Cell<'static>,
+    pack: Option<Cell<'static>>,
+}
 
 /// A file while it is read.
 pub(super) struct Table<'a> {
@@ -37,160 +56,271 @@ pub(super) struct Table<'a> {
     purpose: Purpose,
     /// `None` for a scanner's list.
     header: Option<Header<'a>>,
-    width: usize,
-    /// The places of SKU and quantity. Without them, rows are only examples for the question.
-    places: Option<[usize; 2]>,
-    examples: Examples,
+    imported: Option<Imported>,
+    /// The number of cells in the first record.
+    width: Option<usize>,
+    layout: Layout,
+    variant_columns: Vec<(Role, usize)>,
+    /// For each SKU, its first line and what tells its product from others.
+    products: HashMap<String, (u64, String)>,
     marks: DecimalMarks,
-    /// The line, SKU, location and quantity of each row. A later row may show what `1.000` means.
-    rows: Vec<(u64, String, Option<String>, Cell<'static>)>,
-    location: Option<usize>,
-    is_own_export: bool,
+    rows: Vec<Pending>,
+    faults: Vec<Fault>,
     first_line_without_sku: Option<u64>,
     first_closing_line: Option<u64>,
 }
 
+/// Whether the first record has the names of the columns, or is already a row.
+pub(super) fn is_header(line: u64, cells: &[Cell<'_>], map: &Map<Field>) -> Result<bool, Refusal> {
+    let is_row = match cells {
+        [sku] => sku.text.contains(|c: char| c.is_ascii_digit()) || !is_known(&sku.text, map),
+        [sku, units] => is_listed(&units.text) && !is_known(&sku.text, map),
+        _ => false,
+    };
+    let has_names = cells.iter().any(|cell| is_known(&cell.text, map));
+    if !is_row && !has_names && cells.iter().any(|cell| cell.text.parse::<f64>().is_ok()) {
+        return Err(refusal(vec![(line, NEEDS_HEADER.to_owned())], Vec::new()));
+    }
+    Ok(!is_row)
+}
+
 impl<'a> Table<'a> {
-    /// Takes the first record, which is the header or already a row.
+    /// Errors: the header leaves a question.
     pub(super) fn new(
-        line: u64,
-        cells: &[Cell<'_>],
+        header: Option<Header<'a>>,
+        imported: Option<Imported>,
         purpose: Purpose,
         options: &'a StockOptions,
     ) -> Result<Self, Refusal> {
-        let (map, examples) = (&options.map.0, Examples::default());
-        let is_row = match cells {
-            [sku] => sku.text.contains(|c: char| c.is_ascii_digit()) || !is_known(&sku.text, map),
-            [sku, units] => is_listed(&units.text) && !is_known(&sku.text, map),
-            _ => false,
-        };
-        let has_names = cells.iter().any(|cell| is_known(&cell.text, map));
-        if !is_row && !has_names && cells.iter().any(|cell| cell.text.parse::<f64>().is_ok()) {
-            return Err(bad(line, NEEDS_HEADER));
-        }
-        let reads_locations = options.has_locations;
-        let names: Vec<_> = cells.iter().map(|cell| short(cell.text.trim())).collect();
-        let shopify = Shopify::of(&names);
-        let header = (!is_row).then_some(Header { names, purpose, map, reads_locations, shopify });
-        let mut table = Self {
+        Ok(Self {
             options,
             purpose,
-            width: cells.len(),
-            places: header.as_ref().map_or(Some([0, 1]), |header| header.places(&examples).ok()),
-            location: header.as_ref().and_then(Header::location),
-            is_own_export: header.as_ref().is_some_and(Header::is_own_export),
-            first_line_without_sku: None,
+            layout: header.as_ref().map(Header::layout).transpose()?.unwrap_or_default(),
+            variant_columns: header.as_ref().map(Header::variant_columns).unwrap_or_default(),
             header,
-            examples,
+            imported,
+            width: None,
+            products: HashMap::new(),
             marks: DecimalMarks::default(),
             rows: Vec::new(),
+            faults: Vec::new(),
+            first_line_without_sku: None,
             first_closing_line: None,
-        };
-        if is_row {
-            table.push(line, cells)?;
-        }
-        Ok(table)
+        })
     }
 
-    pub(super) fn push(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), Refusal> {
-        let [empty, one] = ["", "1"].map(Cell::text);
-        let cell = |at: usize| cells.get(at).unwrap_or(&empty);
-        // With a SKU of digits, `Total` is the title of an item.
-        let has_digits = |[sku, _]: [usize; 2]| cell(sku).text.contains(char::is_numeric);
-        if self.width > 1 && !self.places.is_some_and(has_digits) && closing::is_closing(cells) {
-            self.first_closing_line.get_or_insert(line);
-            return Ok(());
-        }
-        self.examples.note(cells);
-        let Some([sku, units]) = self.places.map(|places| places.map(cell)) else { return Ok(()) };
-        let units = if self.width == 1 { &one } else { units };
-        let (text, width) = (units.text.trim(), self.width);
-        let is_short = cells.len() < width && (!text.is_empty() || self.header.is_none());
-        if is_short || cells.iter().skip(width).any(|cell| !cell.text.is_empty()) {
-            let count = cells.len();
-            let remedy = "give each row the same columns";
-            return Err(bad(line, &format!("it has {count} cells instead of {width}; {remedy}")));
-        }
-        if self.header.is_none() && !is_listed(text) {
-            return Err(bad(line, NEEDS_HEADER));
-        }
-        let export = self.header.as_ref().and_then(|header| header.shopify.as_ref());
-        let text = match export.is_some() && shopify::is_not_stocked(text, cells) {
-            false => text,
-            // The books may still have these goods there, as at `main` before the first count.
-            true if self.options.has_locations && !text.is_empty() => "0",
-            true => return Ok(()),
-        };
-        let completed = export.map(|export| export.sku(sku, cells));
-        let sku = completed.as_ref().map_or_else(|| read_sku(sku), read_sku);
-        let Some(sku) = sku.map_err(|why| bad(line, &format!("the SKU {why}")))? else {
-            if self.is_own_export {
-                self.first_line_without_sku.get_or_insert(line);
-                return Ok(());
+    /// Takes each record, also the header.
+    pub(super) fn push(&mut self, line: u64, cells: Cells<'_>) -> Result<(), Refusal> {
+        if let (None, Ok(cells)) = (self.width, &cells) {
+            self.width = Some(cells.len());
+            match self.header {
+                Some(_) => return Ok(()),
+                None => self.layout = Layout::of_list(cells.len()),
             }
-            let why = "it has a quantity and no SKU; enter the SKU, or remove the row. If another \
-                       column has the SKUs, map that one to sku";
-            return if text.is_empty() { Ok(()) } else { Err(bad(line, why)) };
-        };
-        if self.rows.len() == self.options.rows_max {
+        }
+        if let Err(why) = cells.and_then(|cells| self.add(line, cells)) {
+            self.faults.extend((self.faults.len() < FAULTS_MAX).then_some((line, why)));
+        }
+        if self.rows.len() > self.options.rows_max {
             return Err(Refusal::too_large(format!(
                 "The file has more than {} rows. Split it, and keep the rows of a SKU together.",
                 self.options.rows_max
             )));
         }
-        // As for an amount, `1.250` shows nothing, because it may be a weight.
-        self.marks.note(text, 2);
-        let location = self.location.and_then(|at| read_location(cell(at)));
-        self.rows.push((line, sku, location, Cell { text: short(text).into(), kind: units.kind }));
         Ok(())
     }
 
-    pub(super) fn finish(self) -> Result<StockFile, Refusal> {
+    fn is(&self, property: fn(&Header<'a>) -> bool) -> bool {
+        self.header.as_ref().is_some_and(property)
+    }
+
+    /// Errors: why the row is refused.
+    fn add(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), String> {
+        let (empty, width) = (Cell::text(""), self.width.unwrap_or_default());
+        let cell = |at: Option<usize>| at.and_then(|at| cells.get(at)).unwrap_or(&empty);
+        let sku = cell(self.layout.place(Field::Sku));
+        // With a SKU of digits, `Total` is the title of an item.
+        if width > 1 && !sku.text.contains(char::is_numeric) && closing::is_closing(cells) {
+            self.first_closing_line.get_or_insert(line);
+            return Ok(());
+        }
+        let units = self.units(cells);
+        let has_units = units.iter().any(|(.., cell)| !cell.text.is_empty());
+        let is_short = cells.len() < width && (has_units || self.header.is_none());
+        if is_short || cells.iter().skip(width).any(|cell| !cell.text.is_empty()) {
+            let count = cells.len();
+            return Err(format!(
+                "it has {count} cells instead of {width}; give each row the same columns"
+            ));
+        }
+        if self.header.is_none() && !units.iter().all(|(.., cell)| is_listed(&cell.text)) {
+            return Err(NEEDS_HEADER.to_owned());
+        }
+        let named = self.sku(line, sku, cells).map_err(|why| format!("the SKU {why}"))?;
+        let is_optional = self.imported.as_ref().is_some_and(|lines| !lines.contains_key(&line));
+        let Some((sku, product)) = named.filter(|_| !units.is_empty()) else {
+            let may_skip = is_optional || self.is(Header::is_own_export) && !self.options.is_full;
+            if has_units && !may_skip {
+                return Err("it has a quantity and no SKU; enter the SKU, or remove the row. If \
+                            another column has the SKUs, map that one to sku"
+                    .to_owned());
+            }
+            self.first_line_without_sku = self.first_line_without_sku.or(has_units.then_some(line));
+            return Ok(());
+        };
+        if has_units && !is_optional {
+            self.check_product(line, &sku, product)?;
+        }
+        let text = |field| read_label(cell(self.layout.place(field)));
+        let (from, to, time) =
+            (text(Field::From), text(Field::To), read_label(cell(self.layout.time)));
+        let (location, pack) =
+            (text(Field::Location), self.layout.place(Field::Pack).map(Some).map(cell));
+        let row = StockRow { line, sku, quantity: 0, location, from, to, time, is_optional };
+        for (column, own, units) in units {
+            // As for an amount, `1.250` shows nothing, because it may be a weight.
+            self.marks.note(&units.text, 2);
+            let row = StockRow { location: own.or(row.location.clone()), ..row.clone() };
+            self.rows.push(Pending { row, column, units, pack: pack.map(owned) });
+        }
+        Ok(())
+    }
+
+    /// The cells with the units of a row, each with its place and the location of its column.
+    fn units(&self, cells: &[Cell<'_>]) -> Vec<(usize, Option<String>, Cell<'static>)> {
+        if self.layout.units.is_empty() {
+            return vec![(0, None, Cell::text("1"))];
+        }
+        let each = self.layout.units.iter().map(|(at, location)| {
+            (*at, location.clone(), cells.get(*at).map_or(Cell::text(""), owned))
+        });
+        let mut units: Vec<_> = each.collect();
+        let is_of_till =
+            |at: usize| self.header.as_ref().and_then(|it| it.role(at)) == Some(Role::Count);
+        // `No` is the stock of an item that Square does not count.
+        let is_blank = |cell: &Cell<'_>| ["", "No"].contains(&&*cell.text);
+        let is_counted = units.iter().any(|(.., cell)| !is_blank(cell));
+        units.retain_mut(|(at, _, cell)| {
+            // The books may still have these goods there, as at `main` before the first count.
+            let is_zero = match self.is(Header::is_inventory) {
+                true if export::is_not_stocked(&cell.text, cells) => {
+                    self.options.has_locations && !cell.text.is_empty()
+                }
+                false if is_blank(cell) && is_of_till(*at) => is_counted,
+                _ => return true,
+            };
+            *cell = Cell::text("0");
+            is_zero
+        });
+        units
+    }
+
+    /// The SKU of a row, and what tells its product from another one with that SKU.
+    fn sku(
+        &self,
+        line: u64,
+        sku: &Cell<'_>,
+        cells: &[Cell<'_>],
+    ) -> Result<Option<(String, String)>, String> {
+        if let Some(Some(named)) = self.imported.as_ref().and_then(|lines| lines.get(&line)) {
+            return Ok(Some(named.clone()));
+        }
+        let texts = self
+            .variant_columns
+            .iter()
+            .filter_map(|(role, at)| Some((*role, &*cells.get(*at)?.text)));
+        let product = texts.clone().map(|(_, text)| text).filter(|it| !it.is_empty());
+        let product = product.collect::<Vec<_>>().join(" / ");
+        let sku = match self.is(Header::is_inventory) {
+            true => read_sku(&export::inventory_sku(sku, texts.collect())),
+            false => read_sku(sku),
+        };
+        Ok(sku?.map(|sku| (sku, product)))
+    }
+
+    /// The catalog has one item for a SKU, so the sum of two products would be oversold. A supplier
+    /// may deliver one item in several colours.
+    fn check_product(&mut self, line: u64, sku: &str, product: String) -> Result<(), String> {
+        if product.is_empty() || self.purpose != Purpose::Count && !self.is(Header::is_of_shop) {
+            return Ok(());
+        }
+        let (first, other) = self.products.entry(sku.to_owned()).or_insert((line, product.clone()));
+        if other.to_lowercase() == product.to_lowercase() {
+            return Ok(());
+        }
+        let (other, product) = (short(other), short(&product));
+        let mut why = format!(
+            "it has the SKU {sku} for {product:?}, and line {first} for {other:?}; pygmy items \
+             --sku shows which of them the catalog has, so remove the line of the other one"
+        );
+        if let Some(header) = self.header.as_ref().filter(|header| !header.is_of_shop()) {
+            let names =
+                self.variant_columns.iter().map(|(_, at)| format!("{}=", header.names[*at]));
+            why += &format!(
+                ". To add them up, add map={}",
+                quoted(&names.collect::<Vec<_>>().join(","))
+            );
+        }
+        Err(why)
+    }
+
+    pub(super) fn finish(mut self) -> Result<StockFile, Refusal> {
         let mut file = StockFile::default();
         if let Some(header) = &self.header {
-            let places = header.places(&self.examples)?;
-            [file.sku_column, file.quantity_column] = places.map(|at| header.names[at].clone());
-            file.columns = header.reported(places.map(Some));
-            let others = file.columns.iter().filter(|it| it.field.is_none() && !it.name.is_empty());
-            file.left_out = others.map(|column| column.name.clone()).collect();
+            file.columns = header.reported(&self.layout);
+            let is_unused = |(at, it): &(usize, &ImportColumn)| {
+                it.field.is_none() && !it.name.is_empty() && self.layout.time != Some(*at)
+            };
+            let others = file.columns.iter().enumerate().filter(is_unused);
+            file.left_out = others.map(|(_, column)| column.name.clone()).collect();
         } else {
-            let what = if self.width == 1 { "one unit of a SKU" } else { "a SKU and its units" };
+            let what =
+                if self.width == Some(1) { "one unit of a SKU" } else { "a SKU and its units" };
             file.notes.push(format!("The file has no header, so each line was read as {what}."));
         }
-        let decimal = self.options.decimal.or(self.marks.decided());
         let is_count = self.purpose == Purpose::Count;
-        let mut locations = self.rows.iter().filter_map(|row| row.2.as_ref());
+        let mut locations = self.rows.iter().filter_map(|it| it.row.location.as_ref());
         let has_several = locations.next().is_some_and(|first| locations.any(|it| it != first));
-        if is_count && has_several && !self.options.has_locations {
+        if is_count && (has_several || self.layout.units.len() > 1) && !self.options.has_locations {
             file.notes.push(ADDED_UP.to_owned());
         }
-        let may_be_oversold = is_count
-            && self.header.as_ref().is_some_and(|header| header.shopify.is_some())
-            && shopify::is_current(&file.quantity_column);
-        let (mut blanks, mut first_negative_line) = (Blanks::new(), None);
-        for (line, sku, location, Cell { mut text, kind }) in self.rows {
-            let location = location.filter(|_| self.options.has_locations);
-            if may_be_oversold
-                && text.trim_start_matches('\'').parse::<i64>().is_ok_and(i64::is_negative)
-            {
-                first_negative_line.get_or_insert(line);
-                text = "0".into();
+        let (mut blanks, mut first_negative_line) = (HashMap::new(), None);
+        for Pending { mut row, column, mut units, pack } in std::mem::take(&mut self.rows) {
+            row.location.take_if(|_| !self.options.has_locations);
+            if self.may_be_oversold(column) && number::below_zero(unmarked(&units.text)).is_some() {
+                first_negative_line.get_or_insert(row.line);
+                units = Cell::text("0");
             }
-            if text.is_empty() {
-                blanks.insert((sku.clone(), location.as_deref().map(str::to_lowercase)), line);
-                file.blank.push((line, sku));
+            if units.text.is_empty() {
+                blanks.insert(shelf_of(&row), row.line);
+                file.blank.push((row.line, row.sku));
                 continue;
             }
-            let decimal = if kind == Kind::Text { decimal } else { Some(DecimalMark::Point) };
-            let quantity = number::whole(&text, decimal).map_err(|why| {
-                let column = &file.quantity_column;
-                let why = format!("in {column:?}, {why}. Enter whole units for {sku}, 0 or more");
-                Refusal { columns: file.columns.clone(), ..bad(line, &why) }
-            })?;
-            file.rows.push(StockRow { line, sku, quantity, location });
+            let pack =
+                self.layout.place(Field::Pack).zip(pack.filter(|cell| !cell.text.is_empty()));
+            let pack =
+                pack.map_or(Ok(1), |(at, cell)| self.whole(&row, at, &cell).map(|it| it.max(1)));
+            match pack.and_then(|pack| Ok(self.whole(&row, column, &units)?.saturating_mul(pack))) {
+                Ok(quantity) => file.rows.push(StockRow { quantity, ..row }),
+                Err(why) => {
+                    self.faults.extend((self.faults.len() < FAULTS_MAX).then_some((row.line, why)))
+                }
+            }
         }
-        if is_count {
-            refuse_partial_count(&file.rows, &blanks)?;
+        // The sum of an item that was counted on only some shelves would write off the rest.
+        for row in file.rows.iter().filter(|_| is_count && !blanks.is_empty()).collect::<Vec<_>>() {
+            let (StockRow { line, sku, .. }, remedy) =
+                (row, "enter the units or 0, or remove the row");
+            let why =
+                || format!("it has no count for {sku}, although line {line} has one; {remedy}");
+            self.faults.extend(blanks.remove(&shelf_of(row)).map(|at| (at, why())));
+        }
+        for ((sku, _), line) in blanks.into_iter().filter(|_| self.options.is_full) {
+            let why = format!("a full count would set {sku} to 0; enter its units or 0");
+            self.faults.push((line, why));
+        }
+        if !self.faults.is_empty() {
+            return Err(refusal(self.faults, file.columns));
         }
         file.notes.extend(first_negative_line.map(|line| {
             format!("Negative units on hand were counted as 0, the first on line {line}.")
@@ -210,13 +340,49 @@ impl<'a> Table<'a> {
         }));
         Ok(file)
     }
+
+    /// Whether a column has the stock in the books of a program, which can be below zero.
+    fn may_be_oversold(&self, column: usize) -> bool {
+        self.header.as_ref().filter(|_| self.purpose == Purpose::Count).is_some_and(|header| {
+            let name = &header.names[column];
+            match header.is_inventory() {
+                true => export::is_current(name),
+                false => header.is_of_shop() || name == "expected" && header.is_own_export(),
+            }
+        })
+    }
+
+    fn whole(&self, row: &StockRow, column: usize, cell: &Cell<'_>) -> Result<u64, String> {
+        let decimal = self.options.decimal.or(self.marks.decided());
+        let decimal = if cell.kind == Kind::Text { decimal } else { Some(DecimalMark::Point) };
+        number::whole(&cell.text, decimal).map_err(|why| {
+            let name = self.header.as_ref().map_or("", |header| &header.names[column]);
+            format!("in {name:?}, {why}. Enter whole units for {}, 0 or more", row.sku)
+        })
+    }
 }
 
-const NEEDS_HEADER: &str = "without a header, a line has a SKU, or a SKU and whole units; correct \
-                            it, or add a first line that names the columns, such as sku,quantity";
+/// Names all refused lines, so that one run suffices to correct a file.
+pub(super) fn refusal(mut faults: Vec<Fault>, columns: Vec<ImportColumn>) -> Refusal {
+    faults.sort();
+    faults.truncate(FAULTS_MAX);
+    let (explained, others) = faults.split_at(faults.len().min(EXPLAINED_MAX));
+    let mut texts: Vec<_> =
+        explained.iter().map(|(line, why)| format!("Line {line} cannot be read: {why}.")).collect();
+    let lines: Vec<_> = others.iter().map(|(line, _)| line.to_string()).collect();
+    let more = if faults.len() == FAULTS_MAX { ", and perhaps more" } else { "" };
+    texts.extend(
+        (!lines.is_empty()).then(|| format!("Nor can the lines {}{more}.", lines.join(", "))),
+    );
+    Refusal { columns, ..Refusal::malformed(texts.join("\n")) }
+}
 
-pub(super) fn bad(line: u64, why: &str) -> Refusal {
-    Refusal::malformed(format!("Line {line} cannot be read: {why}."))
+fn shelf_of(row: &StockRow) -> (String, Option<String>) {
+    (row.sku.clone(), row.location.as_deref().map(str::to_lowercase))
+}
+
+fn owned(cell: &Cell<'_>) -> Cell<'static> {
+    Cell { text: short(cell.text.trim()).into(), kind: cell.kind }
 }
 
 fn is_listed(units: &str) -> bool {
@@ -236,19 +402,7 @@ fn read_sku(cell: &Cell<'_>) -> Result<Option<String>, String> {
 }
 
 /// A text that is cut stays too long for any location, so that the store refuses it.
-fn read_location(cell: &Cell<'_>) -> Option<String> {
+fn read_label(cell: &Cell<'_>) -> Option<String> {
     let text: String = unmarked(&cell.text).trim().chars().take(LOCATION_CHARS_MAX + 1).collect();
     (!text.is_empty()).then_some(text)
-}
-
-/// The sum of an item that was counted on only some shelves of a location would write off the rest.
-fn refuse_partial_count(rows: &[StockRow], blanks: &Blanks) -> Result<(), Refusal> {
-    let partial = rows.iter().find_map(|row| {
-        let key = (row.sku.clone(), row.location.as_deref().map(str::to_lowercase));
-        Some((blanks.get(&key)?, row))
-    });
-    partial.map_or(Ok(()), |(at, StockRow { line, sku, .. })| {
-        let remedy = "enter the units or 0, or remove the row";
-        Err(bad(*at, &format!("it has no count for {sku}, although line {line} has one; {remedy}")))
-    })
 }

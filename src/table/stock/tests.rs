@@ -56,7 +56,9 @@ fn doubtful_column_shows_values_and_working_maps() {
         (Count, "SKU,Count 1,Count 2", &["2:A=15", "2:A=11"]),
         (Delivery, "SKU,Price,Cases", &["2:A=11"]),
         (Delivery, "SKU,Price,Stock", &["2:A=11"]),
-        (Delivery, "SKU,Qty,Pack size", &["2:A=15", "2:A=11"]),
+        (Delivery, "SKU,Qty,Pack size", &["2:A=15", "2:A=165"]),
+        (Delivery, "SKU,Shipped,Units per case", &["2:A=15", "2:A=165"]),
+        (Count, "SKU,Date,Type", &["2:A=11", "2:A=1"]),
         (Delivery, "SKU,Shipped,Received", &["2:A=15", "2:A=11"]),
         (Delivery, "Ware,Qty,Item no", &["2:11=15", "2:A=15"]),
         (Delivery, "SKU,Qty,Your SKU", &["2:A=15", "2:11=15"]),
@@ -130,7 +132,8 @@ fn rows_and_unpacked_bytes_are_limited() {
 /// The rows in a store with locations as `SKU@location=units`, or the refusal.
 fn located(file: &str, purpose: Purpose, map: &str) -> String {
     let map = StockColumnMap::parse(map).unwrap();
-    let options = StockOptions { map, has_locations: true, ..Default::default() };
+    let locations = ["main", "Depot", "town", "north"].map(str::to_owned).into();
+    let options = StockOptions { map, has_locations: true, locations, ..Default::default() };
     let show = |row: StockRow| {
         format!("{}@{}={}", row.sku, row.location.unwrap_or_default(), row.quantity)
     };
@@ -153,7 +156,8 @@ fn location_column_needs_store_with_locations() {
 
 #[test]
 fn two_location_columns_need_a_map() {
-    let file = "SKU,Warehouse,Location,Qty\nA,town,R4,1\n";
+    let file = "SKU,Warehouse,Location,Qty\nA,town,north,1\n";
+    assert_eq!(located(&file.replace("north", "R4"), Count, ""), "A@town=1");
     assert!(located(file, Count, "").contains("Warehouse=location"));
     assert_eq!(located(file, Count, "Warehouse=location"), "A@town=1");
 }
@@ -189,4 +193,100 @@ fn own_export_needs_no_map() {
     assert!(located(&format!("{header},Anna\n{row},2"), Count, "").contains("unclear"));
     let later = format!("{header},bound_to_location,available_at_location\n{row},1,2");
     assert_eq!(located(&later, Count, ""), "A@town=3");
+}
+
+#[test]
+fn values_show_the_column_of_locations() {
+    let file = "SKU,Ship To,Quantity\nA,town,3\nA,North,4\n";
+    assert_eq!(located(file, Delivery, ""), "A@town=3 A@North=4");
+    assert!(located(&file.replace("Ship To", "From"), Delivery, "").contains("'From=location'"));
+    let options = StockOptions { has_locations: true, ..Default::default() };
+    let rows = read(b"SKU,From,To,Quantity\nA,main,port,3\n", Transfer, &options).unwrap().rows;
+    assert_eq!((rows[0].from.as_deref(), rows[0].to.as_deref()), (Some("main"), Some("port")));
+}
+
+#[test]
+fn each_column_of_a_location_is_booked() {
+    assert_eq!(
+        located("SKU,Depot,Qty town\nA,1,2\nB,,3", Count, ""),
+        "A@Depot=1 A@town=2 B@town=3"
+    );
+    let total = "SKU,Depot,Town,Quantity\nA,1,2,3";
+    let asked = located(total, Delivery, "");
+    let maps = asked.split('\'').skip(1).step_by(2).map(|map| located(total, Delivery, map));
+    assert_eq!(maps.collect::<Vec<_>>(), ["A@=3", "A@Depot=1 A@town=2"]);
+}
+
+const SQUARE: &str = "Token,Item Name,Variation Name,SKU,Price,Stockable,Current Quantity Depot,\
+                      New Quantity Depot,Current Quantity Town,New Quantity Town\n\
+                      1,Vase,Regular,VASE,10.00,,6,,-1,\n2,Mat,Regular,,4.00,,,,5,\n\
+                      3,Wrap,Regular,WRAP,variable,,0,,0,\n4,Card,Regular,CARD,1.00,,,,,";
+
+#[test]
+fn export_of_a_till_is_read_like_its_import() {
+    let all = "VASE@Depot=6 VASE@town=0 Mat@Depot=0 Mat@town=5 WRAP@Depot=0 WRAP@town=0";
+    assert_eq!(located(SQUARE, Count, ""), all);
+    assert_eq!(rows(SQUARE, Count, ""), "2:VASE=6 2:VASE=0 3:Mat=0 3:Mat=5 4:WRAP=0 4:WRAP=0");
+    let file = read(SQUARE.as_bytes(), Count, &StockOptions::default()).unwrap();
+    assert!(file.rows.iter().all(|row| row.is_optional == (row.sku == "WRAP")));
+    assert_eq!(located(&SQUARE.replace(",5,", ",5,4"), Count, ""), "Mat@town=4");
+    assert!(located(&SQUARE.replace("Town", "Port"), Count, "").contains("store does not have"));
+}
+
+#[test]
+fn products_that_share_a_sku_are_not_added_up() {
+    let file = "Handle,SKU,Location,On hand\nbrooch,J-7,Depot,1\nring,J-7,Depot,1";
+    assert!(located(file, Count, "").starts_with("Line 3 cannot be read: it has the SKU J-7"));
+    let sizes = "SKU,Size,Counted\nA,S,1\nA,M,2";
+    assert!(rows(sizes, Count, "").contains("map='Size='"));
+    assert_eq!(rows(sizes, Count, "Size="), "2:A=1 3:A=2");
+}
+
+#[test]
+fn one_run_names_all_refused_rows() {
+    let found = rows(format!("SKU,Counted\n,1\nA,1\n{}", "B,-1\n".repeat(31)), Count, "");
+    assert_eq!(found.matches("cannot be read").count(), 30);
+    assert!(found.starts_with("Line 2 ") && found.ends_with("the lines 33, 34."), "{found}");
+}
+
+#[test]
+fn doubtful_values_are_asked_about() {
+    let file = "SKU,Qty,Made in\nA,4,North";
+    let asked = located(file, Delivery, "");
+    let maps = asked.split('\'').skip(1).step_by(2).map(|map| located(file, Delivery, map));
+    assert_eq!(maps.collect::<Vec<_>>(), ["A@North=4", "A@=4"]);
+    assert_eq!(rows("SKU,Qty,Notes,Variance\nA,4,-,-1", Count, ""), "2:A=4");
+}
+
+#[test]
+fn new_quantity_wins_in_a_store_with_one_location() {
+    let file = "Token,Item Name,Variation Name,SKU,Price,Current Quantity Shop,New Quantity Shop\n\
+                1,Vase,Regular,VASE,10.00,6,2";
+    assert_eq!(rows(file, Count, ""), "2:VASE=2");
+}
+
+#[test]
+fn full_count_leaves_no_row_out() {
+    let options = StockOptions { is_full: true, ..Default::default() };
+    let refusal = read(b"SKU,Counted\nA,1\nB,\n", Count, &options).unwrap_err();
+    assert!(refusal.detail.starts_with("Line 3 cannot be read: a full count"), "{refusal:?}");
+}
+
+#[test]
+fn near_misses_are_asked_about() {
+    for (file, expected) in [
+        ("SKU,Depot,Town,Nrth\nA,1,2,4", "add map='Nrth='"),
+        ("SKU,Qty,UOM\nA,2,Case of 12", "may count packs"),
+        ("SKU,Quantity,Units/Case\nA,2,12", "Units/Case=pack"),
+    ] {
+        assert!(located(file, Delivery, "").contains(expected), "{file}");
+    }
+    assert_eq!(rows("SKU,Qty,UOM\nA,2,each", Delivery, ""), "2:A=2");
+}
+
+#[test]
+fn count_takes_the_stock_of_an_import() {
+    let file = "ID,Type,SKU,Name,Published,In stock?,Stock,Regular price,Categories,Parent\n\
+                7,simple,A,Vase,1,1,4,10.00,Home,";
+    assert_eq!(rows(file, Count, ""), "2:A=4");
 }

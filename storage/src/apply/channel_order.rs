@@ -124,7 +124,8 @@ fn report(
         if is_repeated && fingerprint != last.fingerprint {
             return Err(Rejection::RevisionConflict { revision });
         }
-        if !(is_repeated && last.unknown_skus().any(|sku| state.item_of_fact(sku).is_some())) {
+        let is_known = |sku| state.item_of_fact(sku).or(state.item_with_code(sku)).is_some();
+        if !(is_repeated && last.unknown_skus().any(is_known)) {
             return Ok(Outcome::Amended(order.id));
         }
     }

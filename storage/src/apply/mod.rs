@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use self::{
     amendments::{erase, order_change, returns},
-    catalog::{book_stock, currency, items, locations, restock},
+    catalog::{book_stock, count_parts, currency, items, locations, restock},
     checks::{
         facts,
         fetched::{Fetched, check_reference},
@@ -203,6 +203,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::DismissWithheld(id) => {
             existing(state, *id).map(|item| Outcome::Item(stock::dismiss_withheld(state, item)))
         }
+        Command::SetCountPart(part) => count_parts::set(state, part),
         Command::Restock => Ok(restock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)

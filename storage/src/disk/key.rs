@@ -53,6 +53,9 @@ pub enum Key {
     /// The hashes of the references in this chunk of orders.
     #[doc(hidden)]
     References(u64),
+    /// The part of an open count on this page.
+    #[doc(hidden)]
+    CountPartPage(u64),
 }
 
 /// Bytes of an encoded key.
@@ -82,6 +85,7 @@ impl Key {
             Self::ArchiveSummary(page) => (b'Z', page),
             Self::CustomerCountPage(page) => (b'u', page),
             Self::References(chunk) => (b'R', chunk),
+            Self::CountPartPage(page) => (b'n', page),
         }
     }
 
@@ -124,6 +128,7 @@ impl Key {
             b'Z' => Self::ArchiveSummary(number),
             b'u' => Self::CustomerCountPage(number),
             b'R' => Self::References(number),
+            b'n' => Self::CountPartPage(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,
@@ -168,6 +173,7 @@ mod tests {
             Key::Keys(3),
             Key::Ledger(9),
             Key::Meta,
+            Key::CountPartPage(3),
             Key::Orders(2),
             Key::LogPurged,
             Key::ReservationPage(5),

@@ -111,6 +111,9 @@ pub(crate) const REFERENCE_INDEX: Level = Level(16);
 pub(crate) const ADDED_IN_PLACE: Level = Level(16);
 /// A summary has the rare kinds of rows, the span of the items, and the references of deliveries.
 pub(crate) const SUMMARIZED_KINDS: Level = Level(16);
+/// Items have codes, deliveries can be expected and corrected, and counts can have parts.
+#[doc(hidden)]
+pub const STOCKROOM: Level = Level(16);
 
 // The rules of the crates above this one.
 

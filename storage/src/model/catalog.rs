@@ -5,7 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Discrepancies, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, ShelfSums, Shelves, clamped,
+    Discrepancies, ExpectedLine, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, ShelfSums,
+    Shelves, clamped,
 };
 use crate::disk::Since;
 
@@ -111,6 +112,10 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub discrepancies: Option<Arc<Discrepancies>>,
+    /// Its lines of expected deliveries.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub expected: Option<Arc<Vec<ExpectedLine>>>,
 }
 
 impl Item {
@@ -178,12 +183,13 @@ impl Item {
         self.of_shelves(|all| all.pooled - i128::from(self.pooled()))
     }
 
-    /// Whether it is for sale, and has reached its reorder point.
+    /// Whether it is for sale, and is at its reorder point even with the units that are on order.
     #[doc(hidden)]
     pub fn needs_reorder(&self) -> bool {
+        let unsold = || self.incoming(None).saturating_sub(self.backordered());
         !self.is_inactive
             && !self.is_untracked
-            && self.reorder_point.is_some_and(|units| self.available() <= units)
+            && self.reorder_point.is_some_and(|at| self.available().saturating_add(unsold()) <= at)
     }
 
     /// Whether an automatic restock fills it up.
@@ -431,6 +437,12 @@ impl Item {
     pub(crate) fn release(&mut self, units: u64) -> Option<()> {
         self.reserved = self.reserved.checked_sub(units)?;
         Some(())
+    }
+
+    /// Its barcodes, and the numbers of its suppliers.
+    #[doc(hidden)]
+    pub fn further_codes(&self) -> &[Arc<str>] {
+        self.codes.as_deref().map_or(&[], |all| &all.codes)
     }
 
     pub(crate) fn former_skus(&self) -> &[Arc<str>] {

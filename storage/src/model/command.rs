@@ -29,13 +29,13 @@ pub use self::{
         Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     },
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
-    stock::{BookStock, Booking, ChangeStock, StockBooked, StockChange, StockFact},
+    stock::{BookStock, Booking, ChangeStock, FinishCount, StockBooked, StockChange, StockFact},
     unique::ReferenceSearch,
 };
 pub(crate) use self::{items::*, searched::*, stock::*};
 use super::{
-    Author, Charges, Credit, Currency, ItemId, Location, LogIndex, LogTimeMs, Metadata, OrderId,
-    PersonalFields, Policy, RegistryChange, ReservationId, StockPolicy, TokenChange,
+    Author, Charges, CountPart, Credit, Currency, ItemId, Location, LogIndex, LogTimeMs, Metadata,
+    OrderId, PersonalFields, Policy, RegistryChange, ReservationId, StockPolicy, TokenChange,
 };
 use crate::{
     Result,
@@ -266,6 +266,9 @@ pub enum Command {
     /// Offers the withheld units of an item again.
     #[doc(hidden)]
     DismissWithheld(#[serde(with = "Added::<16>")] ItemId),
+    /// Adds or replaces a part of an open count. Without lines, it removes the part.
+    #[doc(hidden)]
+    SetCountPart(CountPart),
 }
 
 impl Command {
@@ -309,6 +312,7 @@ impl Command {
             | Self::PatchItemOfSku { .. }
             | Self::BookStock(_)
             | Self::DismissWithheld(_)
+            | Self::SetCountPart(_)
             | Self::SetLocation { .. }
             | Self::ChannelOrder(_)
             | Self::ImportOrders(_)

@@ -111,6 +111,10 @@ pub struct LedgerRow {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub other_location: Option<Arc<str>>,
+    /// Whether it takes a transfer back. Otherwise it would read like one in the other direction.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub takes_back: bool,
 }
 
 impl LedgerRow {
@@ -133,6 +137,22 @@ impl LedgerRow {
             counted,
             shelf,
             other_location,
+            takes_back: false,
+        }
+    }
+
+    /// The end of a transfer, if this is the row of its start.
+    pub(crate) fn destination(&self) -> Option<&Arc<str>> {
+        self.other_location.as_ref().filter(|_| (self.delta < 0) != self.takes_back)
+    }
+
+    /// Like [`moved`](Self::moved), also for the rows of early levels, in a store that `commits`.
+    pub(crate) fn moved_units(&self, commits: bool) -> i64 {
+        match self.reason {
+            StockReason::Committed => 0,
+            // Cancellations below the level `FACTS` do not say where their units were.
+            StockReason::Cancelled if commits => self.shelf.unwrap_or(0),
+            _ => self.moved(),
         }
     }
 

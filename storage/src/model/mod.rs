@@ -10,6 +10,8 @@ mod command;
 mod currency;
 mod discrepancies;
 mod erasure;
+mod expected;
+mod expected_line;
 mod filter_keys;
 mod fulfillment;
 mod full_order;
@@ -28,6 +30,7 @@ mod money;
 mod offers;
 mod order_numbers;
 mod orders;
+mod papers;
 mod personal_fields;
 mod policy;
 mod prices;
@@ -39,14 +42,15 @@ mod reservations;
 mod shelves;
 mod source;
 mod state_hash;
+mod stockroom_refusal;
 mod tokens;
 mod used_fields;
 
 pub(crate) use self::{
     amendments::*, bound::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
-    growth::*, idempotency::*, imported::*, lines::*, money::proportion, offers::Own,
-    order_numbers::*, refunds::*, rejection::describe_item, reports::*, shelves::*, source::*,
-    state_hash::*,
+    growth::*, idempotency::*, imported::*, item_codes::gtin_forms, lines::*, money::proportion,
+    offers::Own, order_numbers::*, refunds::*, rejection::describe_item, reports::*, shelves::*,
+    source::*, state_hash::*, stockroom_refusal::*,
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
@@ -58,14 +62,15 @@ pub use self::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
         BookStock, Booking, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder,
         Command, ConfirmCharged, CreateItem, DeleteItem, EditOrder, Erase, ErasedOrder,
-        ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim, KeyHash,
-        LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder,
+        FinishCount, ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim,
+        KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder,
         PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders,
         Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReferenceSearch,
         ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
     },
     currency::Currency,
     discrepancies::Discrepancies,
+    expected_line::ExpectedLine,
     filter_keys::{customer_key, item_key, reference_key},
     fulfillment::{Fulfillment, LineProgress, OpenLine, RETURNS_MAX, SHIPMENTS_MAX, Shipment},
     full_order::{FullOrder, Revision},
@@ -73,7 +78,7 @@ pub use self::{
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
-    item_codes::ItemCodes,
+    item_codes::{CODES_MAX, ItemCodes, NewCodes, code_key},
     ledger::{LedgerRow, StockReason},
     lines::{LineSku, OrderLine},
     locations::{Location, LocationRefusal, Locations, MAIN},
@@ -81,6 +86,7 @@ pub use self::{
     money::{EntryKind, Money, RefundAmounts},
     order_numbers::SKIPPED_NUMBER_MAX,
     orders::{Cancellation, Credit, Order, OrderStatus},
+    papers::{BookedPaper, CountPart, Route},
     personal_fields::PersonalFields,
     policy::{Policy, StockPolicy},
     prices::{LOWEST_WINDOW_MS, PriceHistory, PricePeriod, PriceSpan, Prices},
@@ -92,6 +98,7 @@ pub use self::{
     shelves::{Shelf, Shelves},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,
+    stockroom_refusal::StockroomRefusal,
     tokens::{Token, TokenChange, TokenHash, Tokens},
     used_fields::UsedFields,
 };

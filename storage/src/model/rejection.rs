@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     ADDITIONS_MAX, GROWN_LINES_MAX, ItemId, LISTED_LINES_MAX, LocationRefusal, LogIndex,
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, OrderId, RETURNS_MAX, ReservationId,
-    ReservationStatus, SHIPMENTS_MAX,
+    ReservationStatus, SHIPMENTS_MAX, StockroomRefusal,
 };
 use crate::disk::Added;
 
@@ -441,6 +441,14 @@ pub enum Rejection {
     #[doc(hidden)]
     #[error("this reference was used before, for other units or at another time or place")]
     ReferenceReused(#[serde(with = "Added::<16>")] ()),
+    /// A code, an expected delivery, a correction or an open count does not allow it.
+    #[doc(hidden)]
+    #[error(transparent)]
+    Stockroom(
+        #[from]
+        #[serde(with = "Added::<16>")]
+        StockroomRefusal,
+    ),
 }
 
 impl Rejection {

@@ -27,6 +27,10 @@ pub struct Author {
     pub is_confined: bool,
     /// The location of its facts that name none.
     pub location: Option<Arc<str>>,
+    /// Whether it is confined to that location, and sees no promise of another channel even there.
+    /// Only the interface reads this, so the log leaves it out.
+    #[serde(skip)]
+    pub is_clerk: bool,
 }
 
 #[doc(hidden)]
@@ -39,7 +43,7 @@ impl Author {
     /// Whether it hands over the goods of a promise that is open at a location. It then sees that
     /// promise, whatever its channel.
     pub fn serves(&self, pickup_location: Option<&Arc<str>>) -> bool {
-        pickup_location.is_some() && self.location.as_ref() == pickup_location
+        pickup_location.is_some() && self.location.as_ref() == pickup_location && !self.is_clerk
     }
 }
 
@@ -96,12 +100,14 @@ impl Source {
     }
 
     /// The location of the shelf that its record has moved.
-    pub(crate) fn shelf(&self) -> &Arc<str> {
+    #[doc(hidden)]
+    pub fn shelf(&self) -> &Arc<str> {
         self.location.as_ref().unwrap_or(&MAIN)
     }
 
     /// The time of the fact, for a record with this log time.
-    pub(crate) fn time(&self, at_ms: LogTimeMs) -> LogTimeMs {
+    #[doc(hidden)]
+    pub fn time(&self, at_ms: LogTimeMs) -> LogTimeMs {
         self.happened_ms.unwrap_or(at_ms)
     }
 

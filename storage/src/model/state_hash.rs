@@ -6,14 +6,15 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Cancellation, Item, KeyRecord, LedgerRow, Order, Outcome, RefundRow, Reservation,
+    Amendment, Cancellation, CountPart, Item, KeyRecord, LedgerRow, Order, Outcome, RefundRow,
+    Reservation,
 };
 use crate::disk::{Since, codec, draft};
 
 /// The sums for each kind of record. Equal on every replica at the same log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct StateHash {
-    /// Sum over the items, and the numbers of deleted ones.
+    /// Sum over the items, the numbers of deleted ones, and the parts of open counts.
     pub items: u128,
     /// Sum over all orders ever placed.
     pub orders: u128,
@@ -44,9 +45,10 @@ impl StateHash {
     /// The sum that has the records of a kind.
     pub(crate) fn sum_mut(&mut self, kind: RecordKind) -> &mut u128 {
         match kind {
-            RecordKind::Item | RecordKind::ItemCounters | RecordKind::DeletedItem => {
-                &mut self.items
-            }
+            RecordKind::Item
+            | RecordKind::ItemCounters
+            | RecordKind::DeletedItem
+            | RecordKind::CountPart => &mut self.items,
             RecordKind::Order => &mut self.orders,
             RecordKind::Ledger => &mut self.ledger,
             RecordKind::Key => &mut self.keys,
@@ -97,6 +99,7 @@ pub(crate) enum RecordKind {
     DeletedItem = 13,
     CustomerCount = 14,
     ItemCounters = 15,
+    CountPart = 16,
 }
 
 /// The hash of one record.
@@ -169,6 +172,10 @@ impl Item {
             None => self.hash(),
         }
     }
+}
+
+impl Hashed for CountPart {
+    const KIND: RecordKind = RecordKind::CountPart;
 }
 
 impl Hashed for LedgerRow {

@@ -244,6 +244,7 @@ mod tests {
             counted: None,
             shelf: None,
             other_location: None,
+            takes_back: false,
             source: Default::default(),
         })
     }

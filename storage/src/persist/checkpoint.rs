@@ -65,8 +65,13 @@ pub fn write(
     let indexing = Indexing::plan(history, state)?;
     let cooled = writer.cool(history, &closed, indexing.outdated_pages())?;
     let amendments = &dirty.amendments | &closed.iter().map(|row| page_of(row.order)).collect();
-    let pages: [_; PAGE_KINDS.len()] =
-        [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
+    let pages: [_; PAGE_KINDS.len()] = [
+        &dirty.items,
+        &dirty.reservations,
+        &amendments,
+        &dirty.customer_counts,
+        &dirty.count_parts,
+    ];
     for (kind, pages) in PAGE_KINDS.into_iter().zip(pages) {
         for &page in pages {
             let record = encode_page(state, kind(page), archived_below, &mut writer.packer)?;

@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::{
     Error, Result,
     disk::{Key, Level, Packer, Record, level::NUMBERED},
-    model::{Amendment, OrderId, Reservation},
+    model::{Amendment, CountPart, OrderId, Reservation},
     state::{Count, ItemPage, PAGE_IDS, State},
 };
 
@@ -22,8 +22,13 @@ pub(crate) fn ids_of(page: u64) -> RangeInclusive<u64> {
 }
 
 /// The kinds of pages, in the order of a snapshot.
-pub(crate) const PAGE_KINDS: [fn(u64) -> Key; 4] =
-    [Key::ItemPage, Key::ReservationPage, Key::AmendmentPage, Key::CustomerCountPage];
+pub(crate) const PAGE_KINDS: [fn(u64) -> Key; 5] = [
+    Key::ItemPage,
+    Key::ReservationPage,
+    Key::AmendmentPage,
+    Key::CustomerCountPage,
+    Key::CountPartPage,
+];
 
 /// The first page of the same kind from this one on that is not empty.
 pub(crate) fn first_page(state: &State, key: Key) -> Option<u64> {
@@ -36,6 +41,7 @@ pub(crate) fn first_page(state: &State, key: Key) -> Option<u64> {
         Key::ReservationPage(_) => *state.holds.all().range(from..).next()?.0,
         Key::AmendmentPage(_) => state.orders.amendments().range(from..).next()?.order,
         Key::CustomerCountPage(_) => state.customer_counts.from(from).next()?.owner.0,
+        Key::CountPartPage(_) => *state.open_counts.all().range(from..).next()?.0,
         _ => unreachable!("{key:?} is no page"),
     };
     Some(page_of(id))
@@ -73,6 +79,9 @@ pub(crate) fn encode_page(
             let rows = state.customer_counts.from(*ids().start());
             let rows: Vec<Count> = rows.take_while(|row| ids().contains(&row.owner.0)).collect();
             (!rows.is_empty()).then(|| Record::of(&rows))
+        }
+        Key::CountPartPage(_) => {
+            state.open_counts.all().get(ids().start()).map(|part| Record::of(&**part))
         }
         _ => unreachable!("{key:?} is no page"),
     })
@@ -114,6 +123,9 @@ pub(crate) fn load_page(state: &mut State, key: Key, record: &Record) -> Result<
         Key::AmendmentPage(_) => {
             let rows: Vec<Amendment> = record.decode(&what)?;
             rows.into_iter().for_each(|row| state.orders.put_amendment(row));
+        }
+        Key::CountPartPage(page) if page <= u64::MAX / PAGE_IDS => {
+            state.open_counts.load(page * PAGE_IDS, record.decode::<CountPart>(&what)?);
         }
         _ => return Err(Error::corrupt(what, "it is no page")),
     }

@@ -199,6 +199,9 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         let hash = record_hash(RecordKind::DeletedItem, id);
         derived.hash.items = derived.hash.items.wrapping_add(hash);
     }
+    for part in view.state.open_counts.all().values() {
+        derived.hash.items = derived.hash.items.wrapping_add(part.hash());
+    }
     derived.shelves.finish(&mut findings);
     bound::check_bound(&view.state, &mut findings);
     for (id, tally) in &derived.tallies {

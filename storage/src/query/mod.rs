@@ -7,13 +7,16 @@ mod ledger;
 mod ledger_selection;
 mod order_listing;
 mod orders;
+mod papers;
 mod past_orders;
 mod references;
 mod reservations;
 mod rows;
 mod sales;
 pub mod search;
+mod shelf_moves;
 mod stock;
+mod stocktake;
 
 use std::sync::Arc;
 
@@ -24,13 +27,16 @@ pub use self::{
     past_orders::Searches,
     reservations::ReservationFilter,
     sales::{SalesGroup, SalesQuery, SalesSums},
+    shelf_moves::ShelfUnits,
+    stocktake::{Counted, Stocktake},
 };
 use crate::{
     Result,
+    apply::catalog::codes,
     disk::Key,
     model::{
-        ChangePage, ChangeRow, Changes, Item, ItemId, LogIndex, Pool, Prices, Reservation,
-        ReservationId,
+        ChangePage, ChangeRow, Changes, Item, ItemId, LogIndex, NewCodes, Pool, Prices,
+        Reservation, ReservationId, StockroomRefusal,
     },
     packed::{CHUNK_ROWS, History, Pin},
     state::State,
@@ -84,6 +90,15 @@ impl View {
     /// The item with a SKU.
     pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
         self.state.item_with_sku(sku)
+    }
+
+    /// The codes that an item would have with further ones, and the reasons against those that it
+    /// cannot have.
+    #[doc(hidden)]
+    pub fn preview_codes(&self, item: &Item, new: &NewCodes) -> (Item, Vec<StockroomRefusal>) {
+        let mut item = item.clone();
+        let refusals = codes::change(&self.state, &mut item, new);
+        (item, refusals)
     }
 
     /// Items with numbers above `after`, sorted by number: those of one topic, or all.

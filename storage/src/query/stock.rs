@@ -13,8 +13,8 @@ use crate::{
         checks::facts::{age_days, location_of},
     },
     model::{
-        Amendment, Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, MAIN, Rejection,
-        Sale, Shipment, Source, StockBooked, StockPast, StockSearch,
+        Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, MAIN, Rejection, Source,
+        StockBooked, StockPast, StockSearch,
     },
 };
 
@@ -27,63 +27,28 @@ impl View {
         // A repetition may name a location that was removed since.
         let named = command.location().and_then(|name| name.as_deref());
         let own = named.map(Arc::from).or_else(|| author.location.clone());
-        let shelves = question.lines.iter().filter_map(|(id, named)| {
+        let time_of = |line| match &*command {
+            Command::BookStock(request) => request.times.get(line).copied(),
+            _ => None,
+        };
+        let shelves = question.lines.iter().filter_map(|line @ (id, named)| {
             let (item, location) =
                 (state.item(*id)?, named.as_ref().or(own.as_ref()).unwrap_or(&MAIN));
             let shelf = question.count_ms.map(|_| item.units_at(location));
-            Some(((*id, Arc::clone(location)), StockPast { shelf, ..StockPast::default() }))
+            Some((
+                (*id, Arc::clone(location)),
+                StockPast { shelf, count_ms: time_of(line), ..StockPast::default() },
+            ))
         });
         let mut search = StockSearch { shelves: shelves.collect(), ..StockSearch::default() };
         question.read(state, Some(&self.history), Replay::Backward, &mut search)?;
         if let Some(count_ms) = question.count_ms {
-            self.undo_shipments(count_ms, &mut search)?;
+            self.shipments_since(count_ms, &mut |one| {
+                search.add(state, one, Replay::Backward, count_ms)
+            })?;
         }
         command.set_stock_search(search);
         Ok(())
-    }
-
-    /// Puts the units of the shipments since a time back on the shelves. Most have no row in the
-    /// ledger, because each checkout would pay for it.
-    fn undo_shipments(&self, count_ms: LogTimeMs, search: &mut StockSearch) -> Result<()> {
-        let mut undo = |row: &Arc<Amendment>| -> Result<()> {
-            let is_remainder = |one: &Shipment| {
-                row.shipments
-                    .iter()
-                    .any(|other| other.taken_back.is_some_and(|(at, _)| at == one.index))
-            };
-            let later = row.shipments.iter().filter(|one| {
-                one.at_ms >= count_ms && one.source.happened_ms.is_none() && !is_remainder(one)
-            });
-            for one in later {
-                let Some(order) = self.order(row.order)? else { continue };
-                let sale = Sale::with(&order, row);
-                let order = sale.order.as_ref().unwrap_or(&order);
-                for &(at, units) in &one.lines {
-                    if let Some(line) =
-                        order.lines.get(at as usize).filter(|line| !line.is_untracked)
-                    {
-                        search.add_sold(
-                            &self.state,
-                            (line.item, sale.index_of(at as usize)),
-                            one.index,
-                            units.into(),
-                        );
-                    }
-                }
-            }
-            Ok(())
-        };
-        // A page has no times, but it is older than the last sale before the count.
-        let mut sales = Rows::new(self, self.state.orders.sales(), Self::order_chunk, 0);
-        sales.skip_until(&self.history.index().orders(), count_ms)?;
-        sales.next = sales.next.saturating_sub(1);
-        let index = sales.peek()?.map_or(0, |order| order.index);
-        for (page, _) in
-            self.history.cold_summaries().into_iter().filter(|(_, summary)| summary.index >= index)
-        {
-            self.valid_rows(self.history.cold_page(page)?).iter().try_for_each(&mut undo)?;
-        }
-        self.state.orders.amendments().range(..).try_for_each(undo)
     }
 
     /// The outcome that a request would have at a time, and the view after it.

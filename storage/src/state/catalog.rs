@@ -11,11 +11,11 @@ use super::{
 use crate::{
     disk::{
         Level, Since,
-        level::{REMEMBERED_SKUS, RETIRED_ITEM_IDS},
+        level::{REMEMBERED_SKUS, RETIRED_ITEM_IDS, STOCKROOM},
     },
     model::{
         Item, ItemId, LedgerRow, LogIndex, PriceHistory, PriceSpan, RecordKind, Rejection,
-        StateHash, record_hash,
+        StateHash, code_key, gtin_forms, record_hash,
     },
     packed::{Packed, Sequence},
 };
@@ -44,6 +44,10 @@ pub(crate) struct Catalog {
     skus: TextMap,
     /// Derived: the item that remembers each former SKU.
     former_skus: imbl::OrdMap<Arc<str>, ItemId>,
+    /// Derived: the item of each [`code_key`].
+    codes: TextMap,
+    /// Derived: the items of each expected delivery.
+    expected: imbl::OrdSet<(Arc<str>, ItemId)>,
     /// Derived: the items without stock.
     sold_out: imbl::OrdSet<ItemId>,
     /// Derived: the items that changed recently in more than their stock. The search index catches
@@ -78,6 +82,52 @@ impl State {
     /// The item with a SKU.
     pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
         self.item(*self.catalog.skus.get(sku)?)
+    }
+
+    /// The item that a scan means: the one with this SKU, or else the one with this code.
+    #[doc(hidden)]
+    #[inline]
+    pub fn item_with_code(&self, code: &str) -> Option<&Arc<Item>> {
+        self.item_with_sku(code).or_else(|| self.item_with_further_code(code))
+    }
+
+    #[cold]
+    fn item_with_further_code(&self, code: &str) -> Option<&Arc<Item>> {
+        // Many shops have barcodes as their SKUs.
+        let forms = gtin_forms(code).filter(|_| self.level() >= STOCKROOM);
+        let by_sku = forms.filter_map(|sku| self.item_with_sku(&sku)).next();
+        by_sku.or_else(|| self.code_owner(code))
+    }
+
+    /// The item that has a code among its further ones.
+    pub(crate) fn code_owner(&self, code: &str) -> Option<&Arc<Item>> {
+        self.item(*self.catalog.codes.get(&code_key(code))?)
+    }
+
+    /// The items that have a line of an expected delivery, also a complete one.
+    #[doc(hidden)]
+    pub fn items_expecting(&self, reference: &str) -> impl Iterator<Item = &Arc<Item>> + use<'_> {
+        let reference = Arc::<str>::from(reference);
+        let lines = self.catalog.expected.range((reference.clone(), 0)..=(reference, ItemId::MAX));
+        lines.filter_map(|(_, id)| self.item(*id))
+    }
+
+    /// The reference of an expected delivery or an open count that waits at a location.
+    pub(crate) fn paper_open_at(&self, location: &str) -> Option<&str> {
+        let is_short = |(reference, id): &&(Arc<str>, ItemId)| {
+            let line = self.item(*id).and_then(|item| item.expected_line(reference, location));
+            line.is_some_and(|line| line.incoming() > 0)
+        };
+        let part = self.open_counts.all().values().find(|part| part.location == location);
+        let expected = || self.catalog.expected.iter().find(is_short).map(|(it, _)| &**it);
+        part.map(|part| &*part.reference).or_else(expected)
+    }
+
+    /// The first reference of an expected delivery that is sorted after a text.
+    #[doc(hidden)]
+    pub fn expected_after(&self, text: &str) -> Option<&Arc<str>> {
+        let mut lines = self.catalog.expected.range((Arc::<str>::from(text), ItemId::MAX)..);
+        lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)
     }
 
     /// The item that a fact means by a SKU. An offline till does not know that it was renamed.
@@ -226,10 +276,10 @@ impl Catalog {
                 self.skus.insert(sku, id);
             }
         }
-        let former_skus = before.as_deref().map_or(&[][..], Item::former_skus);
-        if former_skus != item.former_skus() {
-            self.remove_former_skus(former_skus);
-            self.former_skus.extend(item.former_skus().iter().map(|sku| (Arc::clone(sku), id)));
+        let (codes, expected) = before.as_ref().map_or((&None, &None), |b| (&b.codes, &b.expected));
+        if (codes, expected) != (&item.codes, &item.expected) {
+            before.iter().for_each(|before| self.remove_names(before));
+            self.add_names(&item);
         }
         let sold_out = item.is_sold_out();
         if before.as_ref().is_none_or(|b| b.is_sold_out() != sold_out) {
@@ -266,7 +316,7 @@ impl Catalog {
         if let Some(sku) = &before.sku {
             self.skus.remove(sku);
         }
-        self.remove_former_skus(before.former_skus());
+        self.remove_names(&before);
         self.changed_items.push(id);
         self.sold_out.remove(&id);
         self.stocked.update(Some(&before), None);
@@ -275,9 +325,25 @@ impl Catalog {
         }
     }
 
-    fn remove_former_skus(&mut self, skus: &[Arc<str>]) {
-        for sku in skus {
+    /// Lists an item under its former SKUs, its codes and its expected deliveries.
+    fn add_names(&mut self, item: &Item) {
+        self.former_skus.extend(item.former_skus().iter().map(|sku| (Arc::clone(sku), item.id)));
+        for code in item.further_codes() {
+            self.codes.insert(&code_key(code).into(), item.id);
+        }
+        let lines = item.expected_lines().iter();
+        self.expected.extend(lines.map(|line| (Arc::clone(&line.reference), item.id)));
+    }
+
+    fn remove_names(&mut self, item: &Item) {
+        for sku in item.former_skus() {
             self.former_skus.remove(sku);
+        }
+        for code in item.further_codes() {
+            self.codes.remove(&code_key(code));
+        }
+        for line in item.expected_lines() {
+            self.expected.remove(&(Arc::clone(&line.reference), item.id));
         }
     }
 
@@ -382,13 +448,17 @@ impl Catalog {
         findings.expect(count == self.skus.len(), || {
             format!("{count} items have a SKU, {} are listed", self.skus.len())
         });
-        let mut former = Vec::new();
-        for (id, item) in self.items.iter() {
-            former.extend(item.former_skus().iter().map(|sku| (sku, id)));
+        let (mut again, mut names) = (Self::default(), 0);
+        for item in self.items.values() {
+            again.add_names(item);
+            names += item.former_skus().len() + item.further_codes().len();
         }
-        former.sort_unstable();
-        findings.expect(former.into_iter().eq(&self.former_skus), || {
-            "the list of former SKUs does not match the items".to_owned()
+        findings.expect(names == again.former_skus.len() + again.codes.len(), || {
+            "two items have the same code or former SKU".to_owned()
+        });
+        let lists = (&self.former_skus, &self.codes, &self.expected);
+        findings.expect(lists == (&again.former_skus, &again.codes, &again.expected), || {
+            "the codes, former SKUs or expected deliveries do not match the items".to_owned()
         });
         findings.into_check("SKUs: unique", format!("{count} items"))
     }

@@ -18,6 +18,7 @@ mod holds;
 mod id_runs;
 mod keys;
 mod meta;
+mod open_counts;
 mod orders;
 mod repetition;
 mod source;
@@ -30,7 +31,8 @@ use std::sync::{Arc, Weak};
 
 pub(crate) use self::{
     amendment_set::*, catalog::*, changed_items::*, changes::*, check::*, cluster::*,
-    customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, orders::*, table::*,
+    customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, open_counts::*, orders::*,
+    table::*,
 };
 pub use self::{
     catalog::{ItemPage, RECENT_LEDGER},
@@ -63,6 +65,7 @@ pub struct State {
     pub(crate) holds: Holds,
     pub(crate) orders: Orders,
     pub(crate) customer_counts: CustomerCounts,
+    pub(crate) open_counts: OpenCounts,
     pub(crate) keys: KeyRecords,
     pub(crate) changes: ChangeLog,
     pub(crate) cluster: Cluster,
@@ -95,6 +98,9 @@ pub struct Effects {
     pub erased: Vec<OrderId>,
     /// The rows of changed idempotency records.
     pub keys: Vec<u64>,
+    /// The added or removed parts of open counts.
+    #[doc(hidden)]
+    pub count_parts: Vec<u64>,
 }
 
 impl State {
@@ -163,6 +169,7 @@ impl State {
             ..StateHash::default()
         };
         self.catalog.set_sums(&mut hash);
+        hash.items = hash.items.wrapping_add(self.open_counts.sum());
         self.orders.set_sums(&mut hash);
         hash
     }
@@ -202,6 +209,7 @@ impl State {
         self.holds.take_dirty(effects);
         self.orders.take_dirty(effects);
         self.customer_counts.take_dirty(effects);
+        self.open_counts.take_dirty(effects);
         self.keys.take_dirty(effects);
     }
 

@@ -30,6 +30,8 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
         2 => Just(Act::RemoveUnits),
         2 => Just(Act::Cancel),
         3 => Just(Act::Steal),
+        4 => (prop::option::of(0..PLACES.len()), 0..PLACES.len(), 1..9u64)
+            .prop_map(|(to, place, written)| Act::Mistake { to, place, written }),
     ];
     let delays = prop::collection::vec(prop_oneof![0..3u64, 0..40u64], 0..3);
     let event = (act, 0..PLACES.len(), 1..4u64, 0..3usize, delays)
@@ -52,8 +54,11 @@ fn wrong_story(level: Level, late: Late, allows: fn(&Act) -> bool) -> Option<Str
         if withholds_found && level > FACTS {
             world.withhold_found();
         }
-        let is_known = |act: &Act| {
-            level > FACTS || !matches!(act, Act::HoldToCollect { .. } | Act::Move { .. })
+        let is_known = |act: &Act| match act {
+            Act::HoldToCollect { .. } | Act::Move { .. } => level > FACTS,
+            // No store can keep its promises while it believes a wrong delivery.
+            Act::Mistake { .. } => level > FACTS && late == Late::All,
+            _ => true,
         };
         let events = all.iter().filter(|event| allows(&event.act) && is_known(&event.act));
         world.play(events).map_err(TestCaseError::fail)

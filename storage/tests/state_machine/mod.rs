@@ -41,6 +41,7 @@ mod sales;
 mod shelf_debts;
 mod shop_model;
 mod skipped_time;
+mod stockroom;
 mod titles;
 
 use std::sync::Arc;

@@ -98,6 +98,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         absent: AbsentFields { title: other % 5 == 0, topic: other % 6 == 0, price: other == 9 },
         flags,
         customer_limit,
+        codes: None,
     };
     let state = m.state();
     match step.kind {
@@ -118,6 +119,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             backorder_limit: other % 4,
             flags,
             customer_limit: customer_limit.unwrap_or(0),
+            codes: None,
         }),
         3 => Command::PatchItem(PatchItem {
             id: item,
@@ -134,6 +136,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             stock: (other % 6 == 0).then_some(units),
             flags,
             on_hand: None,
+            codes: None,
             customer_limit,
         }),
         4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
@@ -197,6 +200,9 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         30.. if !is_latest && units < 3 => Command::RaiseLevel(Level::LATEST),
         30.. if is_latest => latest_command(m, step),
         21 if units > 3 && state.level() > FACTS => Command::DismissWithheld(item),
+        21 | 22 if units > 1 && state.level() > FACTS => {
+            super::stockroom::random(m, item, units, other)
+        }
         21 if units == 2 => Command::Purge(()),
         22 => Command::PlaceOrder(PlaceOrder {
             charges: Some(charges(other, units)),

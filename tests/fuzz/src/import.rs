@@ -100,5 +100,6 @@ fn file_row(row: &PutItemsRow) -> ItemFileRow {
     (file_row.active, file_row.track_stock) = (row.flags.is_active, row.flags.is_tracked);
     file_row.requires_shipping = row.flags.requires_shipping.flatten();
     file_row.reorder_point = row.flags.reorder_point.flatten();
+    file_row.codes = row.codes.as_ref().map(|codes| codes.texts().to_vec());
     file_row
 }

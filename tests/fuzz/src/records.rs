@@ -60,6 +60,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         counted: None,
         shelf: None,
         other_location: None,
+        takes_back: false,
         source: Default::default(),
     };
     seeds.push(seed(4, &Chunk { first: 1024, rows: vec![Arc::new(row)] }));

@@ -165,13 +165,18 @@ fn wire_bytes(command: &Command) -> usize {
             let records = erase.orders.len() + erase.reservations.len() + erase.keys.len();
             records.div_ceil(ERASED_PER_LINE)
         }
-        // Each row has a title and a topic, and perhaps metadata.
+        // Each row has a title and a topic, and perhaps metadata and codes.
         Command::PutItems(items) => {
-            let lines = |row: &PutItemsRow| if row.metadata.is_some() { 6 } else { 2 };
+            let lines = |row: &PutItemsRow| {
+                2 + 4 * usize::from(row.metadata.is_some()) + usize::from(row.codes.is_some())
+            };
             items.rows.iter().map(lines).sum()
         }
         // Their writers limit their bytes. Each takes a call of its own.
-        Command::ImportOrders(_) | Command::BookStock(_) | Command::ChangeRegistry(_) => {
+        Command::ImportOrders(_)
+        | Command::BookStock(_)
+        | Command::SetCountPart(_)
+        | Command::ChangeRegistry(_) => {
             return FORWARD_BYTES_MAX;
         }
         _ => 0,

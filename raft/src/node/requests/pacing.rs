@@ -89,6 +89,8 @@ fn batch_lines(command: &Command) -> usize {
         Command::PlaceOrder(order) => order.lines.len(),
         Command::PlaceOrderOfBatch(one) => one.order.lines.len(),
         Command::PlaceOrders(batch) => batch.orders.iter().map(|one| one.order.lines.len()).sum(),
+        // It can take back more lines than it has.
+        Command::BookStock(book) if book.replaces => BULK_LINES_MAX,
         Command::BookStock(book) => book.lines.len(),
         Command::ImportOrders(_) => BULK_LINES_MAX,
         _ => 0,

@@ -51,7 +51,7 @@ pub(in crate::cli) struct Items {
     /// Only items of this topic
     #[arg(long)]
     pub(in crate::cli) topic: Option<String>,
-    /// Only items with words that start with these, in title or topic; ignores case and accents
+    /// Only items with words that start with these, in title or topic, or with this SKU or code
     #[arg(long, value_name = "WORDS")]
     pub(in crate::cli) q: Option<String>,
     /// Only available items
@@ -180,14 +180,23 @@ pub(in crate::cli) struct OptionalFlags {
     /// List it in `pygmy items --reorder` at this many available units, or fewer
     #[arg(long, value_name = "UNITS")]
     reorder_point: Option<u64>,
+    /// Its barcodes and the numbers of its suppliers, separated by commas
+    #[arg(long, value_delimiter = ',')]
+    codes: Option<Vec<String>>,
     #[command(flatten)]
     switches: Switches,
 }
 
 impl From<OptionalFlags> for OptionalFields {
     fn from(flags: OptionalFlags) -> Self {
-        let OptionalFlags { metadata, backorder_limit, customer_limit, reorder_point, switches } =
-            flags;
+        let OptionalFlags {
+            metadata,
+            backorder_limit,
+            customer_limit,
+            reorder_point,
+            codes,
+            switches,
+        } = flags;
         let Switches { active, track_stock, requires_shipping } = switches;
         let metadata = (!metadata.is_empty()).then(|| metadata.into_iter().collect());
         Self {
@@ -198,8 +207,14 @@ impl From<OptionalFlags> for OptionalFields {
             customer_limit,
             requires_shipping,
             reorder_point,
+            codes: codes.as_deref().map(without_empty),
         }
     }
+}
+
+/// An empty argument is an empty list.
+fn without_empty(codes: &[String]) -> Vec<String> {
+    codes.iter().filter(|code| !code.is_empty()).cloned().collect()
 }
 
 /// The switches of an item.
@@ -286,7 +301,7 @@ pub(in crate::cli) struct CreateItem {
     required = true,
     args = [
         "title", "topic", "price", "sku", "metadata", "backorder_limit", "active", "track_stock",
-        "customer_limit", "requires_shipping", "reorder_point",
+        "customer_limit", "requires_shipping", "reorder_point", "codes", "add_code",
     ]
 )]
 pub(in crate::cli) struct PatchItem {
@@ -316,6 +331,13 @@ pub(in crate::cli) struct PatchItem {
     /// The available units at which it is to be reordered; an empty string removes them
     #[arg(long, value_name = "UNITS", value_parser = parse_removable)]
     reorder_point: Option<Removable>,
+    /// All of its barcodes and numbers of suppliers, separated by commas; an empty string removes
+    /// them
+    #[arg(long, value_delimiter = ',')]
+    codes: Option<Vec<String>>,
+    /// A further barcode or number of a supplier, as the only change. Can be repeated
+    #[arg(long, value_name = "CODE", conflicts_with = "if_version")]
+    pub(in crate::cli) add_code: Vec<String>,
     #[command(flatten)]
     pub(in crate::cli) switches: Switches,
     /// Only change the item if it has this version
@@ -338,6 +360,7 @@ impl PatchItem {
         (patch.active, patch.track_stock) = (self.switches.active, self.switches.track_stock);
         patch.requires_shipping = self.switches.requires_shipping.map(Some);
         patch.reorder_point = self.reorder_point;
+        patch.codes = self.codes.as_deref().map(without_empty).map(Some);
         patch
     }
 }
@@ -405,12 +428,15 @@ pub(in crate::cli) struct Import {
 pub(in crate::cli) struct Export {
     /// Data to export
     #[arg(long, default_value = "items")]
-    #[arg(value_parser = ["items", "orders", "journal", "ledger", "sales", "stock"])]
+    #[arg(value_parser = ["items", "orders", "journal", "ledger", "sales", "stock", "differences"])]
     pub(in crate::cli) what: String,
+    /// Name of the count whose differences are exported
+    #[arg(long, value_name = "NAME", required_if_eq("what", "differences"))]
+    pub(in crate::cli) reference: Option<String>,
     /// Only orders or rows from this time; a date means its first moment
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
-    /// Only those before this time
+    /// Only those before this time; for the stock, the units at this time
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
     /// Time zone of dates, for example Europe/Berlin [default: UTC]

@@ -25,16 +25,21 @@ impl FlagNames {
             Command::Cancel(_) | Command::Return(_) => &[("refund_cents", "--refund")],
             Command::Refund(_) => &[("refund_cents", "AMOUNT")],
             Command::Token(_) => &[("scopes", "--scope")],
-            Command::Transfer(_) => {
-                &[("from", "--from"), ("to", "--to"), ("already_moved", "--already-moved")]
+            Command::Transfer(_) => &[
+                ("from", "--from"),
+                ("to", "--to"),
+                ("already_moved", "--already-moved"),
+                ("replace", "--replace"),
+            ],
+            Command::Receive(_) => {
+                &[("replace", "--replace"), ("undo", "--undo"), ("expected", "--expected")]
             }
+            Command::Count(_) => &[("part", "--part"), ("finish", "--finish")],
             Command::Buy(_)
             | Command::SafetyStock(_)
             | Command::Reserve(_)
             | Command::Ship(_)
             | Command::Stock(_)
-            | Command::Receive(_)
-            | Command::Count(_)
             | Command::Orders(_)
             | Command::Reservations(_) => &[],
             // The fields of a batch, for example, are in a file of the user.

@@ -51,7 +51,7 @@ pub(super) use self::{
     },
     prices::RestorePrices,
     relay::Relay,
-    stock_sheets::{Count, Receive, SafetyStock, Sheet, Transfer},
+    stock_sheets::{Correction, Count, Listing, Receive, SafetyStock, Sheet, Transfer},
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -355,7 +355,11 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
   pygmy receive delivery.csv --dry-run
   pygmy receive delivery.csv --reference DN-4711
   pygmy receive note.xlsx --reference DN-4712 --map 'Code=sku,Shipped=quantity'
-The file is a table with SKUs and quantities, or a scanner's list of SKUs. Rows of one SKU add up.
+  pygmy receive corrected.csv --reference DN-4711 --replace
+  pygmy receive order.csv --reference PO-7 --expected
+  pygmy receive --list
+The file is a table with SKUs or barcodes and quantities, or a scanner's list. Rows of one item add
+up. Expected goods arrive with the reference of their order, or in parts as PO-7/1 and PO-7/2.
 Only the stock changes, and an unknown SKU or a doubtful column stops the whole file. Each item is
 booked once for the reference, so you can repeat an interrupted command.")]
     Receive(Receive),
@@ -363,11 +367,14 @@ booked once for the reference, so you can repeat an interrupted command.")]
     #[command(after_help = "Examples:
   pygmy count shelf.csv --dry-run
   pygmy count shelf.csv --happened-at '2026-12-18 09:30' --reference december
-The file is read as by `pygmy receive`; items that it does not name keep their stock. Sales and
-deliveries since the counting are kept only with --happened-at. Count sold, unshipped units only if
-the policy has `commit_until_shipped`, or if they are in channel orders.
-The same file changes nothing a second time. Without
---reference and --happened-at, a file that was saved again is a new count, and so is a pipe.")]
+  pygmy count aisle-1.csv window.csv --location town --full
+  pygmy count aisle-1.csv --location town --reference december --part aisle-1
+  pygmy count --location town --reference december --finish --full
+The file is read as by `pygmy receive`. Without --full, items that it does not name keep their
+stock. Sales and deliveries since the counting are kept only with --happened-at. Count sold,
+unshipped units only if the policy has `commit_until_shipped`, or if they are in channel orders.
+The same file changes nothing a second time. Without --reference and --happened-at, a file that was
+saved again is a new count, and so is a pipe.")]
     Count(Count),
     /// List, add, change or remove the places at which goods lie
     #[command(subcommand)]
@@ -376,6 +383,7 @@ The same file changes nothing a second time. Without
     #[command(after_help = "Examples:
   pygmy transfer --from main --to town --reference T-1 --sku RR-1:3 --sku RR-2:1
   pygmy transfer --from van --to town --reference T-2 --already-moved scanned.csv
+  pygmy transfer --reference T-1 --undo
 The file is read as by `pygmy receive`. Without --already-moved or --happened-at, it exits with 1 if
 the units are missing, or if a customer would have to wait.")]
     Transfer(Transfer),

@@ -47,21 +47,23 @@ pub(in crate::cli) enum TokenCommand {
   pygmy token create ops --scope admin --config node1.toml > ops.token
   pygmy token create web --scope checkout --token-file ops.token
   pygmy token create till-1 --scope channel --channel town --token-file ops.token
+  pygmy token create town-floor --scope clerk --location town --token-file ops.token
   pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
 The secret is shown only once.")]
     Create {
         /// A unique name, for the audit log
         name: String,
         /// Permissions, separated by commas: read, order, stock, admin; or the narrow ones catalog,
-        /// checkout, monitoring, backup, channel
+        /// checkout, monitoring, backup, channel, clerk
         #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
         scope: Vec<Scope>,
         /// Sales channel of its orders and reservations. With the scope channel, it sees and
         /// changes no others; with other scopes, this is only a label
         #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
         channel: Option<String>,
-        /// Location of its sales, counts and other facts that name none
-        #[arg(long, value_name = "NAME")]
+        /// Location of its sales, counts and other facts that name none. With the scope clerk, it
+        /// moves the goods of no other
+        #[arg(long, value_name = "NAME", required_if_eq("scope", "clerk"))]
         location: Option<String>,
         /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]
         #[arg(long, value_name = "DURATION", value_parser = parse_lifetime)]
@@ -95,8 +97,8 @@ pub(in crate::cli) struct Admin {
 
 fn parse_scope(text: &str) -> Result<Scope, &'static str> {
     Scope::parse(text).ok_or(
-        "the scopes are read, order, stock, admin, catalog, checkout, monitoring, backup and \
-         channel",
+        "the scopes are read, order, stock, admin, catalog, checkout, monitoring, backup, \
+         channel and clerk",
     )
 }
 

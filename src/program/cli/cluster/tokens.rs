@@ -40,6 +40,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             let rows = all.tokens.into_iter().map(|token| {
                 let scopes = token.scopes.iter().chain(&token.narrow_scopes);
                 let scopes = scopes.chain(token.channel_only.then_some(&Scope::Channel));
+                let scopes = scopes.chain(token.clerk.then_some(&Scope::Clerk));
                 let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
                 let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
                 vec![

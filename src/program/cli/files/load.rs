@@ -156,14 +156,27 @@ pub(in crate::cli) async fn store(
 async fn create(
     client: &Client,
     number: u64,
-    item: PutItemBody,
+    mut item: PutItemBody,
     is_stopped: &AtomicBool,
 ) -> Result<Option<bool>, ClientError> {
     if is_stopped.load(Ordering::Relaxed) {
         return Ok(None);
     }
     let key = client.unused_key();
-    match client.put_item_details(number, &item, Precondition::Absent, &key).await {
+    let mut stored = client.put_item_details(number, &item, Precondition::Absent, &key).await;
+    // As in an import, a barcode that two items claim refuses neither.
+    if let Err(ClientError::Refused(problem)) = &stored
+        && problem.code == "sku_taken"
+        && item.codes.take().is_some()
+    {
+        let (why, key) = (problem.detail.clone(), client.unused_key());
+        stored = client.put_item_details(number, &item, Precondition::Absent, &key).await;
+        let why = why.split(" Nothing was changed.").next().filter(|_| stored.is_ok());
+        why.inspect(|why| {
+            crate::cli::print_error(&format!("Item {number} was created without codes. {why}"))
+        });
+    }
+    match stored {
         Ok(_) => Ok(Some(true)),
         Err(ClientError::Refused(problem)) if problem.status == 412 => Ok(Some(false)),
         Err(error) => Err(error),

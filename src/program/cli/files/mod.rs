@@ -53,13 +53,9 @@ const OUTPUT_AHEAD_BYTES: u32 = 64 << 20;
 pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> {
     if can_ask(&args)
         && let Some(question) = question(&send(&args, true).await?)
+        && !is_confirmed(&question).await
     {
-        print_error(&question);
-        let answer = tokio::task::spawn_blocking(|| io::stdin().lines().next()?.ok()).await;
-        let answer = answer.ok().flatten().unwrap_or_default().to_lowercase();
-        if !matches!(answer.trim(), "y" | "yes") {
-            return Err(no("the file was not imported; nothing was changed".to_owned()));
-        }
+        return Err(no("the file was not imported; nothing was changed".to_owned()));
     }
     let result = send(&args, args.dry_run).await?;
     let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
@@ -73,12 +69,23 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
 /// twice.
 fn can_ask(args: &Import) -> bool {
     let is_decided = args.yes || args.dry_run || args.writing.key.is_some();
+    is_at_prompt() && !is_decided && !args.writing.reading.json && args.file.is_file()
+}
+
+async fn is_confirmed(question: &str) -> bool {
+    print_error(question);
+    let answer = tokio::task::spawn_blocking(|| io::stdin().lines().next()?.ok()).await;
+    matches!(answer.ok().flatten().unwrap_or_default().to_lowercase().trim(), "y" | "yes")
+}
+
+/// Whether a person has typed this command, and can answer a question.
+fn is_at_prompt() -> bool {
     let is_watched =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
     // Only a command that was typed at a prompt is a job of its own. One in a script belongs to the
     // script's group, and one under `ssh -t` or `docker run -t` leads its session.
     let is_typed = getpgrp() == getpid() && getsid(None).is_ok_and(|leader| leader != getpid());
-    is_typed && is_watched && !is_decided && !args.writing.reading.json && args.file.is_file()
+    is_typed && is_watched
 }
 
 async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError> {
@@ -212,6 +219,7 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         "journal" => ExportFile::journal(),
         "ledger" => ExportFile::ledger(),
         "stock" => ExportFile::stock(),
+        "differences" => ExportFile::differences(args.reference.clone().unwrap_or_default()),
         "sales" => ExportFile::sales(&args.by.iter().map(String::as_str).collect::<Vec<_>>()),
         "orders" => Exported::Orders.into(),
         _ => Exported::Items.into(),
@@ -227,7 +235,13 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         })?,
         (None, None) => FileFormat::Csv,
     };
-    if matches!(args.what.as_str(), "items" | "stock")
+    if args.what != "differences" && args.reference.is_some() {
+        return Err(CommandError::usage("--reference names a count; add --what differences"));
+    }
+    if args.what == "stock" && args.from.is_some() {
+        return Err(CommandError::usage("the stock has no --from; --to gives it at a time"));
+    }
+    if matches!(args.what.as_str(), "items" | "differences")
         && [&args.from, &args.to, &args.time_zone].into_iter().any(Option::is_some)
     {
         return Err(CommandError::usage(

@@ -149,7 +149,18 @@ async fn record(
     let write = PendingWrite::new(&writing)?;
     [body.refund_cents, body.tax_cents] = to_cents(&write, number, [refund, tax]).await?;
     let order = write.execute_if(if_version, request::Return::new(number, &body)).await?;
-    Ok(show_refund(&order, writing.reading.json))
+    let mut output = show_refund(&order, writing.reading.json);
+    let arrived = order.returns.last().and_then(|last| last.location.as_ref());
+    if let Some((sold, arrived)) = order.location.as_ref().zip(arrived)
+        && (sold != arrived && body.location.is_none() && body.restock == Some(true))
+    {
+        let note = format!(
+            "The units were sold at {sold}, and are now booked at {arrived}. If they are at \
+             {sold}, move them with `pygmy transfer`, and give the next return its --location."
+        );
+        output.note = Some(output.note.map_or(note.clone(), |first| format!("{first}\n{note}")));
+    }
+    Ok(output)
 }
 
 /// Shows an order, and names the amount to pay for its last refund.

@@ -1,21 +1,30 @@
 //! `pygmy receive` and `pygmy count`.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use super::*;
 use crate::api::{StockReport, StockReportLine, StockSheet};
 
 const FILE: &str = "SKU,Quantity\nB,2\nA,3\nB,4\n";
+
+/// Each line of a report is about another item.
+static ITEMS: AtomicU64 = AtomicU64::new(0);
 
 /// A report with a line for each status and difference. The SKUs are S0, S1 and so on.
 fn report(lines: &[(&str, i64)]) -> MockReply {
     let mut report = StockReport::default();
     for (at, (status, difference)) in lines.iter().enumerate() {
         let mut line = StockReportLine::default();
-        line.sku = Some(format!("S{at}"));
+        (line.sku, line.item) = (Some(format!("S{at}")), ITEMS.fetch_add(1, Ordering::Relaxed));
         (line.status, line.difference) = ((*status).to_owned(), *difference);
         report.lines.push(line);
     }
     (report.waiting_count, report.waiting_orders) = (1, vec![17]);
     MockReply::json(200, report)
+}
+
+fn booked(replies: usize) -> Vec<MockReply> {
+    (0..replies).map(|_| report(&[("booked", 1)])).collect()
 }
 
 async fn run(line: &str, text: &str, replies: Vec<MockReply>) -> (Ran, Vec<MockRequest>) {
@@ -71,13 +80,23 @@ async fn same_count_has_same_reference() {
 
 #[tokio::test]
 async fn long_count_is_checked_and_dated_once() {
-    let (ran, seen) = run("count", &long_file(), vec![report(&[("booked", 1)])]).await;
+    let (ran, seen) = run("count", &long_file(), booked(4)).await;
     let checks: Vec<_> = seen.iter().map(|one| one.line.ends_with("dry_run=true")).collect();
     assert_eq!(checks, [true, true, false, false]);
     for field in ["reference", "happened_at"] {
         assert!(seen[2].body[field].is_string() && seen[2].body[field] == seen[3].body[field]);
     }
     assert!(ran.out.ends_with("now wait: #17."), "{}", ran.out);
+}
+
+#[tokio::test]
+async fn sku_and_code_in_two_requests_are_joined() {
+    let mut both = StockReport::default();
+    both.lines.push(StockReportLine::default());
+    (both.lines[0].item, both.lines[0].quantity) = (7, 2);
+    let seen = run("count", &long_file(), vec![MockReply::json(200, both)]).await.1;
+    let booked: Vec<_> = seen.iter().filter(|one| !one.line.ends_with("dry_run=true")).collect();
+    assert_eq!((booked.len(), &booked[0].body["lines"]), (1, &json!([{"item": 7, "quantity": 4}])));
 }
 
 #[tokio::test]
@@ -89,9 +108,10 @@ async fn failure_says_whether_to_repeat() {
         (3, missing, Exit::Unknown),
         (2, unreadable, Exit::Unknown),
     ] {
-        let replies = [vec![report(&[("booked", 1)]); successes], vec![last]].concat();
+        let replies = [booked(successes), vec![last]].concat();
         let (ran, seen) = run("receive --reference N", &long_file(), replies).await;
-        assert_eq!((ran.exit, seen.len()), (exit, successes + 1), "{}", ran.error);
+        let writes = seen.iter().filter(|one| !one.line.ends_with("dry_run=true")).count();
+        assert_eq!((ran.exit, writes), (exit, successes - 1), "{}", ran.error);
         assert_eq!(ran.error.contains("books no item twice"), exit == Exit::Unknown);
     }
 }

@@ -102,6 +102,7 @@ pub(in crate::cli) fn items(items: &[ItemDetails], location: Option<&str>, decim
         ("track stock", &|item| switch(item.track_stock)),
         ("requires shipping", &|item| switch(item.requires_shipping)),
         ("#reorder point", &|item| cell(item.reorder_point)),
+        ("#incoming", &|item| units(item.incoming)),
         ("#unbooked", &|item| units(item.unbooked)),
         ("#withheld", &|item| units(item.withheld)),
         ("on hand at", &|item| match item.locations.is_empty() {
@@ -144,6 +145,8 @@ pub(in crate::cli) fn whole_items(items: &[ItemDetails], decimals: u8) -> String
         ("#reorder point", &|item| cell(item.reorder_point)),
         ("#unbooked", &|item| units(item.unbooked)),
         ("#withheld", &|item| units(item.withheld)),
+        ("#incoming", &|item| units(item.incoming)),
+        ("codes", &|item| item.codes.join("\n")),
     ];
     let table = table_of(items, always, optional);
     match items.iter().all(|item| item.locations.is_empty()) {
@@ -209,6 +212,7 @@ pub(in crate::cli) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>
         ("#customer limit", &|row| cell(row.customer_limit)),
         ("requires shipping", &|row| switch(row.requires_shipping)),
         ("#reorder point", &|row| cell(row.reorder_point)),
+        ("codes", &|row| row.codes.as_deref().unwrap_or_default().join("\n")),
     ];
     table_of(rows, always, optional)
 }

@@ -31,6 +31,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "put_item" => json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250 }),
         "patch_item" | "patch_item_of_sku" => json!({ "price_cents": 1495 }),
         "change_stock" | "change_stock_of_sku" => json!({ "delta": 20, "reason": "received" }),
+        "add_item_codes" => json!({ "codes": ["036000291452"] }),
         "import_items" if media_type == "text/csv" => {
             json!("id,title,topic,price_cents,stock\n1000,Raft in Rhymes,Misc,1250,40\n")
         }

@@ -1,9 +1,10 @@
-//! `GET /v1/export`: items, their stock by location, orders, journal, ledger or sales at one log
-//! index, streamed.
+//! `GET /v1/export`: items, their stock by location, orders, journal, ledger, sales or the
+//! differences of a count at one log index, streamed.
 //!
 //! A running export holds one view. Each chunk is rendered after the client has taken the previous
 //! one.
 
+mod differences;
 mod items;
 mod journal;
 mod ledger;
@@ -11,6 +12,7 @@ mod orders;
 mod row_writer;
 mod sales;
 mod stock;
+mod stock_at;
 
 use std::sync::Arc;
 
@@ -58,9 +60,20 @@ trait Source: Send {
 }
 
 /// Takes the parameters that select the rows of the collection with this name.
-fn source(what: &str, location: Option<&str>, params: &mut Params) -> Box<dyn Source> {
+fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
     if what == "stock" {
-        return Box::new(stock::Stock::new(location.map(Arc::from)));
+        let (location, zone) = (params.form_field("location").map(Arc::from), params.time_zone());
+        return match params.time_in("to", &zone) {
+            Some(ms) => Box::new(stock_at::StockAt::new(ms, location)),
+            None => Box::new(stock::Stock::new(location)),
+        };
+    }
+    if what == "differences" {
+        let (reference, location) = (params.form_field("reference"), params.form_field("location"));
+        if reference.is_none() {
+            params.refuse("reference", "is needed, and names the count");
+        }
+        return Box::new(differences::Differences::new(reference.unwrap_or_default(), location));
     }
     if what == "items" {
         for name in ["from", "to", "time_zone"] {
@@ -97,6 +110,7 @@ fn source(what: &str, location: Option<&str>, params: &mut Params) -> Box<dyn So
         (status = 200, description = "The file", content(
             (String = "text/csv"), (String = "application/x-ndjson"),
         )),
+        openapi::NotFoundErrors,
         openapi::WrongStateErrors,
         openapi::ReadErrors,
     ),
@@ -111,10 +125,10 @@ pub(super) async fn export(
         "ndjson" => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = params.choice("what", &["items", "orders", "journal", "ledger", "sales", "stock"]);
+    let what = params.choice("what", &openapi::EXPORTS);
     let report = (what == "sales").then(|| SalesRequest::of(&mut params));
-    let location = if what == "stock" { params.form_field("location") } else { None };
-    let mut source = source(what, location.as_deref(), &mut params);
+    let counted = params.peek("reference").map(str::to_owned);
+    let mut source = source(what, &mut params);
     let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
     let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
     if is_for_spreadsheet && format == Format::Ndjson {
@@ -138,6 +152,9 @@ pub(super) async fn export(
         "journal" | "sales" => api.require_stock_and_money(Some(&view))?,
         "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
         _ => {}
+    }
+    if let Some(reference) = counted {
+        differences::check_exists(Arc::clone(&view), reference).await?;
     }
     if let Some(report) = report {
         source = Box::new(sales::Sales::new(report.groups(&view).await?));

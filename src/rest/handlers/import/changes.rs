@@ -10,7 +10,7 @@ use pygmy_storage::{
 };
 use serde_json::Value;
 
-use crate::item_fields::OPTIONAL_COLUMNS;
+use crate::item_fields::{OPTIONAL_COLUMNS, codes};
 
 /// The existing item that a row is for.
 pub(super) fn item_of<'a>(view: &'a View, row: &PutItemsRow) -> Option<&'a Arc<Item>> {
@@ -65,6 +65,12 @@ pub(super) fn differences(
     ];
     let optional = OPTIONAL_COLUMNS.iter().map(|(name, old, new)| of(name, old(item), new(row)));
     required.into_iter().chain(optional).flatten().collect()
+}
+
+/// The codes that an item would gain, which depends on those of the other items.
+pub(super) fn added_codes(view: &View, row: &PutItemsRow, item: &Item) -> Option<Difference> {
+    let [old, new] = [item, &view.preview_codes(item, row.codes.as_ref()?).0].map(codes);
+    (old != new).then(|| ("codes", old.join("|").into(), new.join("|").into()))
 }
 
 /// The first changes in the order of a report, and the number of all.

@@ -4,16 +4,17 @@ use std::collections::BTreeSet;
 
 use pygmy_storage::disk::{
     Level,
-    level::{FACTS, SHIPPING_FLAGS},
+    level::{FACTS, SHIPPING_FLAGS, STOCKROOM},
 };
 use pygmy_table::OptionalFields;
 
 /// A name, its feature level, and the function that removes a value and says if there was one.
 type LateField = (&'static str, Level, fn(&mut OptionalFields) -> bool);
 
-const ALL: [LateField; 2] = [
+const ALL: [LateField; 3] = [
     ("requires_shipping", SHIPPING_FLAGS, |fields| fields.requires_shipping.take().is_some()),
     ("reorder_point", FACTS, |fields| fields.reorder_point.take().is_some()),
+    ("codes", STOCKROOM, |fields| fields.codes.take().is_some()),
 ];
 
 /// The fields of items that need a higher feature level than a cluster has.

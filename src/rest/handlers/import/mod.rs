@@ -10,6 +10,7 @@
 //! written, and all of it if its length is known and at most 8 MiB.
 
 mod changes;
+mod codes;
 mod counts;
 mod existing;
 mod late_fields;
@@ -257,7 +258,7 @@ async fn run(
     let needs_warning = file.header.may_be_delivery && progress.changes.has_title_price_or_stock;
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
-    report.notes.extend(progress.existing.note());
+    report.notes.extend(progress.existing.note().into_iter().chain(progress.codes.note()));
     let HeaderReport { source, columns, fields_without_column, stock_offer, title_offer, .. } =
         file.header;
     report.notes.extend(title_offer.filter(|_| refused > 0 && refused == file.rows));

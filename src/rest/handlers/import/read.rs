@@ -8,7 +8,7 @@ use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
     disk::Level,
-    model::{ImportStock, Metadata, PutItemsRow},
+    model::{ImportStock, Metadata, NewCodes, PutItemsRow},
 };
 use pygmy_table::{HeaderReport, Inferred, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
@@ -210,7 +210,8 @@ impl Parser<'_> {
         let bytes = row.title.len()
             + row.topic.len()
             + row.sku.as_ref().map_or(0, String::len)
-            + row.metadata.as_ref().map_or(0, Metadata::bytes);
+            + row.metadata.as_ref().map_or(0, Metadata::bytes)
+            + row.codes.iter().flat_map(NewCodes::texts).map(String::len).sum::<usize>();
         let has_space = |entry: &&mut EntryRows| {
             entry.rows.len() < ENTRY_ROWS_MAX && entry.bytes + bytes <= ENTRY_BYTES_MAX
         };

@@ -28,7 +28,8 @@ use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     EntryRows, Problems,
-    changes::{Changes, Difference, differences, item_of},
+    changes::{Changes, Difference, added_codes, differences, item_of},
+    codes::Codes,
     counts::Count,
     existing::{DISTINCT_NUMBER_MIN, ExistingItems},
     repeats::{Occurrence, Repeats},
@@ -57,6 +58,7 @@ pub(super) struct Progress {
     pub(super) problems: Problems,
     pub(super) repeats: Repeats,
     pub(super) existing: ExistingItems,
+    pub(super) codes: Codes,
     /// Only in a dry run.
     pub(super) changes: Changes,
     /// The log index of the last entry; 0 before the first.
@@ -141,8 +143,11 @@ impl Writer<'_> {
             None if self.api.requires_token() => recheck(self.api, &HeaderMap::new())?,
             None => {}
         }
-        let needs_state =
-            |entry: &EntryRows| entry.has_foreign_numbers || !entry.inferred.is_empty();
+        let needs_state = |entry: &EntryRows| {
+            entry.has_foreign_numbers
+                || !entry.inferred.is_empty()
+                || entry.rows.iter().any(|row| row.codes.is_some())
+        };
         let stored = match self.dry_run_view.is_none() && group.iter().any(needs_state) {
             true => Some(self.api.read(Freshness::Linearizable).await?.view),
             false => None,
@@ -168,6 +173,9 @@ impl Writer<'_> {
             if let Some(view) = view.filter(|_| entry.has_foreign_numbers) {
                 entry.in_file.get_or_insert_with(|| entry.rows.clone());
                 refuse_other_items(view, entry, progress);
+            }
+            for (row, line) in entry.rows.iter().zip(&entry.lines) {
+                view.into_iter().for_each(|view| progress.codes.check(view, *line, row));
             }
         }
         drop(stored);
@@ -459,7 +467,9 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
             Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
         Some(_) | None => {
-            Prediction::Stored(item, differences(row, item, stock.zip(Some(view.state.level()))))
+            let mut changed = differences(row, item, stock.zip(Some(view.state.level())));
+            changed.extend(added_codes(view, row, item));
+            Prediction::Stored(item, changed)
         }
     }
 }

@@ -1,7 +1,11 @@
 //! Deliveries, counts, transfers and safety stocks: the units of many items in one log entry.
 
+mod count;
+mod notes;
 mod read;
 mod report;
+mod resolve;
+mod resolved;
 
 use std::{sync::Arc, time::Instant};
 
@@ -16,23 +20,21 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::level::FACTS,
-    model::{Author, Command, Outcome, Rejection},
+    disk::level::{FACTS, STOCKROOM},
+    model::{Author, Command, Outcome, Rejection, StockBooked},
     query::View,
 };
 use pygmy_table::stock::Purpose;
 
-use self::{
-    read::{Resolved, Sheet},
-    report::report,
-};
+use self::{read::Sheet, report::report, resolved::Resolved};
 use crate::{
     blocking::{compute, read_blocking},
     errors::{self, not_applied},
     extract::Params,
+    facts::confine_sheet,
     node_api::{Api, remaining},
     openapi,
-    render::with_write_headers,
+    render::{wall_clock_ms, with_write_headers},
 };
 
 /// `POST /v1/deliveries`
@@ -43,8 +45,12 @@ use crate::{
     tag = "items",
     summary = "Adds the units of a delivery to the stock: all lines or none",
     description = "The body is JSON, or the supplier's file. Each item is booked once for the \
-        reference, so the request can be repeated at any time. No sale refuses it.",
-    params(openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Write),
+        reference, so the request can be repeated at any time. No sale refuses it. `replace` \
+        and `undo` correct it at its own time, and `expected` enters goods that are on order.",
+    params(
+        openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Replace,
+        openapi::Expected, openapi::Write,
+    ),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -70,8 +76,10 @@ pub(super) async fn receive(
     tag = "items",
     summary = "Sets the units on hand to those that were counted: all lines or none",
     description = "Like `POST /v1/deliveries`. Movements after `happened_at` are kept, and so is \
-        the stock of the items that the count does not name.",
-    params(openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Write),
+        the stock of the items that the count does not name, unless it is `full`. A `part` waits \
+        until a request has `finish`. With `full` or `finish`, one request books 10,000 items, and \
+        its reply has a `next_cursor` for the others.",
+    params(openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Count, openapi::Write),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -98,7 +106,7 @@ pub(super) async fn count(
     summary = "Moves units from one location to another: all lines or none",
     description = "Like `POST /v1/deliveries`. Unless the goods have moved, it is refused if \
         `from` lacks them, or if a reservation or an order would newly wait.",
-    params(openapi::DryRun, openapi::Sheet, openapi::Transfer, openapi::Write),
+    params(openapi::DryRun, openapi::Sheet, openapi::Transfer, openapi::Replace, openapi::Write),
     request_body(content((api::Transfer = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -154,24 +162,28 @@ async fn book(
         Sheet::read(api, (purpose, dry_run), params, &parts, body).await.map_err(not_applied)?;
     let deadline = Instant::now() + api.timeout(&parts.headers).map_err(not_applied)?;
     let before = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    api.require_level(FACTS, Some(&before.view)).map_err(not_applied)?;
+    let level = if sheet.needs_stockroom() { STOCKROOM } else { FACTS };
+    api.require_level(level, Some(&before.view)).map_err(not_applied)?;
     let author = api.author(&parts.headers).map_err(not_applied)?;
     let (view, own) = (Arc::clone(&before.view), author.location.clone());
     let resolve = move || (sheet.unknown_location(&view), sheet.resolve(&view, own));
     let (mut unknown, sheet) = compute(resolve).await.map_err(not_applied)?;
     let mut explained = |error| not_applied(unknown.take().unwrap_or(error));
-    let sheet = sheet.map_err(&mut explained)?;
-    if dry_run {
+    let (view, own, sheet) =
+        (Arc::clone(&before.view), author.clone(), sheet.map_err(&mut explained)?);
+    confine_sheet(&author, &sheet.request).map_err(not_applied)?;
+    let completed =
+        read_blocking(move || complete(&view, sheet, &own)).await.map_err(not_applied)?;
+    let sheet = completed.map_err(not_applied)?;
+    let Some(command) = sheet.command().filter(|_| !dry_run) else {
         let view = Arc::clone(&before.view);
-        return Ok(before.with_headers(
-            read_blocking(move || preview(&view, sheet, &author))
-                .await
-                .map_err(not_applied)?
-                .map_err(explained)?,
-        ));
-    }
-    let command = Command::BookStock(sheet.request.clone());
+        let previewed = read_blocking(move || preview(&view, sheet, &author)).await;
+        return Ok(before.with_headers(previewed.map_err(not_applied)?.map_err(explained)?));
+    };
+    // The lines of such a count follow from the state, so those of a retry can differ. Its
+    // reference books each item once.
     let claim = api.claim(&parts.headers, &command).map_err(not_applied)?;
+    let claim = claim.filter(|_| !sheet.steps.is_paged());
     let reply = api.write_within(&parts.headers, claim, command, remaining(deadline)).await?;
     let Outcome::StockBooked(booked) = reply.applied.outcome.clone() else {
         return Ok(match (&reply.applied.outcome, unknown) {
@@ -192,13 +204,29 @@ async fn book(
     Ok(with_write_headers(&reply, response))
 }
 
+/// Adds what the history says about the reference of a sheet.
+fn complete(
+    view: &View,
+    mut sheet: Resolved,
+    author: &Author,
+) -> pygmy_storage::Result<Result<Resolved, ApiError>> {
+    let checked = match sheet.purpose {
+        Purpose::Count => count::complete(view, &mut sheet)?,
+        _ => sheet.check_correction(view, author)?,
+    };
+    Ok(checked.map(|()| sheet))
+}
+
+/// The reply to a request that writes nothing.
 fn preview(
     view: &View,
     sheet: Resolved,
     author: &Author,
 ) -> pygmy_storage::Result<Result<Response, ApiError>> {
-    let now_ms = jiff::Timestamp::now().as_millisecond().unsigned_abs();
-    match view.preview_stock((&sheet.request, author), now_ms)? {
+    if !matches!(sheet.command(), Some(Command::BookStock(_))) {
+        return report([view, view], sheet, &StockBooked::default()).map(Ok);
+    }
+    match view.preview_stock((&sheet.request, author), wall_clock_ms())? {
         Ok((booked, after)) => report([view, &after], sheet, &booked).map(Ok),
         Err(why) => Ok(Err(problem::recorded(errors::rejection(&why), false))),
     }

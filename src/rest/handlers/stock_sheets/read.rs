@@ -1,11 +1,11 @@
-//! Reads a sheet from JSON or from a file, and finds its items and locations.
+//! Reads a sheet from JSON or from a file, and checks it as far as that needs no state.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use axum::body::{Body, Bytes};
 use http::request::Parts;
 use pygmy_client::api::{
-    FieldError, IMPORT_MAP_BYTES_MAX, IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, SKU_BYTES_MAX,
+    IMPORT_MAP_BYTES_MAX, IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
     StockReport, StockSheet, StockSheetLine, Transfer,
 };
 use pygmy_http::{
@@ -13,42 +13,29 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{
-    model::{BookStock, Booking, LogTimeMs, MAIN, StockChange, StockFact, StockReason},
-    query::View,
-};
-use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions};
+use pygmy_storage::model::{Booking, Locations, LogTimeMs};
+use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions, StockRow};
 
 use crate::{
     blocking::compute,
     body,
     extract::{Params, check_content_type, parse_json},
-    facts::is_name,
     handlers::import::{TABLES, decimal, encoding, refused},
     node_api::Api,
     validation::Validator,
 };
 
-/// The rows that a message names.
-pub(super) const NAMED_ROWS_MAX: usize = 10;
-
 pub(super) struct Sheet {
-    purpose: Purpose,
+    pub(super) purpose: Purpose,
     /// The location of a transfer is its start.
-    body: StockSheet,
-    booking: Booking,
+    pub(super) body: StockSheet,
+    pub(super) booking: Booking,
     /// With all that is known before the booking.
-    report: StockReport,
-}
-
-/// A sheet whose items are found and added up.
-pub(super) struct Resolved {
-    pub(super) request: BookStock,
-    pub(super) happened_ms: Option<LogTimeMs>,
-    /// Of the lines that have none.
-    pub(super) location: Arc<str>,
     pub(super) report: StockReport,
 }
+
+/// The time of a sheet, and those of its lines by their position.
+pub(super) type Times = (Option<LogTimeMs>, BTreeMap<usize, LogTimeMs>);
 
 impl Sheet {
     pub(super) async fn read(
@@ -77,14 +64,21 @@ impl Sheet {
         let (reference, mut options) = (params.form_field("reference"), options(&mut params));
         // An unescaped `+` arrives as a space.
         let happened_at = params.form_field("happened_at").map(|text| text.replace(' ', "+"));
+        let mut steps = StockSheet::default();
+        [steps.replace, steps.expected, steps.full] =
+            ["replace", "expected", "full"].map(|name| params.form_flag(name) == Some(true));
+        [steps.part, steps.cursor] = ["part", "cursor"].map(|name| params.form_field(name));
         params.finish()?;
         let endpoint = endpoints::find(&parts.method, parts.uri.path()).endpoint;
         let bytes =
             body::read_up_to(api, parts, body, endpoint.body_limit(api.settings.body_limit_bytes))
                 .await?;
+        options.is_full = steps.full;
+        let mut locations = Arc::<Locations>::default();
         if is_file {
-            let found = api.peek(Freshness::Linearizable, |state| state.locations().are_several());
-            options.has_locations = found.await?.1;
+            locations = api.peek(Freshness::Linearizable, |it| it.locations().clone()).await?.1;
+            options.has_locations = locations.are_several();
+            options.locations = locations.by_label().into_keys().collect();
         }
         // A workbook needs as much memory as for an import.
         let permit = is_file
@@ -95,13 +89,22 @@ impl Sheet {
             })?;
         compute(move || {
             match permit {
-                Some(_reading) => sheet.read_file(&bytes, &options)?,
+                Some(_reading) => {
+                    sheet.body.location.clone_from(&location);
+                    sheet.read_file(&bytes, &options, &locations)?;
+                }
                 None if purpose == Purpose::Transfer => sheet.set_transfer(parse_json(&bytes)?),
                 None => sheet.body = parse_json(&bytes)?,
             }
-            sheet.body.reference = sheet.body.reference.or(reference);
-            sheet.body.happened_at = sheet.body.happened_at.or(happened_at);
-            sheet.body.location = sheet.body.location.or(location);
+            let body = &mut sheet.body;
+            body.reference = body.reference.take().or(reference);
+            body.happened_at = body.happened_at.take().or(happened_at);
+            body.location = body.location.take().or(location);
+            (body.part, body.cursor) =
+                (body.part.take().or(steps.part), body.cursor.take().or(steps.cursor));
+            body.replace |= steps.replace;
+            body.expected |= steps.expected;
+            body.full |= steps.full;
             Ok(sheet)
         })
         .await?
@@ -109,42 +112,138 @@ impl Sheet {
 
     fn set_transfer(&mut self, given: Transfer) {
         let body = &mut self.body;
-        (body.lines, body.location, body.happened_at) =
-            (given.lines, Some(given.from), given.happened_at);
+        (body.lines, body.happened_at) = (given.lines, given.happened_at);
+        body.location = Some(given.from).filter(|from| !from.is_empty());
         (body.reference, body.unique_reference) = (given.reference, given.unique_reference);
+        (body.replace, body.undo) = (given.replace, given.undo);
         self.booking = Booking::Transfer { to: given.to, has_moved: given.already_moved };
     }
 
-    fn read_file(&mut self, bytes: &Bytes, options: &StockOptions) -> Result<(), ApiError> {
+    fn read_file(
+        &mut self,
+        bytes: &Bytes,
+        options: &StockOptions,
+        locations: &Locations,
+    ) -> Result<(), ApiError> {
         let file = stock::read(bytes, self.purpose, options).map_err(refused)?;
         (self.report.columns, self.report.notes) = (file.columns, file.notes);
+        let known = locations.by_label();
         for row in file.rows {
+            self.follow_route(&row, &known)?;
             let mut line = StockSheetLine::of_sku(row.sku, row.quantity);
             (line.row, line.location) = (Some(row.line), row.location);
+            (line.happened_at, line.optional) = (row.time, row.is_optional);
             self.body.lines.push(line);
         }
         Ok(())
     }
 
-    fn check(&self) -> Result<Option<LogTimeMs>, ApiError> {
-        let (mut validator, StockSheet { lines, reference, happened_at, location, .. }) =
-            (Validator::default(), &self.body);
+    /// A request has one route: its own, or else that of its first row.
+    fn follow_route(
+        &mut self,
+        row: &StockRow,
+        known: &BTreeMap<String, &Arc<str>>,
+    ) -> Result<(), ApiError> {
+        let Booking::Transfer { to, .. } = &mut self.booking else { return Ok(()) };
+        let from = self.body.location.get_or_insert_default();
+        for (end, label, field) in [(from, &row.from, "from"), (to, &row.to, "to")] {
+            let Some(label) = label else { continue };
+            let name = known.get(&label.to_ascii_lowercase()).map_or(&**label, |name| name);
+            if end.is_empty() {
+                name.clone_into(end);
+            } else if end != name {
+                let detail = format!(
+                    "Row {} goes {field} {name:?}, but this transfer goes {field} {end}. Nothing \
+                     was changed. Send a file for each route, or use `pygmy transfer`, which gives \
+                     each row its own.",
+                    row.line
+                );
+                return Err(
+                    ApiError::new(Code::Invalid, detail).columns(self.report.columns.clone())
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether it asks for more than a plain booking.
+    pub(super) fn needs_stockroom(&self) -> bool {
+        self.steps().iter().any(|(_, is_asked, _)| *is_asked)
+    }
+
+    /// The name of each option, whether the sheet has it, and whether it may.
+    fn steps(&self) -> [(&'static str, bool, bool); 6] {
+        let StockSheet { replace, undo, expected, ref part, finish, full, .. } = self.body;
+        let is = |purpose| self.purpose == purpose;
+        let is_booking_count = is(Purpose::Count) && !undo && part.is_none();
+        [
+            ("replace", replace, (is(Purpose::Delivery) || is(Purpose::Transfer)) && !undo),
+            ("undo", undo, !is(Purpose::Safety)),
+            ("expected", expected, is(Purpose::Delivery)),
+            ("part", part.is_some(), is(Purpose::Count)),
+            ("finish", finish, is_booking_count),
+            ("full", full, is_booking_count),
+        ]
+    }
+
+    fn check_steps(&self, validator: &mut Validator) {
+        let StockSheet { lines, reference, undo, finish, full, .. } = &self.body;
+        for (name, is_asked, is_allowed) in self.steps() {
+            let detail = "does not fit this route, or the other fields of the request";
+            validator.check(!is_asked || is_allowed, format_args!("/{name}"), detail);
+        }
+        if let Some(part) = &self.body.part {
+            validator.check_text(part, 1, REFERENCE_BYTES_MAX, "/part");
+        }
+        if *undo || *finish {
+            validator.check(lines.is_empty(), "/lines", "must be empty with `undo` or `finish`");
+        } else {
+            let detail = format_args!("must have 1 to {ROWS_MAX} lines");
+            validator.check(
+                (usize::from(!full)..=ROWS_MAX).contains(&lines.len()),
+                "/lines",
+                detail,
+            );
+        }
+        let is_new = !(*undo || *finish || self.body.replace);
         validator.check(
-            (1..=ROWS_MAX).contains(&lines.len()),
-            "/lines",
-            format_args!("must have 1 to {ROWS_MAX} lines"),
-        );
-        validator.check_reference(reference.as_deref(), false, "");
-        validator.check(
-            reference.is_some() || self.report.dry_run || self.purpose == Purpose::Safety,
+            reference.is_some() || self.report.dry_run && is_new || self.purpose == Purpose::Safety,
             "/reference",
             "is needed, so that a repeated request changes nothing",
         );
-        let happened_ms = validator.happened_ms(happened_at.as_deref(), "");
+        validator.check(
+            self.body.unique_reference != Some(false) || !self.needs_stockroom(),
+            "/unique_reference",
+            "can only be false for a plain booking",
+        );
+        validator.check(
+            !full || *finish || !lines.is_empty() || self.body.happened_at.is_some(),
+            "/happened_at",
+            "is needed with `full` alone, and is the time at which the count has begun",
+        );
+        let is_paged = *finish || *full;
+        validator.check(
+            self.body.cursor.is_none() || is_paged,
+            "/cursor",
+            "needs `finish` or `full`",
+        );
+    }
+
+    pub(super) fn check(&self) -> Result<Times, ApiError> {
+        let (mut validator, StockSheet { lines, reference, happened_at, location, .. }) =
+            (Validator::default(), &self.body);
+        self.check_steps(&mut validator);
+        validator.check_reference(reference.as_deref(), false, "");
+        let (happened_ms, mut times) =
+            (validator.happened_ms(happened_at.as_deref(), ""), BTreeMap::new());
         validator.check_name(location.as_deref(), "", location_field(self.purpose));
         if let Booking::Transfer { to, .. } = &self.booking {
-            validator.check(location.is_some(), "/from", "is needed");
-            validator.check_name(Some(to), "", "to");
+            validator.check(location.is_some() || self.body.undo, "/from", "is needed");
+            validator.check_name(
+                Some(&**to).filter(|to| !(to.is_empty() && self.body.undo)),
+                "",
+                "to",
+            );
             validator.check(location.as_ref() != Some(to), "/to", "must differ from `from`");
         }
         for (at, line) in lines.iter().enumerate() {
@@ -167,107 +266,21 @@ impl Sheet {
                     ),
                 );
             }
+            if let Some(text) = &line.happened_at {
+                let place = format!("/lines/{at}");
+                let is_count = self.purpose == Purpose::Count;
+                validator.check(
+                    is_count,
+                    format_args!("{place}/happened_at"),
+                    "is only for a count",
+                );
+                times.extend(validator.happened_ms(Some(text), &place).map(|ms| (at, ms)));
+            }
             if validator.error_count() >= IMPORT_PROBLEMS_MAX {
                 break;
             }
         }
-        validator.finish().map(|()| happened_ms)
-    }
-
-    /// The error for the first line at an unknown location. It explains any refusal of the sheet.
-    pub(super) fn unknown_location(&self, view: &View) -> Option<ApiError> {
-        let known = view.state.locations().by_label();
-        let is_unknown = |label: &str| !known.contains_key(&label.trim().to_ascii_lowercase());
-        let mut lines = self.body.lines.iter().enumerate();
-        let (at, line) =
-            lines.find(|(_, line)| line.location.as_deref().is_some_and(is_unknown))?;
-        Some(no_location(at, line).columns(self.report.columns.clone()))
-    }
-
-    /// The location of each line, if any line names one. `usual` is for the others.
-    fn locations(&self, view: &View, usual: Option<&Arc<str>>) -> Result<Vec<Arc<str>>, ApiError> {
-        if self.body.lines.iter().all(|line| line.location.is_none()) {
-            return Ok(Vec::new());
-        }
-        let known = view.state.locations().by_label();
-        let found = self.body.lines.iter().enumerate().map(|(at, line)| {
-            // A repetition may name a location that was removed since, so `apply` decides.
-            let find = |label: &str| {
-                let found = known.get(&label.to_ascii_lowercase()).copied().cloned();
-                found.or_else(|| is_name(label).then(|| label.into()))
-            };
-            let unknown = || no_location(at, line).columns(self.report.columns.clone());
-            let label = line.location.as_deref().map(str::trim);
-            label.map_or_else(|| usual.cloned(), find).ok_or_else(unknown)
-        });
-        let found: Vec<_> = found.collect::<Result<_, _>>()?;
-        let Booking::Transfer { to, .. } = &self.booking else { return Ok(found) };
-        // The list of a transfer is mostly an export of its start or of its end.
-        let end = if *found[0] == **to { found.first() } else { usual };
-        let Some(at) = found.iter().position(|one| Some(one) != end) else { return Ok(Vec::new()) };
-        let detail = format!(
-            "The line of {} is at {}, but all lines of a transfer must be at its start, or all at \
-             its end. Nothing was changed. Check the start, or remove the other lines.",
-            name(&self.body.lines[at]),
-            found[at]
-        );
-        Err(ApiError::new(Code::Invalid, detail)
-            .error(format!("/lines/{at}/location"), "does not fit the transfer"))
-    }
-
-    /// `own` is the location of the token.
-    pub(super) fn resolve(self, view: &View, own: Option<Arc<str>>) -> Result<Resolved, ApiError> {
-        let (happened_ms, is_count) =
-            (self.check()?, matches!(self.purpose, Purpose::Count | Purpose::Safety));
-        let usual = self.body.location.as_deref().map(Arc::from).or(own);
-        let locations = self.locations(view, usual.as_ref())?;
-        let (mut sums, mut unknown) = (BTreeMap::<_, u64>::new(), Vec::new());
-        for (at, line) in
-            self.body.lines.iter().enumerate().filter(|(_, line)| is_count || line.quantity > 0)
-        {
-            let by_sku = line.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
-            match by_sku.or_else(|| view.item(line.item?)) {
-                Some(item) => {
-                    *sums.entry((item.id, locations.get(at).cloned())).or_default() += line.quantity
-                }
-                None => unknown.push((at, line)),
-            }
-        }
-        if !unknown.is_empty() {
-            return Err(not_in_catalog(&unknown));
-        }
-        let (mut validator, most) = (Validator::default(), StockSheet::ITEMS_MAX);
-        let is_used = |name: &str| locations.is_empty() || locations.iter().any(|it| **it == *name);
-        validator.check(
-            self.body.location.as_deref().is_none_or(is_used),
-            "/location",
-            "is not used, because all lines name other locations",
-        );
-        validator.check(
-            sums.len() <= most,
-            "/lines",
-            format_args!("has more than {most} items; send them in parts with one reference"),
-        );
-        validator.finish()?;
-        let (reason, change): (_, fn(u64) -> _) = match self.purpose {
-            Purpose::Delivery => {
-                (StockReason::Received, |units| StockChange::Delta(units.cast_signed()))
-            }
-            Purpose::Transfer => {
-                (StockReason::Transfer, |units| StockChange::Delta(-units.cast_signed()))
-            }
-            _ => (StockReason::Count, StockChange::Set),
-        };
-        let mut fact = match self.purpose {
-            Purpose::Safety => StockFact::default(),
-            _ => StockFact::new(happened_ms, self.body.unique_reference != Some(false)),
-        };
-        fact.location = self.body.location;
-        let mut request = BookStock::new(reason, self.body.reference, fact);
-        request.booking = self.booking;
-        request.lines.extend(sums.into_iter().map(|(item, units)| (item, change(units))));
-        let location = usual.unwrap_or_else(|| Arc::clone(&MAIN));
-        Ok(Resolved { request, happened_ms, location, report: self.report })
+        validator.finish().map(|()| (happened_ms, times))
     }
 }
 
@@ -290,42 +303,10 @@ fn options(params: &mut Params) -> StockOptions {
     options
 }
 
-fn name(line: &StockSheetLine) -> String {
+pub(super) fn name(line: &StockSheetLine) -> String {
     let item = line
         .sku
         .as_ref()
         .map_or_else(|| format!("item {}", line.item.unwrap_or(0)), |sku| format!("{sku:?}"));
     line.row.map_or(item.clone(), |row| format!("{item} in row {row}"))
-}
-
-fn no_location(at: usize, line: &StockSheetLine) -> ApiError {
-    let (why, remedy) = match &line.location {
-        Some(label) => (
-            format!("is at \"{label:.200}\", which is no location"),
-            "Add it, or give a location this title, with `pygmy location set`. If the column has \
-             shelves, leave it out, as with --map Location=",
-        ),
-        None => ("has no location".to_owned(), "Enter it, or give one to the whole request"),
-    };
-    let detail = format!("The line of {} {why}. Nothing was changed. {remedy}.", name(line));
-    ApiError::new(Code::Invalid, detail).error(format!("/lines/{at}/location"), why)
-}
-
-fn not_in_catalog(lines: &[(usize, &StockSheetLine)]) -> ApiError {
-    let mut names: Vec<_> = lines.iter().take(NAMED_ROWS_MAX).map(|(_, line)| name(line)).collect();
-    names.extend(
-        (lines.len() > NAMED_ROWS_MAX)
-            .then(|| format!("and {} more", lines.len() - NAMED_ROWS_MAX)),
-    );
-    let detail = format!(
-        "The catalog does not have {}. Nothing was changed. Correct the SKU, remove its row, or \
-         create the item without stock. If another column has your SKUs, choose it, as with \
-         --map COLUMN=sku.",
-        names.join(", ")
-    );
-    let errors = lines.iter().take(IMPORT_PROBLEMS_MAX).map(|(at, line)| FieldError {
-        pointer: format!("/lines/{at}"),
-        detail: format!("{} is not in the catalog", name(line)),
-    });
-    ApiError::new(Code::NotFound, detail).errors(errors)
 }

@@ -6,6 +6,7 @@ use std::{
     sync::Arc,
 };
 
+use super::{correction, count_parts, expected};
 use crate::{
     apply::{
         checks::{
@@ -47,24 +48,39 @@ pub(crate) fn many(
     request: &BookStock,
     search: Option<&StockSearch>,
 ) -> Result<StockBooked, Rejection> {
-    let reference = request.reference.as_deref().map(Arc::from);
+    let reference: Option<Arc<str>> = request.reference.as_deref().map(Arc::from);
+    let name = reference.clone().unwrap_or_default();
+    if let Booking::Expected(()) = request.booking {
+        return expected::enter(state, (request, &name), search).map(|()| StockBooked::default());
+    }
+    request.finishes.map_or(Ok(()), |finish| count_parts::check(state, &name, finish))?;
     // Each item is stored once, so that its orders see only the sum of its lines.
     let mut planned: BTreeMap<ItemId, (u64, Vec<_>)> = BTreeMap::new();
-    for ((id, location), &change) in &request.lines {
+    let mut add = |id: ItemId, location: Option<Arc<str>>, line: Line| {
+        let (moved, lines) = planned.entry(id).or_default();
+        *moved = moved.saturating_add(line.units());
+        lines.push((location, line));
+        existing(state, id)?.has_room_for(*moved).then_some(()).ok_or(Rejection::Overflow)
+    };
+    if request.replaces {
+        for (id, one) in correction::plan(state, (request, &name), search.map(|it| &it.paper))? {
+            add(id, one.at.location.clone(), Line::Moves(one))?;
+        }
+    }
+    for (key @ (id, location), &change) in request.lines.iter().filter(|_| !request.replaces) {
         let past = || search?.shelves.get(&(*id, location.clone()?));
         if state.level() >= REPEATED_LINES && past().is_some_and(|it| it.booked == Some(change)) {
             continue;
         }
         let location = location.as_ref().map(|name| state.locations().find(name)).transpose()?;
         let (item, location) = (existing(state, *id)?, location.cloned());
-        let at = state.source().spot().at(location.as_ref());
+        let mut at = state.source().spot().at(location.as_ref());
+        if let Some(&ms) = request.times.get(key) {
+            check_time(state, Some(ms), COUNT_AGE_DAYS)?;
+            at.happened_ms = Some(ms.min(state.log_time_ms()));
+        }
         if let Some(line) = plan_line(state, request, (&item, change, at), search)? {
-            let (moved, lines) = planned.entry(*id).or_default();
-            *moved = moved.saturating_add(line.units());
-            if !item.has_room_for(*moved) {
-                return Err(Rejection::Overflow);
-            }
-            lines.push((location, line));
+            add(*id, location, line)?;
         }
     }
 
@@ -73,7 +89,8 @@ pub(crate) fn many(
     for (id, (_, lines)) in planned {
         let first = lines[0].0.clone();
         let book = |state: &mut State, item: &mut Item| {
-            if lines.len() > 1 {
+            // The lines of a correction can differ only in their times.
+            if lines.len() > 1 && (!request.replaces || state.locations().were_several()) {
                 stock::begin_shelves(state, item);
             }
             for (location, line) in lines {
@@ -86,6 +103,7 @@ pub(crate) fn many(
             update_copy(state, id, Event::StockChanged, book)
         });
     }
+    request.finishes.into_iter().for_each(|finish| count_parts::finish(state, &name, finish));
     let [waiting, ready] =
         [Event::Waiting, Event::Ready].map(|event| orders_with(state, first_change, event));
     Ok(StockBooked { rows: first_row..state.catalog.ledger().next(), waiting, ready })
@@ -140,7 +158,7 @@ fn plan_line(
             delivered_ms: past.delivered_ms.filter(|_| !is_transfer),
             location: at.location,
         }),
-        (None, Booking::Units) => {
+        (None, Booking::Units | Booking::Expected(())) => {
             Ok(Some(Line::Moves(plan(state, (item, past), (change, request.reason), fact, at)?)))
         }
         (None, Booking::Transfer { to, has_moved }) => {

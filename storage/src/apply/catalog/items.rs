@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::codes;
 use crate::{
     apply::{
         checks::{
@@ -26,7 +27,7 @@ pub const IMPORT_REFUSALS_MAX: usize = 100;
 pub(crate) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outcome, Rejection> {
     let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
-    let item = edited(state, put.attributes(), put.id, before.as_deref());
+    let item = edited(state, put.attributes(), put.id, before.as_deref())?;
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
     Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, by)?))
 }
@@ -37,10 +38,18 @@ fn changed_stock(stock: Option<u64>, on_hand: Option<u64>, item: &Item) -> Optio
 }
 
 /// The item with these attributes, or a new one. Not stored yet.
-fn edited(state: &State, attributes: NewAttributes<'_>, id: ItemId, before: Option<&Item>) -> Item {
+fn edited(
+    state: &State,
+    attributes: NewAttributes<'_>,
+    id: ItemId,
+    before: Option<&Item>,
+) -> Result<Item, Rejection> {
     let (created_index, created_ms) = (state.index(), state.log_time_ms());
     let new = || Item { id, created_index, created_ms, ..Item::default() };
-    attributes.apply(before.map_or_else(new, Item::clone))
+    let new_codes = attributes.codes;
+    let mut item = attributes.apply(before.map_or_else(new, Item::clone));
+    new_codes.map_or(Ok(()), |new| codes::set(state, &mut item, new))?;
+    Ok(item)
 }
 
 /// Stores an item with new attributes, and sets its stock if one is given.
@@ -99,7 +108,7 @@ pub(crate) fn create(
     by: &Author,
 ) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
-    let item = edited(state, create.attributes(), id, None);
+    let item = edited(state, create.attributes(), id, None)?;
     let item = replace(state, item, None, (Some(create.stock), Shortage::Refused), by)?;
     state.catalog.skip_ids_below(id + 1);
     Ok(Outcome::Item(item))
@@ -124,7 +133,7 @@ pub(crate) fn patch(
     let before = existing(state, id)?;
     check(patch.precondition, Some(&before))?;
     let metadata = patched_metadata(&before.metadata, patch.metadata.as_ref())?;
-    let item = edited(state, patch.attributes(metadata), id, Some(&before));
+    let item = edited(state, patch.attributes(metadata), id, Some(&before))?;
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
@@ -196,7 +205,7 @@ fn put_row(
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
         });
     }
-    let item = edited(state, row.attributes(before.is_none()), id, before.as_deref());
+    let item = edited(state, row.attributes(before.is_none()), id, before.as_deref())?;
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,

@@ -7,7 +7,9 @@ use std::sync::Arc;
 
 use crate::{
     apply::stock,
-    model::{ChangeKind, Event, Location, LocationRefusal, MAIN, Outcome, Rejection},
+    model::{
+        ChangeKind, Event, Location, LocationRefusal, MAIN, Outcome, Rejection, StockroomRefusal,
+    },
     state::State,
 };
 
@@ -23,6 +25,11 @@ pub(crate) fn set(
         Some(location) => state.cluster.locations_mut().put(name, location)?,
         None => {
             check_unused(state, name)?;
+            if let Some(reference) = state.paper_open_at(name).map(str::to_owned) {
+                return Err(
+                    StockroomRefusal::OpenAt { location: name.to_owned(), reference }.into()
+                );
+            }
             state.cluster.locations_mut().remove(name);
         }
     }

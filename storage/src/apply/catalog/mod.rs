@@ -1,7 +1,11 @@
 //! The commands of the office and the stockroom: items, locations, deliveries and counts.
 
 pub(crate) mod book_stock;
+pub(crate) mod codes;
+mod correction;
+pub(super) mod count_parts;
 pub(super) mod currency;
+mod expected;
 pub(super) mod items;
 pub(super) mod locations;
 pub(super) mod restock;

@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use crate::{
     Result,
-    disk::level::COMPARED_REPETITIONS,
+    disk::level::{COMPARED_REPETITIONS, STOCKROOM},
     model::{
         BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
-        StockChange, StockReason, StockSearch,
+        PAPER_LINES_MAX, StockChange, StockReason, StockSearch,
     },
     packed::{CHUNK_ROWS, History, Summaries, chunks_before},
     state::State,
@@ -27,7 +27,9 @@ pub(crate) struct Question<'a> {
     unique: Option<(StockReason, &'a str)>,
     /// The change, if it is the only one.
     single: Option<StockChange>,
-    /// The time of a count that has one.
+    /// Whether it needs all that the reference has booked.
+    replaces: bool,
+    /// The time of a count that has one. Some of its lines can have later ones.
     pub(crate) count_ms: Option<LogTimeMs>,
 }
 
@@ -73,6 +75,7 @@ impl<'a> Question<'a> {
             // No request has the reason of a sale, so the index leaves those rows out.
             unique: (reference.as_deref().map(|text| (reason, text)))
                 .filter(|_| fact.is_unique && !reason.is_of_sale()),
+            replaces: matches!(command, Command::BookStock(BookStock { replaces: true, .. })),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
     }
@@ -108,16 +111,7 @@ impl<'a> Question<'a> {
             let whole = index.map_or(0, |index| first_whole(index.orders()));
             let rows = search.orders.max(whole * CHUNK_ROWS)..u64::MAX;
             state.walk_orders(history, (rows, &|_| true), &mut |order| {
-                let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
-                let sign = replay.sign(own_ms.unwrap_or(order.placed_ms) >= count_ms);
-                leaving_at_sale(order).for_each(|(item, units)| {
-                    search.add_sold(
-                        state,
-                        (item, order.index),
-                        order.index,
-                        -sign * i128::from(units),
-                    )
-                });
+                Departure::at_sale(order).for_each(|one| search.add(state, one, replay, count_ms));
                 Ok(())
             })?;
         }
@@ -126,15 +120,19 @@ impl<'a> Question<'a> {
     }
 
     fn add_row(&self, state: &State, row: &LedgerRow, replay: Replay, search: &mut StockSearch) {
+        let is_own = self.unique.is_some()
+            && self.unique == row.reference.as_deref().map(|text| (row.reason, text));
+        if self.replaces
+            && is_own
+            && search.paper.lines.len() <= PAPER_LINES_MAX
+            && state.item_since(row.item, row.index).is_some()
+        {
+            search.paper.add(row);
+        }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
         let Some(past) = search.shelves.get_mut(&shelf) else { return };
-        let Some(item) = state.item(row.item).filter(|item| item.created_index <= row.index) else {
-            return;
-        };
-        if self.unique.is_some()
-            && self.to == row.other_location.as_deref().filter(|_| row.delta < 0)
-            && self.unique == row.reference.as_deref().map(|text| (row.reason, text))
-        {
+        let Some(item) = state.item_since(row.item, row.index) else { return };
+        if is_own && self.to == row.destination().map(|name| &**name) {
             past.is_repeated |= self.single.is_some_and(|change| match change {
                 StockChange::Delta(units) => units == row.delta,
                 // The row of an old count has only its difference.
@@ -148,18 +146,18 @@ impl<'a> Question<'a> {
                 }
                 (None, _) => StockChange::Delta(row.delta),
             });
+            // A line that was taken back can be booked again.
+            past.booked.take_if(|it| *it == StockChange::Delta(0) && state.level() >= STOCKROOM);
         }
-        let Some(count_ms) = self.count_ms else { return };
+        let Some(count_ms) = self.count_ms.map(|ms| past.count_ms.unwrap_or(ms)) else { return };
         let at_ms = row.source.time(row.at_ms);
         if row.is_count() && at_ms > count_ms {
             past.shelf = None;
         }
         // The first stock is no arrival: an item may be created because a count has found it.
         let is_later = at_ms >= count_ms && !row.is_count() && row.index > item.created_index;
-        // Cancellations below the level `FACTS` do not say where their units were.
-        let stays = row.reason == StockReason::Cancelled && state.stock_policy().commits;
-        let units = row.shelf.unwrap_or(if stays { 0 } else { row.delta });
-        if let Some(shelf) = past.shelf.as_mut().filter(|_| row.reason != StockReason::Committed) {
+        if let Some(shelf) = &mut past.shelf {
+            let units = row.moved_units(state.stock_policy().commits);
             *shelf += replay.sign(is_later) * i128::from(units);
         }
     }
@@ -175,32 +173,44 @@ impl Replay {
     }
 }
 
-impl StockSearch {
-    /// Adds units that an order has moved in an entry, unless it has sold a deleted namesake, or
-    /// the ledger has that movement.
-    pub(crate) fn add_sold(
-        &mut self,
-        state: &State,
-        (item, sold_index): (ItemId, LogIndex),
-        index: LogIndex,
-        units: i128,
-    ) {
-        if let Some(past) = self.shelves.get_mut(&(item, Arc::clone(&MAIN)))
-            && let Some(shelf) = &mut past.shelf
-            && state.item_since(item, sold_index).is_some_and(|item| !item.had_shelves_at(index))
-        {
-            *shelf += units;
-        }
+/// Sold units that have left `main`. They have no row in the ledger unless the item had shelves.
+#[derive(Clone, Copy)]
+pub(crate) struct Departure {
+    pub(crate) item: ItemId,
+    /// The entry of the sale, which tells the item from a deleted namesake.
+    pub(crate) sold_index: LogIndex,
+    pub(crate) index: LogIndex,
+    pub(crate) at_ms: LogTimeMs,
+    pub(crate) units: u64,
+}
+
+impl Departure {
+    /// The units of each line that have left the shelf with the sale.
+    pub(crate) fn at_sale(order: &Order) -> impl Iterator<Item = Self> {
+        let own_ms = order.source.happened_ms.filter(|_| !order.leaves_at_booking);
+        let (index, at_ms) = (order.index, own_ms.unwrap_or(order.placed_ms));
+        let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
+        let lines = order.lines.iter().zip(waiting);
+        lines
+            .filter(|(line, _)| !(line.is_untracked || order.commits && line.needs_shipment()))
+            .map(move |(line, waiting)| {
+                let units = line.quantity.saturating_sub(waiting);
+                Self { item: line.item, sold_index: index, index, at_ms, units }
+            })
     }
 }
 
-/// The units of each line that have left the shelf with the sale.
-fn leaving_at_sale(order: &Order) -> impl Iterator<Item = (ItemId, u64)> {
-    let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
-    let lines = order.lines.iter().zip(waiting);
-    lines
-        .filter(|(line, _)| !(line.is_untracked || order.commits && line.needs_shipment()))
-        .map(|(line, waiting)| (line.item, line.quantity.saturating_sub(waiting)))
+impl StockSearch {
+    /// Adds a departure, unless it is of a deleted namesake, or the ledger has that movement.
+    pub(crate) fn add(&mut self, state: &State, one: Departure, replay: Replay, ms: LogTimeMs) {
+        if let Some(past) = self.shelves.get_mut(&(one.item, Arc::clone(&MAIN)))
+            && let Some(shelf) = &mut past.shelf
+            && let Some(item) = state.item_since(one.item, one.sold_index)
+            && !item.had_shelves_at(one.index)
+        {
+            *shelf -= replay.sign(one.at_ms >= past.count_ms.unwrap_or(ms)) * i128::from(one.units);
+        }
+    }
 }
 
 /// The proposer's search, with the rows that were added since.

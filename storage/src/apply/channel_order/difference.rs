@@ -27,7 +27,7 @@ struct Wanted {
     dated: DatedLines,
 }
 
-/// Finds the item of a SKU. A booked or held line keeps its item, even if that is renamed.
+/// Finds the item of a SKU or a code. A booked or held line keeps its item, even after a renaming.
 pub(super) struct Items<'a> {
     state: &'a State,
     /// Sorted by SKU. Of equal ones, the last counts.
@@ -48,7 +48,7 @@ impl<'a> Items<'a> {
     pub(super) fn find(&self, sku: &str) -> Option<&'a Arc<Item>> {
         let up_to = &self.booked[..self.booked.partition_point(|(own, _)| *own <= sku)];
         let booked = up_to.last().filter(|(own, _)| *own == sku);
-        booked.map(|(_, item)| *item).or_else(|| self.state.item_with_sku(sku))
+        booked.map(|(_, item)| *item).or_else(|| self.state.item_with_code(sku))
     }
 }
 

@@ -26,7 +26,7 @@ pub(super) fn hold(
     let location = pickup.as_ref().map(|pickup| &pickup.location);
     let aside = known.aside.as_deref().filter(|row| {
         let held = tracked_units(&row.lines);
-        let mut items = wanted.iter().filter_map(|(sku, _)| state.item_with_sku(sku));
+        let mut items = wanted.iter().filter_map(|(sku, _)| state.item_with_code(sku));
         row.pickup_location() == location && items.any(|item| held.contains_key(&item.id))
     });
     let lacking = lacking(state, (known, aside), wanted)?;

@@ -147,6 +147,9 @@ impl Movement {
                 }
             });
         }
+        if let (StockReason::Received, Some(reference)) = (how.reason, &self.reference) {
+            item.note_arrival(reference, self.at.shelf(), delta);
+        }
         let is_count = how.counted.is_some() || delta != 0 && how.reason == StockReason::Count;
         let count_ms =
             (is_count && state.level() >= FACTS).then(|| self.at.time(state.log_time_ms()));
@@ -163,18 +166,20 @@ impl Movement {
         }
     }
 
-    /// Adds two rows that cancel out.
+    /// Adds two rows that cancel out. Units that arrive at its start take a transfer back.
     fn transfer(&self, state: &mut State, item: &mut Item, to: &Spot) {
         state.restate_source();
+        let takes_back = self.units > 0;
         for (own, delta, other) in [(&self.at, self.delta(), to), (to, -self.delta(), &self.at)] {
             let rows = Rows { at: &own.at(Some(own.shelf())), order: None };
             rows.write(state, item.id, StockReason::Transfer, |row| {
                 (row.delta, row.reference) = (delta, self.reference.clone());
-                row.other_location = Some(Arc::clone(other.shelf()));
+                (row.other_location, row.takes_back) =
+                    (Some(Arc::clone(other.shelf())), takes_back);
             });
             shelves::shift(state, item, rows, delta.into());
         }
-        withheld::note_transfer(state, item, to);
+        withheld::note_transfer(state, item, if takes_back { &self.at } else { to });
     }
 
     /// Takes the units even if others have counted on them.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Command;
 use crate::{
     disk::{Level, Since, level::DEFAULT_TOPICS},
-    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch},
+    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, NewCodes},
 };
 
 /// See [`Command::PutItem`].
@@ -45,6 +45,10 @@ pub struct PutItem {
     /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
+    /// Its further codes; `None` keeps the current ones.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub codes: Option<NewCodes>,
 }
 
 /// Switches of an item. `None` keeps the current one; a new item is active and tracked.
@@ -97,6 +101,10 @@ pub struct CreateItem {
     /// The most units for one customer; 0 for no limit.
     #[serde(with = "Since::<11>")]
     pub customer_limit: u64,
+    /// Its further codes; `None` keeps the current ones.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub codes: Option<NewCodes>,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
@@ -135,6 +143,10 @@ pub struct PatchItem {
     /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
+    /// Its further codes; `None` keeps the current ones.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub codes: Option<NewCodes>,
 }
 
 /// See [`Command::DeleteItem`].
@@ -189,6 +201,10 @@ pub struct PutItemsRow {
     /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
+    /// Its further codes; `None` keeps the current ones.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub codes: Option<NewCodes>,
 }
 
 impl PutItemsRow {
@@ -252,6 +268,8 @@ pub(crate) struct NewAttributes<'a> {
     backorder_limit: Option<u64>,
     flags: ItemFlags,
     customer_limit: Option<u64>,
+    /// They depend on those of other items, so [`Self::apply`] does not set them.
+    pub(crate) codes: Option<&'a NewCodes>,
 }
 
 impl NewAttributes<'_> {
@@ -289,6 +307,7 @@ impl PutItem {
             backorder_limit: self.backorder_limit,
             flags: self.flags,
             customer_limit: self.customer_limit,
+            codes: self.codes.as_ref(),
         }
     }
 }
@@ -304,6 +323,7 @@ impl CreateItem {
             backorder_limit: Some(self.backorder_limit),
             flags: self.flags,
             customer_limit: Some(self.customer_limit),
+            codes: self.codes.as_ref(),
         }
     }
 }
@@ -320,6 +340,7 @@ impl PatchItem {
             backorder_limit: self.backorder_limit,
             flags: self.flags,
             customer_limit: self.customer_limit,
+            codes: self.codes.as_ref(),
         }
     }
 }
@@ -335,6 +356,7 @@ impl PutItemsRow {
             backorder_limit: self.backorder_limit,
             flags: self.flags,
             customer_limit: self.customer_limit,
+            codes: self.codes.as_ref(),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::Since,
-    model::{Command, ItemId, LogTimeMs, OrderId, Precondition, StockReason},
+    disk::{Added, Since},
+    model::{BookedPaper, Command, ItemId, LogTimeMs, OrderId, Precondition, StockReason},
 };
 
 /// The most orders that a [`StockBooked`] lists. Keeps its record small.
@@ -51,6 +51,25 @@ pub struct BookStock {
     pub reason: StockReason,
     pub reference: Option<String>,
     pub fact: StockFact,
+    /// The lines of a count that have a later time than its fact.
+    #[serde(with = "Since::<16>")]
+    pub times: BTreeMap<(ItemId, Option<Arc<str>>), LogTimeMs>,
+    /// Whether the lines replace all that the reference has so far.
+    #[serde(with = "Since::<16>")]
+    pub replaces: bool,
+    /// The open count with its reference and location, if the lines are from its parts.
+    #[serde(with = "Since::<16>")]
+    pub finishes: Option<FinishCount>,
+}
+
+/// A long count is booked in several entries.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FinishCount {
+    /// It stands for the parts that the proposer has added up.
+    pub version: u64,
+    /// Whether this entry removes the parts.
+    pub is_last: bool,
 }
 
 /// What the lines of a [`BookStock`] change.
@@ -65,12 +84,15 @@ pub enum Booking {
         has_moved: bool,
     },
     SafetyStock,
+    /// The units are on order.
+    Expected(#[serde(with = "Added::<16>")] ()),
 }
 
 impl BookStock {
     /// A request without lines.
     pub fn new(reason: StockReason, reference: Option<String>, fact: StockFact) -> Self {
-        Self { lines: BTreeMap::new(), booking: Booking::Units, reason, reference, fact }
+        let (lines, times, replaces, finishes) = Default::default();
+        Self { lines, booking: Booking::Units, reason, reference, fact, times, replaces, finishes }
     }
 }
 
@@ -78,7 +100,7 @@ impl BookStock {
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockFact {
-    pub(crate) happened_ms: Option<LogTimeMs>,
+    pub happened_ms: Option<LogTimeMs>,
     /// Whether an item gets only one change with this reason and reference.
     pub(crate) is_unique: bool,
     /// The proposer adds it after it has taken the fingerprint.
@@ -104,6 +126,9 @@ pub(crate) struct StockSearch {
     pub(crate) orders: u64,
     pub(crate) ledger: u64,
     pub(crate) shelves: BTreeMap<(ItemId, Arc<str>), StockPast>,
+    /// What a replacement replaces. It stops growing above the limit of a paper.
+    #[serde(with = "Since::<16>")]
+    pub(crate) paper: BookedPaper,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +142,9 @@ pub(crate) struct StockPast {
     /// Whether a single change repeats one of the rows that `booked` adds up.
     #[serde(with = "Since::<16>")]
     pub(crate) is_repeated: bool,
+    /// The time of the count of this shelf, if it is not that of the fact.
+    #[serde(with = "Since::<16>")]
+    pub(crate) count_ms: Option<LogTimeMs>,
 }
 
 /// The outcome of a [`BookStock`].

@@ -17,6 +17,7 @@ pub struct DirtyPages {
     pub(super) reservations: BTreeSet<u64>,
     pub(super) amendments: BTreeSet<u64>,
     pub(super) customer_counts: BTreeSet<u64>,
+    pub(super) count_parts: BTreeSet<u64>,
     /// The orders with newly erased data.
     pub(super) erased: BTreeSet<OrderId>,
     /// The chunks of idempotency records that changed in place.
@@ -30,6 +31,7 @@ impl DirtyPages {
         self.reservations.extend(effects.reservations.drain(..).map(page_of));
         self.amendments.extend(effects.amendments.drain(..).map(page_of));
         self.customer_counts.extend(effects.customer_counts.drain(..).map(page_of));
+        self.count_parts.extend(effects.count_parts.drain(..).map(page_of));
         self.erased.extend(effects.erased.drain(..));
         self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
@@ -49,6 +51,7 @@ impl DirtyPages {
         self.reservations.extend(other.reservations);
         self.amendments.extend(other.amendments);
         self.customer_counts.extend(other.customer_counts);
+        self.count_parts.extend(other.count_parts);
         self.erased.extend(other.erased);
         self.keys.extend(other.keys);
     }

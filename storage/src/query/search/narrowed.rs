@@ -9,8 +9,8 @@ use crate::{model::Item, query::View};
 const STEP_ITEMS: usize = 1024;
 
 impl View {
-    /// Like [`View::listing`]. The item with the SKU `text` counts as having the words. With
-    /// `is_active`, it lists only the items that are for sale, or only the others.
+    /// Like [`View::listing`]. The item with the SKU or code `text` counts as having the words.
+    /// With `is_active`, it lists only the items that are for sale, or only the others.
     pub fn narrowed_listing(
         &self,
         index: Option<&Index>,
@@ -33,7 +33,7 @@ impl View {
         limit: usize,
     ) -> ListingPage {
         let sort = listing.sort;
-        let named = text.and_then(|sku| self.item_with_sku(sku)).filter(|item| {
+        let named = text.and_then(|sku| self.state.item_with_code(sku)).filter(|item| {
             listing.matches_filters(item) && after.is_none_or(|at| sort.compare(item, at).is_gt())
         });
         if named.is_none() && condition.is_none() {

@@ -45,6 +45,7 @@ pub(super) enum Fact {
     Delivery { at: usize, units: u64 },
     Transfer { from: usize, to: usize, units: u64 },
     Count { at: usize, units: u64 },
+    Correction { wrong: Box<Fact>, right: Option<Box<Fact>> },
     Receipt { id: usize, at: usize, units: u64 },
     Parcel { id: usize, parcel: Parcel },
     ChannelOrder { id: usize, open: u64, pickup: Option<usize>, parcels: Vec<Parcel> },
@@ -180,13 +181,26 @@ impl Books {
             (sheet.reference, sheet.fact) = (reference.clone(), StockFact::new(happened_ms, true));
             Command::BookStock(sheet)
         };
-        let result = match *fact {
+        let paper = |fact: &Fact| match *fact {
             Fact::Delivery { at, units } => {
-                self.run(sheet(at, StockChange::Delta(units.cast_signed()), Booking::Units))
+                sheet(at, StockChange::Delta(units.cast_signed()), Booking::Units)
             }
             Fact::Transfer { from, to, units } => {
                 let booking = Booking::Transfer { to: PLACES[to].to_owned(), has_moved: true };
-                self.run(sheet(from, StockChange::Delta(-units.cast_signed()), booking))
+                sheet(from, StockChange::Delta(-units.cast_signed()), booking)
+            }
+            _ => unreachable!("{fact:?} is no paper"),
+        };
+        let result = match *fact {
+            Fact::Delivery { .. } | Fact::Transfer { .. } => self.run(paper(fact)),
+            Fact::Correction { ref wrong, ref right } => {
+                let Command::BookStock(mut new) = paper(right.as_ref().unwrap_or(wrong)) else {
+                    unreachable!()
+                };
+                // The store knows the time of the original.
+                (new.replaces, new.fact.happened_ms) = (true, None);
+                new.lines.retain(|_, _| right.is_some());
+                self.run(Command::BookStock(new))
             }
             Fact::Count { at, units } => {
                 self.run(sheet(at, StockChange::Set(units), Booking::Units))

@@ -8,19 +8,35 @@ use super::books::{Ask, Books, Fact, Parcel, VAN};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Act {
     Deliver,
-    Transfer { to: usize },
+    Transfer {
+        to: usize,
+    },
     Steal,
     Count,
-    SellAtTill { is_channel: bool },
-    Hold { is_channel: bool },
-    HoldToCollect { is_channel: bool },
-    Move { to_pool: bool },
+    SellAtTill {
+        is_channel: bool,
+    },
+    Hold {
+        is_channel: bool,
+    },
+    HoldToCollect {
+        is_channel: bool,
+    },
+    Move {
+        to_pool: bool,
+    },
     Pay,
     AddUnits,
     RemoveUnits,
     Cancel,
     Ship,
     Return,
+    /// A delivery, or with `to` a transfer, whose paper has other units and another place.
+    Mistake {
+        to: Option<usize>,
+        place: usize,
+        written: u64,
+    },
 }
 
 /// An act happens as far as it can: an empty shelf gives no units.
@@ -212,6 +228,23 @@ impl World {
                 self.shelves[to] += units;
                 self.van[0] += if to == VAN && at != VAN { units } else { 0 };
                 (to != at).then_some(Fact::Transfer { from: at, to, units })
+            }
+            Act::Mistake { to, place, written } => {
+                let places = self.shelves.len();
+                let (place, to) = (place % places, to.map(|to| to % places));
+                let wrong = match to {
+                    Some(to) => (to != place).then_some(Fact::Transfer {
+                        from: place,
+                        to,
+                        units: written,
+                    })?,
+                    None => Fact::Delivery { at: place, units: written },
+                };
+                // Some papers are about goods that have never moved.
+                let act = to.map_or(Act::Deliver, |to| Act::Transfer { to });
+                let right = (event.order > 0).then(|| self.happen(&Event { act, ..event.clone() }));
+                self.books.enter(&wrong, self.books.now).unwrap();
+                Some(Fact::Correction { wrong: wrong.into(), right: right.flatten().map(Box::new) })
             }
             Act::Steal => {
                 self.shelves[at] -= present?;

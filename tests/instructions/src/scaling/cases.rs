@@ -210,6 +210,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ],
         // The first announcement of a jump changes each held reservation.
         SkipTime => [accepted("repeated", C::SkipTime(NOW_MS))],
+        SetCountPart => [
+            accepted("one line", count_part("main")),
+            refused("unknown location", count_part("x")),
+        ],
         DismissWithheld => [
             accepted("none withheld", C::DismissWithheld(OPEN)),
             refused("unknown item", C::DismissWithheld(UNKNOWN)),
@@ -218,6 +222,12 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
     }
+}
+
+fn count_part(location: &str) -> Command {
+    let [reference, location, name] = ["count", location, "aisle"].map(str::to_owned);
+    let lines = vec![(OPEN, 1, 0)];
+    Command::SetCountPart(pygmy_storage::model::CountPart { reference, location, name, lines })
 }
 
 /// A sale at a till with a unique reference, as its proposer sends it.

@@ -9,7 +9,7 @@ use pygmy_table::{
 };
 
 use crate::{
-    api::{StockSheet, StockSheetLine},
+    api::{Location, StockReport, StockSheet, StockSheetLine},
     cli::{
         CommandError,
         args::FileForm,
@@ -26,12 +26,13 @@ const PART_BYTES_MAX: usize = (2 << 20) - 2048;
 pub(super) fn read(
     path: &Path,
     form: &FileForm,
-    purpose: Purpose,
-    has_locations: bool,
+    (purpose, is_full): (Purpose, bool),
+    locations: &[Location],
 ) -> Result<StockFile, CommandError> {
     let mut options = StockOptions::default();
     (options.rows_max, options.bytes_max) = (ROWS_MAX, FILE_BYTES_MAX);
-    options.has_locations = has_locations;
+    (options.has_locations, options.is_full) = (locations.len() > 1, is_full);
+    options.locations = locations.iter().flat_map(labels).cloned().collect();
     options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
     options.map = StockColumnMap::parse(&form.map.join(","))
         .map_err(|detail| CommandError::usage(format!("--map: {detail}")))?;
@@ -45,8 +46,13 @@ pub(super) fn read(
     })
 }
 
+/// The texts by which a file can name a location.
+pub(super) fn labels(location: &Location) -> impl Iterator<Item = &String> {
+    [&location.name].into_iter().chain(&location.title)
+}
+
 /// A line for each SKU and location with its first row, sorted by SKU.
-pub(super) fn add_up(rows: &[StockRow]) -> Vec<StockSheetLine> {
+pub(super) fn add_up(rows: &[&StockRow]) -> Vec<StockSheetLine> {
     let mut lines = BTreeMap::new();
     for row in rows {
         let line = lines
@@ -54,9 +60,23 @@ pub(super) fn add_up(rows: &[StockRow]) -> Vec<StockSheetLine> {
             .or_insert_with(|| StockSheetLine::of_sku(&row.sku, 0));
         line.quantity = line.quantity.saturating_add(row.quantity);
         line.location.clone_from(&row.location);
+        line.optional = row.is_optional && (line.optional || line.row.is_none());
+        line.happened_at = line.happened_at.take().or(row.time.clone());
         line.row.get_or_insert(row.line);
     }
     lines.into_values().collect()
+}
+
+/// The lines of a dry run by item, if two of its requests have one shelf: by its SKU and a code.
+pub(super) fn merged(report: &StockReport, is_transfer: bool) -> Option<Vec<StockSheetLine>> {
+    let mut lines = BTreeMap::new();
+    for found in &report.lines {
+        let line = lines.entry((found.item, &found.location));
+        let line = line.or_insert_with(|| StockSheetLine::of_item(found.item, 0));
+        line.quantity = line.quantity.saturating_add(found.quantity);
+        line.location = found.location.clone().filter(|_| !is_transfer);
+    }
+    (lines.len() < report.lines.len()).then(|| lines.into_values().collect())
 }
 
 /// When a file was saved, which tells two counts with equal numbers apart. A pipe is always new.
@@ -82,8 +102,11 @@ pub(super) fn derived_reference(lines: &[StockSheetLine], time: &str) -> String 
 /// Divides the lines among few requests, in the order of the file. The store books an item once for
 /// a reference, and two lines may mean one location, so the lines of a SKU stay together.
 pub(super) fn split(mut lines: Vec<StockSheetLine>) -> Vec<StockSheet> {
-    lines.sort_by(|one, other| (&one.sku, one.row).cmp(&(&other.sku, other.row)));
-    let mut items: Vec<_> = lines.chunk_by(|one, other| one.sku == other.sku).collect();
+    lines.sort_by(|one, other| {
+        (&one.sku, one.item, one.row).cmp(&(&other.sku, other.item, other.row))
+    });
+    let mut items: Vec<_> =
+        lines.chunk_by(|one, other| (&one.sku, one.item) == (&other.sku, other.item)).collect();
     items.sort_by_key(|item| item[0].row);
     let (mut parts, mut part, mut bytes) = (Vec::new(), StockSheet::default(), 0);
     for item in items {

@@ -1,185 +1,216 @@
-//! `pygmy receive`, `count`, `transfer` and `safety-stock`: book the units of a file.
-//!
-//! One request is atomic. A longer file is checked whole by dry runs, and then booked in parts. The
-//! store books each item once for a reference, so a second run continues the first without a key.
+//! `pygmy receive`, `count`, `transfer` and `safety-stock`: book the units of files.
 
+mod booking;
 mod file;
+mod list;
 mod report;
 
-use indicatif::{ProgressBar, ProgressFinish};
-use jiff::Timestamp;
-use pygmy_table::stock::{Purpose, StockFile};
+use std::collections::BTreeMap;
 
+use jiff::Timestamp;
+use pygmy_table::stock::{Purpose, StockFile, StockRow};
+
+use self::booking::{Booking, Route};
+use super::{is_at_prompt, is_confirmed};
 use crate::{
-    api::{self, StockReport, StockSheet},
+    api::{Location, StockReport, StockSheet, StockSheetLine},
     cli::{
         CommandError, CommandOutput, Exit,
-        args::{Count, Receive, SafetyStock, Sheet, Transfer},
+        args::{Correction, Count, Receive, SafetyStock, Sheet, Transfer},
         no,
     },
     client::{
         Client, ClientError,
-        request::{BookStock, BookTransfer, ListLocations, RequestError},
+        request::{ListLocations, ListPapers},
     },
 };
 
 /// What a command says about all of its lines.
-struct Booking {
+struct Job {
     purpose: Purpose,
-    reference: Option<String>,
-    happened_at: Option<String>,
-    location: Option<String>,
-    /// For a transfer: its request without lines, reference and time.
-    route: Option<api::Transfer>,
+    /// The request without its lines.
+    terms: StockSheet,
+    /// For a transfer: the start and the end of the rows that name none.
+    ends: [Option<String>; 2],
+    already_moved: bool,
+    /// Whether a person at a terminal is asked before units are taken away.
+    asks: bool,
 }
 
-impl Booking {
+impl Job {
     fn new(purpose: Purpose, location: Option<String>) -> Self {
-        Self { purpose, reference: None, happened_at: None, location, route: None }
+        let mut terms = StockSheet::default();
+        terms.location = location;
+        Self { purpose, terms, ends: [None, None], already_moved: false, asks: false }
     }
 
-    async fn send(
+    fn correct(&mut self, Correction { replace, undo, yes }: Correction) {
+        (self.terms.replace, self.terms.undo, self.asks) =
+            (replace, undo, (replace || undo) && !yes);
+    }
+
+    /// The lines of each route. Only a transfer has routes.
+    fn routes(
         &self,
-        client: &Client,
-        part: &StockSheet,
-        dry_run: bool,
-    ) -> Result<StockReport, RequestError> {
-        if let Some(mut transfer) = self.route.clone() {
-            let part = part.clone();
-            (transfer.lines, transfer.reference, transfer.happened_at) =
-                (part.lines, part.reference, part.happened_at);
-            return client.execute(BookTransfer::new(&transfer, dry_run)).await;
+        files: &[StockFile],
+        locations: &[Location],
+    ) -> Result<BTreeMap<Option<Route>, Vec<StockSheetLine>>, CommandError> {
+        let mut routes = BTreeMap::<_, Vec<&StockRow>>::new();
+        for row in files.iter().flat_map(|file| &file.rows) {
+            let end = |label: &Option<String>, usual: &Option<String>, flag: &str| {
+                let Some(label) = label else {
+                    let why = format!("line {} names no location for {flag}; add {flag}", row.line);
+                    return usual.clone().ok_or(CommandError::usage(why));
+                };
+                let is_meant =
+                    |it: &&Location| file::labels(it).any(|it| it.eq_ignore_ascii_case(label));
+                let (why, remedy) = match (locations.iter().find(is_meant), usual) {
+                    (Some(own), Some(usual)) if own.name != *usual => {
+                        (format!("{flag} is {usual}"), format!("leave {flag} out"))
+                    }
+                    (Some(own), _) => return Ok(own.name.clone()),
+                    (None, _) => ("no location has that name".to_owned(), "add it".to_owned()),
+                };
+                Err(CommandError::usage(format!(
+                    "line {} has {label:?} for {flag}, but {why}; {remedy}, or leave that column \
+                     out with --map COLUMN=",
+                    row.line
+                )))
+            };
+            let route = || {
+                Ok((end(&row.from, &self.ends[0], "--from")?, end(&row.to, &self.ends[1], "--to")?))
+            };
+            let route: Option<Result<_, CommandError>> =
+                (self.purpose == Purpose::Transfer).then(route);
+            routes.entry(route.transpose()?).or_default().push(row);
         }
-        let request = match self.purpose {
-            Purpose::Count => BookStock::count(part),
-            Purpose::Safety => BookStock::safety_stock(part),
-            _ => BookStock::delivery(part),
-        };
-        client.execute(request.dry_run(dry_run)).await
+        Ok(routes.into_iter().map(|(route, rows)| (route, file::add_up(&rows))).collect())
     }
 }
 
 pub(in crate::cli) async fn receive(args: Receive) -> Result<CommandOutput, CommandError> {
-    let mut booking = Booking::new(Purpose::Delivery, args.place.location);
-    (booking.reference, booking.happened_at) = (args.reference, args.time.happened_at);
-    book(booking, args.sheet).await
+    let mut job = Job::new(Purpose::Delivery, args.place.location);
+    (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
+    job.terms.expected = args.expected;
+    job.correct(args.correction);
+    match args.listing.list {
+        true => list::run(ListPapers::deliveries(), job.terms, args.listing, args.sheet).await,
+        false => book(job, args.sheet).await,
+    }
 }
 
 pub(in crate::cli) async fn count(args: Count) -> Result<CommandOutput, CommandError> {
-    let mut booking = Booking::new(Purpose::Count, args.place.location);
-    (booking.reference, booking.happened_at) = (args.reference, args.time.happened_at);
-    book(booking, args.sheet).await
+    let mut job = Job::new(Purpose::Count, args.place.location);
+    (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
+    (job.terms.part, job.terms.finish, job.terms.undo) = (args.part, args.finish, args.undo);
+    (job.terms.full, job.asks) = (args.full, (args.full || args.undo) && !args.yes);
+    match args.listing.list {
+        true => list::run(ListPapers::counts(), job.terms, args.listing, args.sheet).await,
+        false => book(job, args.sheet).await,
+    }
 }
 
 pub(in crate::cli) async fn transfer(args: Transfer) -> Result<CommandOutput, CommandError> {
-    let mut booking = Booking::new(Purpose::Transfer, None);
-    (booking.reference, booking.happened_at) = (args.reference, args.time.happened_at);
-    let route = booking.route.insert(api::Transfer::default());
-    (route.from, route.to, route.already_moved) = (args.from, args.to, args.already_moved);
-    book(booking, args.sheet).await
+    let mut job = Job::new(Purpose::Transfer, None);
+    (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
+    (job.ends, job.already_moved) = ([args.from, args.to], args.already_moved);
+    job.correct(args.correction);
+    match args.listing.list {
+        true => list::run(ListPapers::transfers(), job.terms, args.listing, args.sheet).await,
+        false => book(job, args.sheet).await,
+    }
 }
 
 pub(in crate::cli) async fn safety_stock(args: SafetyStock) -> Result<CommandOutput, CommandError> {
-    book(Booking::new(Purpose::Safety, args.place.location), args.sheet).await
+    book(Job::new(Purpose::Safety, args.place.location), args.sheet).await
 }
 
-async fn has_locations(client: &Client) -> Result<bool, ClientError> {
+async fn locations(client: &Client) -> Result<Vec<Location>, ClientError> {
     match client.execute(ListLocations::new()).await.map_err(ClientError::from) {
         // A store of an earlier version.
-        Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(false),
-        reply => Ok(reply?.locations.len() > 1),
+        Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(Vec::new()),
+        reply => Ok(reply?.locations),
     }
 }
 
-async fn book(booking: Booking, args: Sheet) -> Result<CommandOutput, CommandError> {
-    let (purpose, reference) = (booking.purpose, booking.reference.clone());
-    let (is_count, given_time) = (purpose == Purpose::Count, booking.happened_at.as_deref());
-    let client = args.reading.remote.client()?;
-    let file = match &args.file {
-        Some(path) => file::read(path, &args.form, purpose, has_locations(&client).await?)?,
-        None => StockFile::default(),
-    };
-    let mut lines = file::add_up(&file.rows);
-    lines.extend(args.sku);
-    let is_derived = is_count && reference.is_none();
-    let time = given_time.map(str::to_owned).or_else(|| args.file.as_deref().map(file::saved_at));
-    let time = time.unwrap_or_else(|| Timestamp::now().to_string());
-    let reference =
-        reference.or_else(|| is_derived.then(|| file::derived_reference(&lines, &time)));
-    let mut parts = file::split(lines);
-    // Otherwise a later part would undo the sales since the first one.
-    let now = (is_count && parts.len() > 1).then(|| Timestamp::now().to_string());
-    let happened_at = given_time.map(str::to_owned).or(now);
-    for part in &mut parts {
-        (part.reference, part.happened_at) = (reference.clone(), happened_at.clone());
-        part.location.clone_from(&booking.location);
+/// Reads all files, so that one run names the faults of each.
+fn read_files(
+    args: &Sheet,
+    job: &Job,
+    locations: &[Location],
+) -> Result<Vec<StockFile>, CommandError> {
+    let (mut files, mut faults) = (Vec::new(), Vec::new());
+    for (at, path) in args.file.iter().enumerate() {
+        if args.file[..at].contains(path) {
+            return Err(CommandError::usage(format!(
+                "{} is given twice; name it once",
+                path.display()
+            )));
+        }
+        match file::read(path, &args.form, (job.purpose, job.terms.full), locations) {
+            Ok(file) => files.push(file),
+            Err(error) if args.file.len() == 1 => return Err(error),
+            Err(error) => faults.push(format!("{}: {}", path.display(), error.message)),
+        }
     }
-    if parts.len() > 1 && !args.dry_run {
-        send(&client, &parts, &booking, true).await?;
+    if faults.is_empty() { Ok(files) } else { Err(CommandError::usage(faults.join("\n"))) }
+}
+
+async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> {
+    let (purpose, client) = (job.purpose, args.reading.remote.client()?);
+    let (is_count, given_time) = (purpose == Purpose::Count, job.terms.happened_at.clone());
+    let locations = if args.file.is_empty() { Vec::new() } else { locations(&client).await? };
+    let files = read_files(&args, &job, &locations)?;
+    let mut routes = job.routes(&files, &locations)?;
+    if files.is_empty() {
+        let [from, to] = job.ends.clone().map(Option::unwrap_or_default);
+        routes.insert((purpose == Purpose::Transfer).then_some((from, to)), args.sku.clone());
     }
-    let of_saved_file = reference.as_deref().filter(|_| is_derived && given_time.is_none());
-    let mut whole = send(&client, &parts, &booking, args.dry_run).await.map_err(|mut error| {
-        if let Some(reference) = of_saved_file.filter(|_| error.exit == Exit::Unknown) {
-            let when = if args.file.is_some() { "If the file is saved again" } else { "For that" };
+    let is_derived = is_count && job.terms.reference.is_none();
+    if let Some(lines) = routes.get(&None).filter(|_| is_derived) {
+        let saved = args.file.iter().map(|path| file::saved_at(path)).reduce(|a, b| a + &b);
+        let time = given_time.clone().or(saved).unwrap_or_else(|| Timestamp::now().to_string());
+        job.terms.reference = Some(file::derived_reference(lines, &time));
+    }
+    let mut booking = Booking::new(&client, &job, routes)?;
+    if job.asks && !args.dry_run && !args.reading.json && is_at_prompt() {
+        let preview = report::summary(&booking.run(true).await?, &job);
+        if !is_confirmed(&format!("{preview}\nBook this? [y/N]")).await {
+            return Err(no("nothing was changed".to_owned()));
+        }
+    }
+    let reference = job.terms.reference.as_deref().unwrap_or_default();
+    let mut whole = booking.run(args.dry_run).await.map_err(|mut error| {
+        if is_derived && given_time.is_none() && error.exit == Exit::Unknown {
+            let when = if files.is_empty() { "For that" } else { "If the file is saved again" };
             error.message += &format!(". {when}, add --reference {reference}");
         }
         error
     })?;
-    let mut notes = if args.file.is_some() { report::file_notes(&file) } else { Vec::new() };
-    notes.extend_from_slice(&whole.notes);
     if args.reading.json {
-        whole.columns = file.columns;
-        whole.notes.extend(file.notes);
+        for file in files {
+            whole.columns.extend(file.columns);
+            whole.notes.extend(file.notes);
+        }
         return Ok(CommandOutput::json(&whole, Exit::Ok));
     }
-    let text = if report::is_repeated(&whole) {
-        report::repeated(&reference.unwrap_or_default(), is_derived)
+    let mut notes: Vec<_> = files.iter().flat_map(report::file_notes).collect();
+    notes.extend_from_slice(&whole.notes);
+    let text = if is_repeated(&whole, &job) {
+        report::repeated(reference, is_derived)
     } else {
-        notes.extend((is_count && given_time.is_none()).then(|| report::UNDATED.to_owned()));
-        report::summary(&whole, purpose, reference.as_deref())
+        let has_times = files.iter().flat_map(|file| &file.rows).any(|row| row.time.is_some());
+        let is_undated = given_time.is_none() && !has_times && !job.terms.finish && !job.terms.undo;
+        notes.extend((is_count && is_undated).then(|| report::UNDATED.to_owned()));
+        report::summary(&whole, &job)
     };
     Ok(CommandOutput { text, note: (!notes.is_empty()).then(|| notes.join("\n")), exit: Exit::Ok })
 }
 
-async fn send(
-    client: &Client,
-    parts: &[StockSheet],
-    booking: &Booking,
-    dry_run: bool,
-) -> Result<StockReport, CommandError> {
-    let progress = ProgressBar::new(parts.len() as u64).with_finish(ProgressFinish::AndClear);
-    let mut whole = StockReport::default();
-    for part in parts {
-        match booking.send(client, part, dry_run).await {
-            Ok(reply) => report::merge(&mut whole, reply),
-            Err(error) => return Err(failure(error, dry_run, whole.lines.len())),
-        }
-        progress.inc(1);
-    }
-    whole.lines.sort_by_key(|line| line.item);
-    whole.dry_run = dry_run;
-    Ok(whole)
-}
-
-/// The error of a request after those for `done` items.
-fn failure(error: RequestError, dry_run: bool, done: usize) -> CommandError {
-    let cause = match ClientError::from(error) {
-        ClientError::OutcomeUnknown { last, .. } if dry_run => {
-            let message = format!("cannot check the file ({last}); nothing was changed. Retry");
-            return CommandError { message, exit: Exit::Unavailable };
-        }
-        ClientError::OutcomeUnknown { last, .. } => {
-            format!("the file may or may not be booked ({last})")
-        }
-        error if !dry_run && done > 0 => {
-            let why = error.to_string().replace(" Nothing was changed.", "");
-            format!("only the first {done} items are booked: {why}")
-        }
-        // Its detail names the rows of the file, and its pointers those of the request.
-        ClientError::Refused(problem) if problem.status == 404 => return no(problem.detail),
-        error => return error.into(),
-    };
-    let cause = cause.trim_end_matches('.');
-    let message = format!("{cause}. Run the same command again: it books no item twice");
-    CommandError { message, exit: Exit::Unknown }
+fn is_repeated(report: &StockReport, Job { terms, .. }: &Job) -> bool {
+    let is_old = |status: &str| matches!(status, "already_booked" | "recount");
+    report.lines.iter().all(|line| is_old(&line.status))
+        && !terms.undo
+        && (report.lines.iter().any(|line| line.status != "recount")
+            || terms.finish && report.lines.is_empty())
 }

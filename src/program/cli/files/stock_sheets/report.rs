@@ -4,6 +4,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 use pygmy_table::stock::{Purpose, StockFile};
 
+use super::Job;
 use crate::{
     api::{StockReport, StockReportLine},
     cli::{files::import_report::with_flags, text::show},
@@ -23,26 +24,32 @@ pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
         count.saturating_sub(known.len() as u64)
     };
     whole.lines.extend(part.lines);
-    whole.notes.extend(part.notes);
+    let is_new = |note: &String| !whole.notes.contains(note);
+    let notes: Vec<_> = part.notes.into_iter().filter(is_new).collect();
+    whole.notes.extend(notes);
+    // The last request knows what all have counted.
+    (whole.uncounted_count, whole.uncounted) = (part.uncounted_count, part.uncounted);
     whole.waiting_count += add(&mut whole.waiting_orders, part.waiting_count, part.waiting_orders);
     whole.ready_count += add(&mut whole.ready_orders, part.ready_count, part.ready_orders);
 }
 
-/// How the file was read.
+/// How a file was read.
 pub(super) fn file_notes(file: &StockFile) -> Vec<String> {
-    let StockFile { sku_column, quantity_column, .. } = file;
-    let mut columns = format!("Read {}", number_of(file.rows.len(), "row"));
-    if !quantity_column.is_empty() {
-        columns += &format!(": sku from {sku_column:?}, quantity from {quantity_column:?}");
-    }
-    if let Some(column) = file.columns.iter().find(|it| it.field.as_deref() == Some("location")) {
-        columns += &format!(", location from {:?}", column.name);
-    }
-    [columns + "."].into_iter().chain(file.notes.iter().map(|note| with_flags(note))).collect()
-}
-
-pub(super) fn is_repeated(report: &StockReport) -> bool {
-    !report.lines.is_empty() && report.lines.iter().all(|line| line.status == "already_booked")
+    let mut used: Vec<_> =
+        file.columns.iter().filter_map(|it| Some((it.field.as_ref()?, &it.name))).collect();
+    used.sort_by_key(|(field, _)| (*field != "sku", *field != "quantity"));
+    let used: Vec<_> = used.iter().map(|(field, name)| format!("{field} from {name:?}")).collect();
+    let lines: BTreeSet<_> = file.rows.iter().map(|row| row.line).collect();
+    let colon = if used.is_empty() { "" } else { ": " };
+    let mut notes =
+        vec![format!("Read {}{colon}{}.", number_of(lines.len(), "row"), used.join(", "))];
+    notes.extend(list(
+        "These columns were left out",
+        file.left_out.iter(),
+        file.left_out.len() as u64,
+    ));
+    notes.extend(file.notes.iter().map(|note| with_flags(note)));
+    notes
 }
 
 /// The text for a file whose items were all booked before.
@@ -54,38 +61,75 @@ pub(super) fn repeated(reference: &str, is_derived: bool) -> String {
     format!("Nothing was changed: this file is already booked as {reference}.\n{remedy}")
 }
 
-pub(super) fn summary(report: &StockReport, purpose: Purpose, reference: Option<&str>) -> String {
-    let with = |status| report.lines.iter().filter(move |line| line.status == status);
-    let mut changed: Vec<_> = report.lines.iter().filter(|line| line.difference != 0).collect();
+/// The first line of a result.
+fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
+    let changed = || report.lines.iter().filter(|line| line.difference != 0);
     let [added, missing] = [1, -1].map(|sign| {
-        changed.iter().map(|line| (sign * i128::from(line.difference)).max(0)).sum::<i128>()
+        changed().map(|line| (sign * i128::from(line.difference)).max(0)).sum::<i128>()
     });
-    let booked: BTreeSet<_> = with("booked").map(|line| (line.item, &line.sku)).collect();
-    let (items, is_count) = (number_of(booked.len(), "item"), purpose == Purpose::Count);
-    let locations: BTreeSet<_> = with("booked").filter_map(|line| line.location.as_ref()).collect();
+    let is_new =
+        |line: &&StockReportLine| ["booked", "expected", "collected"].contains(&&*line.status);
+    let booked = || report.lines.iter().filter(is_new);
+    let items = number_of(
+        booked().map(|line| (line.item, &line.sku)).collect::<BTreeSet<_>>().len(),
+        "item",
+    );
+    let locations: BTreeSet<_> = booked().filter_map(|line| line.location.as_ref()).collect();
     let at = match (locations.first(), locations.len()) {
         (None, _) => String::new(),
         (Some(name), 1) => format!(" at {name}"),
         (_, count) => format!(" at {count} locations"),
     };
-    let [missing, received] = [missing, added].map(|units| number_of(units, "unit"));
-    let start = match reference.filter(|_| !report.dry_run) {
-        Some(reference) => format!("Booked as {reference}"),
-        None if !report.dry_run => "Done".to_owned(),
-        None => "Dry run, nothing was changed".to_owned(),
+    let given = booked().map(|line| i128::from(line.quantity)).sum();
+    let [missing, received, given] = [missing, added, given].map(|units| number_of(units, "unit"));
+    let reference = terms.reference.as_deref().unwrap_or_default();
+    let is_correction = terms.replace || terms.undo;
+    let start = match report.dry_run {
+        true => "Dry run, nothing was changed".to_owned(),
+        false if reference.is_empty() || is_correction || terms.part.is_some() => "Done".to_owned(),
+        false => format!("Booked as {reference}"),
     };
-    let mut texts = vec![match purpose {
-        Purpose::Count => format!(
-            "{start}: {items} counted{at}, {} changed; {missing} missing, {added} found.",
-            changed.len()
+    let part = terms.part.as_ref().map(|name| format!("the part {name} of "));
+    let result = match purpose {
+        Purpose::Count if terms.undo => {
+            format!("{}the open count {reference} discarded", show::cell(part))
+        }
+        Purpose::Count if part.is_some() => format!(
+            "{given} of {items}{at} kept as {}{reference}. After the last, use --finish",
+            show::cell(part)
         ),
-        Purpose::Transfer => format!("{start}: {missing} of {items} moved."),
-        Purpose::Safety => format!("{start}: safety stock of {items} set{at}."),
-        _ => format!("{start}: {received} of {items} received{at}."),
-    }];
-    if !changed.is_empty() && (is_count || report.dry_run) {
+        Purpose::Count => {
+            format!(
+                "{items} counted{at}, {} changed; {missing} missing, {added} found",
+                changed().count()
+            )
+        }
+        _ if terms.expected && terms.undo => format!("{reference} expects nothing more"),
+        _ if terms.expected => format!("{given} of {items} expected{at}"),
+        _ if is_correction => {
+            let verb = if terms.undo { "taken back" } else { "replaced" };
+            format!("{reference} {verb}; {missing} removed, {received} added")
+        }
+        Purpose::Transfer => format!("{missing} of {items} moved"),
+        Purpose::Safety => format!("safety stock of {items} set{at}"),
+        _ => format!("{received} of {items} received{at}"),
+    };
+    format!("{start}: {result}.")
+}
+
+/// The SKU of a line, or the number of its item.
+pub(super) fn name(line: &StockReportLine) -> String {
+    line.sku.clone().unwrap_or_else(|| format!("item {}", line.item))
+}
+
+pub(super) fn summary(report: &StockReport, job: &Job) -> String {
+    let with = |status| report.lines.iter().filter(move |line| line.status == status);
+    let mut changed: Vec<_> = report.lines.iter().filter(|line| line.difference != 0).collect();
+    let mut texts = vec![headline(report, job)];
+    let is_correction = job.terms.replace || job.terms.undo;
+    if !changed.is_empty() && (job.purpose == Purpose::Count || report.dry_run || is_correction) {
         changed.sort_by_key(|line| Reverse(line.difference.unsigned_abs()));
-        let quantity = match purpose {
+        let quantity = match job.purpose {
             Purpose::Count => "#counted",
             Purpose::Transfer => "#moved",
             _ => "#delivered",
@@ -95,12 +139,22 @@ pub(super) fn summary(report: &StockReport, purpose: Purpose, reference: Option<
     for (status, title) in [
         ("already_booked", "Already booked with this reference"),
         ("before_count", "Unchanged, because they were counted later"),
+        ("uncounted", "Not counted, and therefore set to 0"),
+        ("recount", "Unchanged, because they have moved during the count. Count them again"),
     ] {
         let skus = with(status).map(|line| {
             let at = line.location.as_ref().map(|name| format!(" at {name}"));
-            format!("{}{}", show::cell(line.sku.as_ref()), show::cell(at))
+            format!("{}{}", name(line), show::cell(at))
         });
         texts.extend(list(title, skus, with(status).count() as u64));
+    }
+    if let Some(count) = report.uncounted_count {
+        let title = format!(
+            "{} with stock not counted, and unchanged without --full",
+            number_of(count, "item")
+        );
+        let all = || "All items with stock there were counted.".to_owned();
+        texts.push(list(&title, report.uncounted.iter(), count).unwrap_or_else(all));
     }
     let order = |id| format!("#{id}");
     let (waiting, ready) = match report.dry_run {

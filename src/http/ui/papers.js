@@ -1,0 +1,158 @@
+// The deliveries, counts and transfers by their references, and the steps that end or undo them.
+
+import { list, prepare, url } from "./api.js";
+import { ask, askAfter } from "./dialog.js";
+import { badge, button, card, h, heading, link, linkButton, patch, table } from "./dom.js";
+import { downloadLink } from "./download.js";
+import { count, number, time } from "./format.js";
+import { listing } from "./listing.js";
+import { hasLocations, titleOf } from "./locations.js";
+import { describe } from "./sheet-report.js";
+import { paged } from "./sheet-steps.js";
+import { usedColumns } from "./source.js";
+import { can, canAt } from "./token.js";
+
+const PAGE_ROWS = 20;
+const OPEN_MAX = 1000;
+const KINDS = {
+  deliveries: { title: "Deliveries", sheet: "/receive", unitsLabel: "Delivered" },
+  counts: { title: "Counts", sheet: "/count", unitsLabel: "Counted" },
+  transfers: { title: "Transfers", sheet: "/move", unitsLabel: "Moved" },
+};
+const TONES = { booked: "good", undone: "plain" };
+const DISCARD = "Its parts are lost, and the stock stays as it is.";
+const CLOSE = "What has arrived stays, and the rest is no longer incoming.";
+
+const titles = (names) => hasLocations() && names?.map(titleOf).join(", ");
+const units = (name) => (row) => row[name] && number(row[name]);
+
+/** A form that shows a `hint`, or else what its request would change. */
+async function formOf(id, action, body, hint) {
+  const sender = (dry_run) =>
+    paged((cursor) => prepare("POST", url(`/v1/${id}`, { dry_run }), { ...body, cursor }));
+  return {
+    action,
+    subject: [body.reference, body.part].filter(Boolean).join(", part "),
+    hint: hint ?? "This is a preview.",
+    state: !hint && h("div.stack", describe([await sender(true)()], KINDS[id])),
+    request: () => sender(),
+    done: ({ lines }) => {
+      const moved = lines.filter(({ status }) => status === "recount");
+      const names = moved.map(({ sku, title }) => sku ?? title).join(", ");
+      return [`${action}: “${body.reference}” is done.`, names && ` Count again: ${names}.`];
+    },
+  };
+}
+
+function actions(id, paper) {
+  const { reference, status, locations, to } = paper;
+  const step = (action, body, hint) =>
+    button(action, () => askAfter(formOf(id, action, { reference, ...body }, hint)));
+  const sheet = (text, parameters) => {
+    const place = { location: hasLocations() ? locations[0] : null, to: to?.[0] };
+    return linkButton(url(KINDS[id].sheet, { ...place, reference, ...parameters }), text);
+  };
+  if (id === "counts" && !paper.parts) {
+    const file = url("/v1/export", { what: "differences", reference, for: "spreadsheet" });
+    return can("read") && downloadLink("Export differences", file);
+  }
+  if (!canAt("stock")) return null;
+  if (id === "counts") {
+    const [{ location }] = paper.parts;
+    return [
+      sheet("Add a part"),
+      step("Discard", { location, undo: true }, DISCARD),
+      step("Finish", { location, finish: true }),
+      step("Finish as a full count", { location, finish: true, full: true }),
+    ];
+  }
+  if (status !== "expected") {
+    return [
+      sheet("Replace", { steps: "replace" }),
+      status === "booked" && step("Undo", { undo: true }),
+    ];
+  }
+  return [
+    // Each item is booked once for a reference, so each arrival needs its own.
+    sheet("Receive", { reference: `${reference}/${new Date().toLocaleString("sv")}` }),
+    sheet("Replace the order", { steps: "expected replace" }),
+    step("Close short", { expected: true, undo: true }, CLOSE),
+  ];
+}
+
+function details(id, paper) {
+  const { reference, parts, lines } = paper;
+  const discard = ({ name, location }) => {
+    const form = () =>
+      formOf(id, "Discard", { reference, location, part: name, undo: true }, DISCARD);
+    return canAt("stock") && button("Discard", async () => ask(await form()), { about: name });
+  };
+  const partColumns = [
+    ["Part", (part) => part.name],
+    ["Time", (part) => time(part.happened_at)],
+    ["Items", (part) => number(part.items), "right"],
+    ["Units", (part) => number(part.units), "right"],
+    ["Actions", discard, "actions"],
+  ];
+  const short = ({ expected, quantity }) =>
+    expected > quantity && badge(number(expected - quantity), "warn");
+  const lineColumns = [
+    ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
+    ["Location", (line) => titles([line.location])],
+    ["To", (line) => titles(line.to && [line.to])],
+    ["Expected", units("expected"), "right"],
+    [KINDS[id].unitsLabel, (line) => number(line.quantity), "right"],
+    ["Short", short, "right"],
+  ];
+  return card(
+    `${reference}: ${count(paper.units, "unit")} of ${count(paper.items, "item")}`,
+    h("div.row", actions(id, paper)),
+    parts && table("Parts", parts, partColumns),
+    lines && table("Lines", lines, usedColumns(lines, lineColumns)),
+  );
+}
+
+function overview(id, papers, location) {
+  // Two locations can have an open count with one name.
+  const address = ({ reference, parts }) =>
+    url(`/${id}`, { reference, location: parts && hasLocations() ? parts[0].location : location });
+  const columns = [
+    ["Reference", (paper) => link(address(paper), paper.reference), "wide"],
+    ["Status", ({ status }) => badge(status, TONES[status] ?? "warn")],
+    ["Time", (paper) => paper.happened_at && time(paper.happened_at)],
+    ["Location", (paper) => titles(paper.locations)],
+    ["To", (paper) => titles(paper.to)],
+    ["Items", (paper) => number(paper.items), "right"],
+    ["Units", (paper) => number(paper.units), "right"],
+    ["Incoming", units("incoming"), "right"],
+    ["Missing", units("missing"), "right"],
+    ["Found", units("found"), "right"],
+  ];
+  return h("div.card", table(KINDS[id].title, papers, usedColumns(papers, columns)));
+}
+
+export function page(context) {
+  const { id, query } = context;
+  const [reference, location] = ["reference", "location"].map((name) => query.get(name));
+  const view = h("div.stack");
+  listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+    const read = (filter, most) =>
+      list(`/v1/${id}`, "papers", { location, ...filter }, most, signal);
+    const [open, booked] = await Promise.all([
+      reference ? { rows: [] } : read({ open: true }, OPEN_MAX),
+      read({ reference }, wanted),
+    ]);
+    const all = new Map([...open.rows, ...booked.rows].map((paper) => [paper.reference, paper]));
+    const papers = [...all.values()].map((paper) => ({ ...paper, id: paper.reference }));
+    patch(
+      view,
+      papers.length ? overview(id, papers, location) : h("p.empty", "Nothing is entered yet."),
+      reference && papers.map((paper) => details(id, paper)),
+      booked.hasMore && more,
+    );
+  });
+  const kinds = Object.entries(KINDS).filter(([name]) => name !== "transfers" || hasLocations());
+  const links = kinds.map(([name, { title }]) => linkButton(url(`/${name}`, { location }), title));
+  const about = location ? `At ${titleOf(location)}, ` : "By reference, ";
+  return [heading(KINDS[id].title, `${about}the open ones first.`, links), view];
+}

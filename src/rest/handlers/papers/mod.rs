@@ -1,0 +1,161 @@
+//! The lists of deliveries, transfers and counts.
+
+mod paper;
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use axum::{extract::State, response::Response};
+use http::HeaderMap;
+use pygmy_client::api::{self, Consistency};
+use pygmy_http::{endpoints::paths, problem::ApiError};
+use pygmy_storage::{model::StockReason, query::View};
+
+use self::paper::Papers;
+use crate::{
+    blocking::scan,
+    extract::{self, Params},
+    facts::check_place,
+    handlers::locations::Located,
+    node_api::Api,
+    openapi,
+};
+
+/// The letter of a cursor, which has a row of the ledger.
+const BOOKED: char = 'p';
+
+/// `GET /v1/deliveries`
+#[utoipa::path(
+    get,
+    path = paths::DELIVERIES,
+    operation_id = "list_deliveries",
+    tag = "items",
+    summary = "Lists deliveries by reference, those with the newest change first",
+    params(openapi::Papers, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::StockPaperPage),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn deliveries(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Located(params): Located,
+) -> Result<Response, ApiError> {
+    list(&api, StockReason::Received, &headers, params).await
+}
+
+/// `GET /v1/counts`
+#[utoipa::path(
+    get,
+    path = paths::COUNTS,
+    operation_id = "list_counts",
+    tag = "items",
+    summary = "Lists counts by reference, those with the newest change first",
+    params(openapi::Papers, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::StockPaperPage),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn counts(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Located(params): Located,
+) -> Result<Response, ApiError> {
+    list(&api, StockReason::Count, &headers, params).await
+}
+
+/// `GET /v1/transfers`
+#[utoipa::path(
+    get,
+    path = paths::TRANSFERS,
+    operation_id = "list_transfers",
+    tag = "items",
+    summary = "Lists transfers by reference, those with the newest change first",
+    params(openapi::Papers, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::StockPaperPage),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn transfers(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Located(params): Located,
+) -> Result<Response, ApiError> {
+    list(&api, StockReason::Transfer, &headers, params).await
+}
+
+async fn list(
+    api: &Api,
+    reason: StockReason,
+    headers: &HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(headers, Consistency::Linearizable);
+    let [reference, location] = ["reference", "location"].map(|name| params.form_field(name));
+    let (is_open, limit) = (params.form_flag("open") == Some(true), params.limit());
+    // The cursor of the open ones is the last reference.
+    let after = is_open.then(|| params.text("cursor").unwrap_or_default());
+    let below = params.cursor(BOOKED).unwrap_or(u64::MAX);
+    params.finish()?;
+    let author = api.author(headers)?;
+    check_place(&author, location.as_deref())?;
+    let location = location.map(Arc::from).or(author.location.filter(|_| author.is_clerk));
+    let reply = api.read(freshness).await?;
+    let view = Arc::clone(&reply.view);
+    let read = move || {
+        let papers = Papers { view: &view, reason, location: location.as_deref() };
+        let mut page = api::StockPaperPage::default();
+        match (reference, after) {
+            (Some(reference), _) => page.papers.extend(papers.with_lines(&reference)?),
+            (None, Some(after)) => page = open(&papers, &after, limit)?,
+            (None, None) => {
+                let next = view.paper_references(reason, (below, limit), &mut |text, index| {
+                    let paper = papers.summary(text)?.filter(|(_, newest)| *newest == index);
+                    Ok(paper.map(|(paper, _)| page.papers.push(paper)).is_some())
+                })?;
+                page.next_cursor = extract::cursor(BOOKED, next);
+            }
+        }
+        Ok(page)
+    };
+    Ok(reply.json(&scan(read).await?))
+}
+
+/// The expected deliveries or the open counts, sorted by reference.
+fn open(
+    papers: &Papers<'_>,
+    after: &str,
+    limit: usize,
+) -> pygmy_storage::Result<api::StockPaperPage> {
+    let mut page = api::StockPaperPage::default();
+    for reference in open_references(papers.view, papers.reason, after) {
+        if page.papers.len() == limit {
+            page.next_cursor = page.papers.last().map(|paper| paper.reference.clone());
+            break;
+        }
+        let paper = papers.summary(reference)?.map(|(paper, _)| paper);
+        page.papers.extend(paper.filter(|it| it.incoming > 0 || !it.parts.is_empty()));
+    }
+    Ok(page)
+}
+
+fn open_references<'a>(view: &'a View, reason: StockReason, after: &str) -> BTreeSet<&'a str> {
+    let state = &view.state;
+    let is_short = |reference: &&str| {
+        let mut lines = state.items_expecting(reference).flat_map(|item| item.expected_lines());
+        lines.any(|line| *line.reference == **reference && line.incoming() > 0)
+    };
+    match reason {
+        StockReason::Received => {
+            let all =
+                std::iter::successors(state.expected_after(after), |it| state.expected_after(it));
+            all.map(|reference| &**reference).filter(is_short).collect()
+        }
+        StockReason::Count => {
+            view.count_parts().map(|part| &*part.reference).filter(|it| *it > after).collect()
+        }
+        _ => BTreeSet::new(),
+    }
+}

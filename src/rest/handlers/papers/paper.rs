@@ -1,0 +1,156 @@
+//! Adds up what one reference has: its rows in the ledger, its expected lines, and its parts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pygmy_client::api::{StockPaper, StockPaperLine, StockPaperPart, StockSheet};
+use pygmy_storage::{
+    Result,
+    model::{BookedPaper, CountPart, LogIndex, LogTimeMs, Route, StockReason},
+    query::View,
+};
+
+use crate::render::{short_title, time};
+
+/// The papers of one kind, as far as they concern a location.
+pub(super) struct Papers<'a> {
+    pub(super) view: &'a View,
+    pub(super) reason: StockReason,
+    pub(super) location: Option<&'a str>,
+}
+
+/// A paper while it is added up.
+#[derive(Default)]
+struct Sums {
+    paper: StockPaper,
+    /// The booked and the expected units.
+    lines: BTreeMap<Route, (u64, u64)>,
+    times: BTreeSet<LogTimeMs>,
+    /// The log index of its newest row, at any location.
+    newest: LogIndex,
+    exists: bool,
+}
+
+impl Papers<'_> {
+    /// A paper without its lines, and the log index of its newest row.
+    pub(super) fn summary(&self, reference: &str) -> Result<Option<(StockPaper, LogIndex)>> {
+        Ok(self.add_up(reference)?.map(|sums| (sums.paper, sums.newest)))
+    }
+
+    /// The lines of a count can be far more than a reply takes, so an export has them.
+    pub(super) fn with_lines(&self, reference: &str) -> Result<Option<StockPaper>> {
+        let Some(Sums { mut paper, lines, .. }) = self.add_up(reference)? else { return Ok(None) };
+        let most = if self.reason == StockReason::Count { 0 } else { StockSheet::ITEMS_MAX };
+        for ((id, location, to), (quantity, expected)) in lines.into_iter().take(most) {
+            let Some(item) = self.view.item(id) else { continue };
+            let mut line = StockPaperLine::default();
+            (line.item, line.sku) = (id, item.sku.as_deref().map(str::to_owned));
+            (line.title, line.location) = (short_title(item), location.to_string());
+            (line.to, line.quantity, line.expected) =
+                (to.as_deref().map(str::to_owned), quantity, expected);
+            paper.lines.push(line);
+        }
+        Ok(Some(paper))
+    }
+
+    fn is_here(&self, name: &str) -> bool {
+        self.location.is_none_or(|wanted| wanted == name)
+    }
+
+    fn add_up(&self, reference: &str) -> Result<Option<Sums>> {
+        let mut sums = Sums::default();
+        match self.reason {
+            StockReason::Count => self.add_count(reference, &mut sums)?,
+            _ => self.add_movements(reference, &mut sums)?,
+        }
+        let Sums { paper, lines, times, .. } = &mut sums;
+        let names = |all: BTreeSet<&str>| all.into_iter().map(str::to_owned).collect();
+        paper.reference = reference.to_owned();
+        paper.locations = names(lines.keys().map(|(_, from, _)| &**from).collect());
+        paper.to = names(lines.keys().filter_map(|(.., to)| to.as_deref()).collect());
+        paper.items = lines.keys().map(|(item, ..)| item).collect::<BTreeSet<_>>().len() as u64;
+        paper.units = lines.values().fold(0, |sum, (units, _)| sum.saturating_add(*units));
+        paper.happened_at = times.first().copied().map(time);
+        if paper.status.is_empty() {
+            paper.status = if lines.is_empty() { "undone" } else { "booked" }.to_owned();
+        }
+        Ok(Some(sums).filter(|sums| sums.exists || !sums.lines.is_empty()))
+    }
+
+    fn add_movements(&self, reference: &str, sums: &mut Sums) -> Result<()> {
+        let mut booked = BookedPaper::default();
+        self.view.paper_rows((self.reason, reference), &mut |row| {
+            sums.newest = row.index;
+            if self.is_here(row.source.shelf())
+                || row.other_location.iter().any(|it| self.is_here(it))
+            {
+                booked.add(row);
+            }
+        })?;
+        sums.exists = booked.exists;
+        for ((route, ms), units) in booked.lines {
+            let (sum, _) = sums.lines.entry(route).or_default();
+            *sum = sum.saturating_add_signed(units);
+            sums.times.insert(ms);
+        }
+        let items = self.view.state.items_expecting(reference);
+        for item in items.filter(|_| self.reason == StockReason::Received) {
+            let own = item.expected_lines().iter().filter(|line| *line.reference == *reference);
+            for line in own.filter(|line| self.is_here(&line.location)) {
+                let route = (item.id, line.location.clone(), None);
+                // These units have arrived at another location, whose line must not repeat them.
+                let mut elsewhere =
+                    line.arrived.saturating_sub(sums.lines.get(&route).map_or(0, |it| it.0));
+                let of_item = sums
+                    .lines
+                    .range_mut((item.id, "".into(), None)..)
+                    .take_while(|it| it.0.0 == item.id);
+                for (_, (units, _)) in of_item.filter(|(other, it)| **other != route && it.1 == 0) {
+                    let taken = elsewhere.min(*units);
+                    (*units, elsewhere) = (*units - taken, elsewhere - taken);
+                }
+                sums.lines.insert(route, (line.arrived, line.units));
+                sums.paper.incoming = sums.paper.incoming.saturating_add(line.incoming());
+            }
+        }
+        sums.lines.retain(|_, units| *units != (0, 0));
+        if sums.paper.incoming > 0 {
+            sums.paper.status = "expected".to_owned();
+        }
+        Ok(())
+    }
+
+    fn add_count(&self, reference: &str, sums: &mut Sums) -> Result<()> {
+        let Sums { paper, lines, times, newest, .. } = sums;
+        let parts = self.view.count_parts();
+        for part in parts.filter(|part| part.reference == reference && self.is_here(&part.location))
+        {
+            paper.status = if part.name.is_empty() { "booking" } else { "open" }.to_owned();
+            paper.parts.extend((!part.name.is_empty()).then(|| shown(part)));
+            let location = std::sync::Arc::<str>::from(&*part.location);
+            for &(item, units, ms) in &part.lines {
+                let (sum, _) = lines.entry((item, location.clone(), None)).or_default();
+                *sum = sum.saturating_add(units);
+                times.insert(ms);
+            }
+        }
+        self.view.paper_rows((StockReason::Count, reference), &mut |row| {
+            *newest = row.index;
+            if self.is_here(row.source.shelf()) {
+                let route = (row.item, row.source.shelf().clone(), None);
+                lines.insert(route, (row.counted.unwrap_or(0), 0));
+                times.insert(row.source.time(row.at_ms));
+                let sum = if row.delta < 0 { &mut paper.missing } else { &mut paper.found };
+                *sum = sum.saturating_add(row.delta.unsigned_abs());
+            }
+        })
+    }
+}
+
+fn shown(part: &CountPart) -> StockPaperPart {
+    let mut shown = StockPaperPart::default();
+    (shown.name, shown.location) = (part.name.clone(), part.location.clone());
+    shown.items = part.lines.len() as u64;
+    shown.units = part.lines.iter().fold(0, |sum, (_, units, _)| sum.saturating_add(*units));
+    shown.happened_at = time(part.lines.iter().map(|(.., ms)| *ms).min().unwrap_or(0));
+    shown
+}

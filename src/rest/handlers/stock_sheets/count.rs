@@ -1,0 +1,148 @@
+//! The counts that take several requests: those in parts, and full ones.
+//!
+//! Both become ordinary counts with a time for each line. One request books a page of their items,
+//! and the reference books each item once, so any page can be repeated after an interruption.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use pygmy_client::api::StockSheet;
+use pygmy_http::problem::{self, ApiError, Code};
+use pygmy_storage::{
+    model::{FinishCount, ItemId, StockChange, StockroomRefusal},
+    query::{Stocktake, View},
+};
+
+use super::resolved::{CURSOR, Resolved, counted, set_times};
+use crate::{errors, extract, render::wall_clock_ms};
+
+/// Checks a count against the earlier requests with its reference, and gives it the lines of its
+/// page.
+pub(super) fn complete(
+    view: &View,
+    sheet: &mut Resolved,
+) -> pygmy_storage::Result<Result<(), ApiError>> {
+    let reference = sheet.request.reference.clone().unwrap_or_default();
+    let is_plain = sheet.steps.part.is_none() && !sheet.steps.is_paged();
+    if !is_plain && let Err(error) = gather_at_one_location(sheet) {
+        return Ok(Err(error));
+    }
+    let location = Arc::clone(&sheet.location);
+    let is_open =
+        view.count_parts().any(|it| it.reference == reference && *it.location == *location);
+    let refusal = |code, detail: String| Ok(Err(ApiError::new(code, detail)));
+    if is_open && sheet.steps.part.is_none() && !sheet.steps.finishes {
+        let detail = format!(
+            "The count {reference:?} is open at {location}. Nothing was changed. Send these lines \
+             as a `part` of it, and then `finish` it."
+        );
+        return refusal(Code::WrongState, detail);
+    }
+    if is_plain {
+        return Ok(Ok(()));
+    }
+    let (booked, booked_ms) = view.counted_under(&reference, &location)?;
+    let (has_lines, is_booked) = (!sheet.request.lines.is_empty(), !booked.is_empty());
+    if let Some(name) = &sheet.steps.part {
+        let mut parts =
+            view.count_parts().filter(|it| it.reference == reference && *it.location == *location);
+        let earlier = parts.find(|part| part.name == *name || name.is_empty());
+        sheet.report.notes.extend(match (earlier, has_lines) {
+            (Some(part), true) => Some(format!(
+                "These lines replace the earlier part {name:?}, which has {} items. To add to it, \
+                 give them another name.",
+                part.lines.len()
+            )),
+            (None, false) if !is_booked => {
+                Some("No open count has this reference and part.".to_owned())
+            }
+            _ => None,
+        });
+        return match (is_booked && !is_open, has_lines) {
+            (false, _) => Ok(Ok(())),
+            (true, true) => {
+                let why = StockroomRefusal::CountBooked(reference).into();
+                Ok(Err(problem::recorded(errors::rejection(&why), false)))
+            }
+            (true, false) => refusal(
+                Code::WrongState,
+                format!(
+                    "The count {reference:?} is booked. Nothing was changed. To set it back, run \
+                     `pygmy export --what differences` with its reference, and count that file \
+                     with --map expected=quantity."
+                ),
+            ),
+        };
+    }
+    // A mistyped reference must not empty a whole location.
+    if !(has_lines || is_open || is_booked || sheet.report.dry_run && !sheet.steps.finishes) {
+        let detail = format!(
+            "Nothing is counted as {reference:?} at {location}. Nothing was changed. Check the \
+             reference and the location; `pygmy count --list` shows them."
+        );
+        return refusal(Code::NotFound, detail);
+    }
+    let (mut count, now_ms) = (Stocktake::default(), wall_clock_ms().max(view.state.log_time_ms()));
+    counted(&sheet.request, now_ms).for_each(|(item, units, ms)| count.add(item, units, ms));
+    let version = view.add_parts(&mut count, &reference, &location);
+    let times = [count.first_ms(), booked_ms, sheet.request.fact.happened_ms];
+    let start_ms = times.into_iter().flatten().min().unwrap_or(now_ms);
+    let is_missing = |item: &ItemId| !count.lines.contains_key(item) && !booked.contains(item);
+    // The rows of a finished count do not tell which items it has left for a recount.
+    if sheet.steps.is_full && sheet.steps.finishes && !is_open {
+        let note = "This count was finished before, so no further item was set to 0.";
+        sheet.report.notes.push(note.to_owned());
+    } else if sheet.steps.is_full {
+        sheet.steps.missing = view.uncounted(&location, start_ms).filter(is_missing).collect();
+    }
+    view.settle(&mut count, (&location, start_ms), sheet.steps.missing.clone())?;
+    take_page(sheet, count, version);
+    Ok(Ok(()))
+}
+
+/// Makes the location of the lines that of the request.
+fn gather_at_one_location(
+    Resolved { request, location, .. }: &mut Resolved,
+) -> Result<(), ApiError> {
+    let mut named = request.lines.keys().filter_map(|(_, location)| location.clone());
+    let Some(first) = named.next() else { return Ok(()) };
+    if let Some(other) = named.find(|other| *other != first) {
+        let detail = format!(
+            "The lines are at {first} and at {other}, but a part or a full count has one location. \
+             Nothing was changed. Send a request for each location."
+        );
+        return Err(ApiError::new(Code::Invalid, detail));
+    }
+    request.lines =
+        request.lines.iter().map(|((item, _), units)| ((*item, None), *units)).collect();
+    request.times = request.times.iter().map(|((item, _), ms)| ((*item, None), *ms)).collect();
+    (request.fact.location, *location) = (Some(first.to_string()), first);
+    Ok(())
+}
+
+/// Keeps the next items after the cursor. `version` is that of the parts, if there are any.
+fn take_page(
+    Resolved { request, steps, report, .. }: &mut Resolved,
+    count: Stocktake,
+    version: Option<u64>,
+) {
+    let all: BTreeSet<_> = count.lines.keys().chain(&count.recount).copied().collect();
+    let mut left = all.into_iter().filter(|item| Some(*item) > steps.after);
+    let page: Vec<_> = left.by_ref().take(StockSheet::ITEMS_MAX).collect();
+    let is_last = left.next().is_none();
+    let mut times = BTreeMap::new();
+    request.lines.clear();
+    for &item in &page {
+        if let Some(line) = count.lines.get(&item) {
+            request.lines.insert((item, None), StockChange::Set(line.units));
+            times.insert((item, None), line.first_ms);
+        } else {
+            steps.recount.insert(item);
+        }
+    }
+    set_times(request, times);
+    request.finishes = version.map(|version| FinishCount { version, is_last });
+    report.next_cursor = extract::cursor(CURSOR, page.last().copied().filter(|_| !is_last));
+}

@@ -1,0 +1,73 @@
+//! Enters, replaces and closes an expected delivery. It moves no units.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use crate::{
+    apply::{checks::lookup::existing, stock::update_item},
+    model::{
+        BookStock, Event, ExpectedLine, Item, ItemId, PAPER_LINES_MAX, Rejection, StockChange,
+        StockSearch, StockroomRefusal,
+    },
+    state::State,
+};
+
+pub(super) fn enter(
+    state: &mut State,
+    (request, reference): (&BookStock, &Arc<str>),
+    search: Option<&StockSearch>,
+) -> Result<(), Rejection> {
+    let mut all: BTreeMap<ItemId, Vec<ExpectedLine>> = BTreeMap::new();
+    for item in state.items_expecting(reference) {
+        let own = item.expected_lines().iter().filter(|line| line.reference == *reference);
+        all.insert(item.id, own.filter(|_| !request.replaces).cloned().collect());
+    }
+    if request.replaces && all.is_empty() {
+        return Err(StockroomRefusal::UnknownPaper(reference.to_string()).into());
+    }
+    for ((id, location), change) in &request.lines {
+        let location =
+            state.locations().find(location.as_ref().unwrap_or(state.source().shelf()))?;
+        let (item, units) = (existing(state, *id)?, units_of(*change));
+        let arrived = match item.expected_line(reference, location) {
+            Some(line) if request.replaces => line.arrived,
+            Some(line) if line.units == units => continue,
+            Some(&ExpectedLine { units: expected, .. }) => {
+                let (name, requested) = (item.name(), units);
+                return Err(
+                    StockroomRefusal::ExpectedOtherwise { name, expected, requested }.into()
+                );
+            }
+            None if item.expected_lines().iter().any(|line| line.reference == *reference) => 0,
+            // The goods can be faster than the office.
+            None => {
+                let past = search.and_then(|it| it.shelves.get(&(*id, Arc::clone(location))));
+                past.and_then(|past| past.booked).map_or(0, units_of)
+            }
+        };
+        let (reference, location) = (Arc::clone(reference), Arc::clone(location));
+        all.entry(*id).or_default().push(ExpectedLine { reference, location, units, arrived });
+    }
+    if all.values().map(Vec::len).sum::<usize>() > PAPER_LINES_MAX {
+        return Err(StockroomRefusal::LongPaper.into());
+    }
+    let mut changed = Vec::new();
+    for (id, lines) in all {
+        let before = existing(state, id)?;
+        let own = before.expected_lines().iter().filter(|line| line.reference == *reference);
+        if !own.eq(&lines) {
+            let mut item = Item::clone(&before);
+            item.expect(reference, lines)?;
+            changed.push(item);
+        }
+    }
+    // Nothing is refused from here on.
+    changed.into_iter().for_each(|item| drop(update_item(state, item, Event::Edited)));
+    Ok(())
+}
+
+fn units_of(change: StockChange) -> u64 {
+    match change {
+        StockChange::Delta(units) => units.try_into().unwrap_or(0),
+        StockChange::Set(units) => units,
+    }
+}

@@ -1,0 +1,94 @@
+//! The deliveries that an item expects.
+//!
+//! An expected delivery is no record of its own: each of its items has a line with its reference.
+//! Goods arrive under that reference, or in parts under `PO-7/1` and `PO-7/2`. So whatever books or
+//! corrects a delivery also knows which line it serves.
+
+use std::sync::Arc;
+
+use super::{ExpectedLine, Item, StockroomRefusal};
+
+/// The most lines of an item that are still short. Part of the effect of commands.
+const OPEN_LINES_MAX: usize = 64;
+/// The complete lines that an item keeps, for a correction of their deliveries.
+const COMPLETE_LINES_MAX: usize = 4;
+
+#[doc(hidden)]
+impl Item {
+    /// Oldest first.
+    pub fn expected_lines(&self) -> &[ExpectedLine] {
+        self.expected.as_deref().map_or(&[], Vec::as_slice)
+    }
+
+    pub fn expected_line(&self, reference: &str, location: &str) -> Option<&ExpectedLine> {
+        let mut lines = self.expected_lines().iter();
+        lines.find(|line| (&*line.reference, &*line.location) == (reference, location))
+    }
+
+    /// The units that are expected and have not arrived: for one location, or for all.
+    pub fn incoming(&self, location: Option<&str>) -> u64 {
+        let lines = self.expected_lines().iter();
+        let lines = lines.filter(|line| location.is_none_or(|name| *name == *line.location));
+        lines.fold(0, |sum, line| sum.saturating_add(line.incoming()))
+    }
+
+    /// Counts delivered units for the line that they serve, or takes them back. Goods for a branch
+    /// may arrive at the depot, so the location only chooses among several lines.
+    pub(crate) fn note_arrival(&mut self, reference: &str, location: &str, units: i64) {
+        let Some(lines) = self.expected.as_mut().map(Arc::make_mut) else { return };
+        let served = lines.iter().filter(|line| line.is_served_by(reference));
+        let Some(order) = served.map(|it| Arc::clone(&it.reference)).max_by_key(|it| it.len())
+        else {
+            return;
+        };
+        let mut own: Vec<_> = lines.iter_mut().filter(|line| line.reference == order).collect();
+        own.sort_by_key(|line| *line.location != *location);
+        let mut taken = units.min(0).unsigned_abs();
+        own[0].arrived = own[0].arrived.saturating_add(units.max(0).unsigned_abs());
+        for line in &mut own {
+            (line.arrived, taken) =
+                (line.arrived.saturating_sub(taken), taken.saturating_sub(line.arrived));
+        }
+        share_surplus(&mut own);
+    }
+
+    /// Replaces the lines with a reference. What has arrived for the old ones counts for the new.
+    pub(crate) fn expect(
+        &mut self,
+        reference: &str,
+        mut new: Vec<ExpectedLine>,
+    ) -> Result<(), StockroomRefusal> {
+        let sum = |sum: u64, line: &ExpectedLine| sum.saturating_add(line.arrived);
+        let old = self.expected_lines().iter().filter(|line| *line.reference == *reference);
+        let lost = old.fold(0, sum).saturating_sub(new.iter().fold(0, sum));
+        new.iter_mut().take(1).for_each(|line| line.arrived = line.arrived.saturating_add(lost));
+        share_surplus(&mut Vec::from_iter(&mut new));
+        let others = self.expected_lines().iter().filter(|line| *line.reference != *reference);
+        let mut lines: Vec<_> = others.cloned().collect();
+        let complete = lines.iter().filter(|line| line.incoming() == 0).count();
+        let mut surplus = 0..complete.saturating_sub(COMPLETE_LINES_MAX);
+        lines.retain(|line| line.incoming() > 0 || surplus.next().is_none());
+        let is_growing = !new.is_empty();
+        lines.extend(new);
+        if is_growing && lines.iter().filter(|line| line.incoming() > 0).count() > OPEN_LINES_MAX {
+            let limit = OPEN_LINES_MAX as u64;
+            return Err(StockroomRefusal::TooManyExpected { name: self.name(), limit });
+        }
+        self.expected = (!lines.is_empty()).then(|| Arc::new(lines));
+        Ok(())
+    }
+}
+
+/// Gives the units that one line of an order has too many to those that are short.
+fn share_surplus(lines: &mut [&mut ExpectedLine]) {
+    let mut surplus = 0u64;
+    for line in lines.iter_mut() {
+        surplus = surplus.saturating_add(line.arrived.saturating_sub(line.units));
+        line.arrived = line.arrived.min(line.units);
+    }
+    for line in lines.iter_mut() {
+        let given = surplus.min(line.incoming());
+        (line.arrived, surplus) = (line.arrived + given, surplus - given);
+    }
+    lines.iter_mut().take(1).for_each(|line| line.arrived = line.arrived.saturating_add(surplus));
+}

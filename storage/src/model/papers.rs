@@ -1,0 +1,54 @@
+//! The papers of the stockroom: what a delivery or a transfer has booked, and the parts of a count.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use super::{ItemId, LedgerRow, LogTimeMs};
+use crate::disk::Added;
+
+/// An item and its location, and for a transfer also its destination.
+#[doc(hidden)]
+pub type Route = (ItemId, Arc<str>, Option<Arc<str>>);
+
+/// The units that a reference has booked, less those that were taken back.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BookedPaper {
+    /// No line has 0 units.
+    pub lines: BTreeMap<(Route, LogTimeMs), i64>,
+    /// Whether it has any row, even if all were taken back.
+    pub exists: bool,
+}
+
+impl BookedPaper {
+    /// Adds a row with its reference, and its reason.
+    pub fn add(&mut self, row: &LedgerRow) {
+        self.exists = true;
+        let (to, units) = match (row.destination(), &row.other_location) {
+            (Some(to), _) => (Some(Arc::clone(to)), row.delta.saturating_neg()),
+            (None, Some(_)) => return,
+            (None, None) => (None, row.delta),
+        };
+        let key = ((row.item, Arc::clone(row.source.shelf()), to), row.source.time(row.at_ms));
+        match self.lines.remove(&key).unwrap_or(0).saturating_add(units) {
+            0 => None,
+            sum => self.lines.insert(key, sum),
+        };
+    }
+}
+
+/// What one clerk or one file has found. It moves no units until its count is finished.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CountPart {
+    /// Together with `location`, it names the count.
+    #[serde(with = "Added::<16>")]
+    pub reference: String,
+    pub location: String,
+    /// A stored part without a name marks a count whose booking has begun. In a command, it stands
+    /// for all parts.
+    pub name: String,
+    /// The units of each item and the time of its first scan, or 0 for the time of the entry.
+    pub lines: Vec<(ItemId, u64, LogTimeMs)>,
+}

@@ -1,0 +1,79 @@
+//! Deliveries, transfers and counts, as the rows of the ledger that share a reference.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::View;
+use crate::{
+    Result,
+    model::{LedgerRow, LogIndex, StockReason},
+    packed::{CHUNK_ROWS, Summary},
+};
+
+/// A page ends after about this many rows, so that a rare kind of paper holds no thread for long.
+const ROWS_READ_MAX: u64 = 200_000;
+
+#[doc(hidden)]
+impl View {
+    /// Visits the rows of a paper, oldest first, without those of deleted items.
+    pub fn paper_rows(
+        &self,
+        (reason, reference): (StockReason, &str),
+        visit: &mut dyn FnMut(&LedgerRow),
+    ) -> Result<()> {
+        let index = self.history.index();
+        let whole = index.ledger().len() as u64;
+        let earlier = index.ledger_chunks_with(reference, 0..whole).into_iter();
+        let earlier = earlier.map(|chunk| chunk * CHUNK_ROWS..(chunk + 1) * CHUNK_ROWS);
+        for rows in earlier.chain(std::iter::once(whole * CHUNK_ROWS..u64::MAX)) {
+            self.state.walk_ledger(Some(&self.history), (rows, &|_| true), &mut |row| {
+                if (row.reason, row.reference.as_deref()) == (reason, Some(reference))
+                    && self.state.item_since(row.item, row.index).is_some()
+                {
+                    visit(row);
+                }
+                Ok(())
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Offers `take` the references of a kind, newest first, from below a row of the ledger. Each
+    /// comes with the log index of its row. `take` accepts it only if that is its newest one,
+    /// because an earlier page has had the others. Returns the row that ends the page, if more may
+    /// follow.
+    pub fn paper_references(
+        &self,
+        reason: StockReason,
+        (below, limit): (u64, usize),
+        take: &mut dyn FnMut(&Arc<str>, LogIndex) -> Result<bool>,
+    ) -> Result<Option<u64>> {
+        let mut end = below.min(self.state.catalog.ledger().next());
+        let may_have = |one: &Summary| !one.has_kinds || !one.stock_references.is_empty();
+        let (mut seen, mut taken, mut read, mut last_index) = (BTreeSet::new(), 0, 0, None);
+        while end > 0 {
+            let (start, mut rows) = ((end - 1) / CHUNK_ROWS * CHUNK_ROWS, Vec::new());
+            self.state.walk_ledger(Some(&self.history), (start..end, &may_have), &mut |row| {
+                rows.push(Arc::clone(row));
+                Ok(())
+            })?;
+            for (number, row) in (start..end).rev().zip(rows.iter().rev()) {
+                let reference = row.reference.as_ref().filter(|_| row.reason == reason);
+                let new = reference.filter(|text| !seen.contains(*text));
+                // No page ends within an entry.
+                let is_full = read >= ROWS_READ_MAX || taken >= limit && new.is_some();
+                if is_full && last_index != Some(row.index) {
+                    return Ok(Some(number + 1));
+                }
+                (read, last_index) = (read + 1, Some(row.index));
+                if let Some(new) =
+                    new.filter(|_| self.state.item_since(row.item, row.index).is_some())
+                {
+                    seen.insert(Arc::clone(new));
+                    taken += usize::from(take(new, row.index)?);
+                }
+            }
+            end = start;
+        }
+        Ok(None)
+    }
+}

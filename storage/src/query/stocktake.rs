@@ -1,0 +1,147 @@
+//! Adds up the parts of a count, and finds the items of its location that it has left out.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use super::View;
+use crate::{
+    Result,
+    model::{CountPart, ItemId, LedgerRow, LogTimeMs, StockReason},
+    packed::{CHUNK_ROWS, chunks_before},
+    state::OpenCounts,
+};
+
+/// The units of one item, and the times of its first and its last part.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Counted {
+    pub units: u64,
+    pub first_ms: LogTimeMs,
+    last_ms: LogTimeMs,
+}
+
+/// A count of one location.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Stocktake {
+    pub lines: BTreeMap<ItemId, Counted>,
+    /// The items that it cannot judge, because they have moved while it went on.
+    pub recount: BTreeSet<ItemId>,
+}
+
+impl Stocktake {
+    pub fn add(&mut self, item: ItemId, units: u64, ms: LogTimeMs) {
+        let sum = self.lines.entry(item).or_insert(Counted { units: 0, first_ms: ms, last_ms: ms });
+        sum.units = sum.units.saturating_add(units);
+        (sum.first_ms, sum.last_ms) = (sum.first_ms.min(ms), sum.last_ms.max(ms));
+    }
+
+    pub fn first_ms(&self) -> Option<LogTimeMs> {
+        self.lines.values().map(|line| line.first_ms).min()
+    }
+}
+
+#[doc(hidden)]
+impl View {
+    /// The parts of all open counts, oldest first. One without a name marks a count whose booking
+    /// has begun.
+    pub fn count_parts(&self) -> impl Iterator<Item = &Arc<CountPart>> {
+        self.state.open_counts.all().values()
+    }
+
+    /// Adds the parts of an open count, and returns its version.
+    pub fn add_parts(&self, count: &mut Stocktake, reference: &str, location: &str) -> Option<u64> {
+        for (id, part) in self.state.open_counts.of(reference, location) {
+            // A new item can have the number of one that was deleted since.
+            let exists = |item| self.state.item_since(item, OpenCounts::index_of(id)).is_some();
+            for &(item, units, ms) in part.lines.iter().filter(|line| exists(line.0)) {
+                count.add(item, units, ms.min(self.state.log_time_ms()));
+            }
+        }
+        self.state.open_counts.version(reference, location)
+    }
+
+    /// The items that a reference has counted at a location, and the time of the first.
+    pub fn counted_under(
+        &self,
+        reference: &str,
+        location: &str,
+    ) -> Result<(BTreeSet<ItemId>, Option<LogTimeMs>)> {
+        let (mut items, mut first_ms) = (BTreeSet::new(), LogTimeMs::MAX);
+        self.paper_rows((StockReason::Count, reference), &mut |row| {
+            if **row.source.shelf() == *location {
+                items.insert(row.item);
+                first_ms = first_ms.min(row.source.time(row.at_ms));
+            }
+        })?;
+        Ok((items, Some(first_ms).filter(|ms| *ms < LogTimeMs::MAX)))
+    }
+
+    /// The rows of a count that has changed their shelves. Each `delta` is without the earlier
+    /// movements that were reported or corrected after the count.
+    pub fn count_differences(&self, reference: &str) -> Result<Vec<LedgerRow>> {
+        let key = |row: &LedgerRow| {
+            (row.item, Arc::clone(row.source.shelf()), row.source.time(row.at_ms))
+        };
+        let (mut rows, mut first_ms) = (BTreeMap::new(), LogTimeMs::MAX);
+        self.paper_rows((StockReason::Count, reference), &mut |row| {
+            rows.insert(key(row), row.clone());
+            first_ms = first_ms.min(row.at_ms);
+        })?;
+        let later = chunks_before(&self.history.index().ledger(), first_ms) * CHUNK_ROWS..u64::MAX;
+        self.state.walk_ledger(Some(&self.history), (later, &|_| true), &mut |row| {
+            if (row.reason, row.counted) == (StockReason::Count, None)
+                && let Some(count) = rows.get_mut(&key(row)).filter(|it| it.index < row.index)
+            {
+                count.delta = count.delta.saturating_add(row.delta);
+            }
+            Ok(())
+        })?;
+        Ok(rows.into_values().filter(|row| row.delta != 0).collect())
+    }
+
+    /// The items that the books have at a location, and that were not counted there since a time.
+    pub fn uncounted<'a>(
+        &'a self,
+        location: &'a str,
+        since_ms: LogTimeMs,
+    ) -> impl Iterator<Item = ItemId> {
+        let tracked = self.state.catalog.items().values().filter(|item| !item.is_untracked);
+        tracked.filter_map(move |item| {
+            let shelf = item.shelf_at(location)?;
+            (shelf.units != 0 && shelf.counted_ms < since_ms).then_some(item.id)
+        })
+    }
+
+    /// Completes a count that has begun at a time, and sets the `missing` items to 0.
+    ///
+    /// A unit that is sold between two parts may have been counted in the first one, or be missing
+    /// from the second. An item that no part has may have arrived in an aisle that was done. Such
+    /// items get no line.
+    pub fn settle(
+        &self,
+        count: &mut Stocktake,
+        (location, start_ms): (&str, LogTimeMs),
+        missing: BTreeSet<ItemId>,
+    ) -> Result<()> {
+        let Stocktake { lines, recount } = count;
+        if !missing.is_empty() || lines.values().any(|line| line.first_ms < line.last_ms) {
+            self.moves_since(start_ms, &mut |one| {
+                let is_between =
+                    |line: &Counted| (line.first_ms..line.last_ms).contains(&one.at_ms);
+                if !one.is_deleted
+                    && !one.is_count
+                    && **one.location == *location
+                    && lines.get(&one.item).map_or(missing.contains(&one.item), is_between)
+                {
+                    recount.insert(one.item);
+                }
+            })?;
+        }
+        missing.into_iter().for_each(|item| count.add(item, 0, start_ms));
+        count.lines.retain(|item, _| !count.recount.contains(item));
+        Ok(())
+    }
+}
