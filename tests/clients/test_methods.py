@@ -137,6 +137,11 @@ def test_stock_moves_between_locations(store, client, body):
     for dry_run, status in [(True, "booked"), (False, "booked"), (False, "already_booked")]:
         [line] = call("book_transfer", **transfer, dry_run=dry_run)["lines"]
         assert (line["status"], line["on_hand"]) == (status, 6)
+    [paper] = call("list_transfers", reference=name)
+    assert (paper["status"], paper["to"], paper["units"]) == ("booked", [name], 3)
+    assert call("list_counts", location=name) == call("list_deliveries", location=name) == []
+    item = call("add_item_codes", line["item"], codes=[f"{name}-code"])
+    assert call("list_items", code=f"{name}-code") == [item]
     for dry_run, available in [(True, 9), (False, 7)]:
         call("set_safety_stocks", location=name, lines=units(2), dry_run=dry_run)
         assert [item["available"] for item in call("list_items", location=name)] == [available]

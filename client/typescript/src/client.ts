@@ -136,6 +136,15 @@ export class Client {
     return this.request("PATCH", "/v1/skus/{sku}", { ...options, path: { sku }, body });
   }
 
+  /** Gives an item further barcodes, or numbers of its suppliers. */
+  addItemCodes(
+    id: number,
+    body: t.ItemCodes,
+    options?: Omit<WriteOptions, "ifVersion">,
+  ): Promise<t.Item> {
+    return this.request("POST", "/v1/items/{id}/codes", { ...options, path: { id }, body });
+  }
+
   /** Adds units, or sets their number. */
   changeStock(id: number, body: t.ChangeStock, options?: WriteOptions): Promise<t.Item> {
     return this.request("POST", "/v1/items/{id}/stock", { ...options, path: { id }, body });
@@ -163,6 +172,21 @@ export class Client {
   setSafetyStocks(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
     return this.#send("POST", "/v1/safety-stocks", { ...options, query, body });
+  }
+
+  /** Iterates over the deliveries, those with the newest change first. */
+  listDeliveries(query?: Query<"/v1/deliveries">, options?: ReadOptions): Rows<t.StockPaper> {
+    return this.#rows("/v1/deliveries", "papers", query, options);
+  }
+
+  /** Iterates over the counts, those with the newest change first. */
+  listCounts(query?: Query<"/v1/counts">, options?: ReadOptions): Rows<t.StockPaper> {
+    return this.#rows("/v1/counts", "papers", query, options);
+  }
+
+  /** Iterates over the transfers, those with the newest change first. */
+  listTransfers(query?: Query<"/v1/transfers">, options?: ReadOptions): Rows<t.StockPaper> {
+    return this.#rows("/v1/transfers", "papers", query, options);
   }
 
   /** Iterates over `main`, and then over the other locations by name. */

@@ -253,7 +253,8 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /** Lists counts by reference, those with the newest change first */
+        get: operations["list_counts"];
         put?: never;
         /** Sets the units on hand to those that were counted: all lines or none */
         post: operations["book_count"];
@@ -287,7 +288,8 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /** Lists deliveries by reference, those with the newest change first */
+        get: operations["list_deliveries"];
         put?: never;
         /** Adds the units of a delivery to the stock: all lines or none */
         post: operations["book_delivery"];
@@ -384,6 +386,23 @@ export interface paths {
         head?: never;
         /** Changes some attributes of an item */
         patch: operations["patch_item"];
+        trace?: never;
+    };
+    "/v1/items/{id}/codes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Gives an item further barcodes, or numbers of its suppliers */
+        post: operations["add_item_codes"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/items/{id}/ledger": {
@@ -1049,7 +1068,8 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /** Lists transfers by reference, those with the newest change first */
+        get: operations["list_transfers"];
         put?: never;
         /** Moves units from one location to another: all lines or none */
         post: operations["book_transfer"];
@@ -1553,6 +1573,8 @@ export interface components {
             channel?: string | null;
             /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
             channel_only?: boolean;
+            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            clerk?: boolean;
             /** @description The location of its facts that name none. */
             location?: string | null;
             /** @description A unique name, which the audit log shows: letters, digits, `-` and `_`. */
@@ -1718,6 +1740,8 @@ export interface components {
             channel?: string | null;
             /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
             channel_only?: boolean;
+            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            clerk?: boolean;
             /**
              * Format: date-time
              * @description The time at which it expires, RFC 3339 UTC; missing for never.
@@ -1856,6 +1880,8 @@ export interface components {
              * @description Units sold or reserved beyond the stock: the next ones to be received are theirs. Missing if there are none.
              */
             backordered?: number;
+            /** @description Its barcodes, and the numbers of its suppliers. Missing if it has none. */
+            codes?: string[];
             /**
              * Format: int64
              * @description Sold units that have not left the shelf, or have not arrived on it.
@@ -1876,6 +1902,11 @@ export interface components {
              * @description The item number.
              */
             id: number;
+            /**
+             * Format: int64
+             * @description Units of expected deliveries that have not arrived. Missing if there are none.
+             */
+            incoming?: number;
             /** @description Its units by location. Missing if all are at `main`, and none is bound or a safety stock. */
             locations?: components["schemas"]["ItemLocation"][];
             /** @description The shop's own strings by key. Missing if the item has none. */
@@ -1935,6 +1966,11 @@ export interface components {
              * @description Units that a shelf lacked before its count, and that may be missing on another shelf. They lower `available`. Missing if there are none.
              */
             withheld?: number;
+        };
+        /** @description `POST /v1/items/{id}/codes`. */
+        ItemCodes: {
+            /** @description Barcodes or numbers of suppliers, each of 1 to 64 bytes and without `|`. */
+            codes: string[];
         };
         /** @description The units of an item at a location. */
         ItemLocation: {
@@ -2443,6 +2479,8 @@ export interface components {
              * @description Units that may be sold beyond the stock; none if left out.
              */
             backorder_limit?: number | null;
+            /** @description Its barcodes, and the numbers of its suppliers. */
+            codes?: string[] | null;
             /**
              * Format: int64
              * @description The most units that one customer may have in orders and reservations; 0 for no limit.
@@ -3302,6 +3340,8 @@ export interface components {
              * @description The new number of units that may be sold beyond the stock; null or 0 allows none.
              */
             backorder_limit?: number | null;
+            /** @description All of its barcodes and numbers of suppliers; null or an empty list removes them. */
+            codes?: string[] | null;
             /**
              * Format: int64
              * @description The most units that one customer may have in orders and reservations; null or 0 removes the limit and its counts.
@@ -3418,6 +3458,8 @@ export interface components {
              * @description Units that may be sold beyond the stock.
              */
             backorder_limit?: number | null;
+            /** @description Its barcodes, and the numbers of its suppliers. */
+            codes?: string[] | null;
             /**
              * Format: int64
              * @description The most units for one customer; 0 for no limit.
@@ -3579,6 +3621,8 @@ export interface components {
              * @description Units that may be sold beyond the stock; 0 allows none. Without it, or with null, an item that is replaced keeps its own.
              */
             backorder_limit?: number | null;
+            /** @description Its barcodes, and the numbers of its suppliers. Without it, or with null, an item that is replaced keeps its own. */
+            codes?: string[] | null;
             /**
              * Format: int64
              * @description The most units that one customer may have in orders and reservations; 0 for no limit. Without it, or with null, an item that is replaced keeps its own.
@@ -3942,6 +3986,106 @@ export interface components {
             /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
             unique_reference?: boolean;
         };
+        /** @description All that one reference has delivered, moved or counted. */
+        StockPaper: {
+            /**
+             * Format: int64
+             * @description The units that a count has found beyond the books. Missing if there are none.
+             */
+            found?: number;
+            /**
+             * Format: date-time
+             * @description The time of its first line, RFC 3339 UTC. Missing if nothing has arrived yet.
+             */
+            happened_at?: string | null;
+            /**
+             * Format: int64
+             * @description The units of an expected delivery that have not arrived. Missing if there are none.
+             */
+            incoming?: number;
+            /**
+             * Format: int64
+             * @description The number of its items.
+             */
+            items: number;
+            /** @description If the request names the `reference` of a delivery or a transfer: its first 10,000 lines. */
+            lines?: components["schemas"]["StockPaperLine"][];
+            /** @description Where it has happened; for a transfer, its starts. */
+            locations: string[];
+            /**
+             * Format: int64
+             * @description The units that a count has missed. Missing if there are none.
+             */
+            missing?: number;
+            /** @description The parts of an open count, oldest first. */
+            parts?: components["schemas"]["StockPaperPart"][];
+            /** @description The reference. */
+            reference: string;
+            /** @description `booked`; `undone`; `expected`, while units are incoming; `open`, while a count collects parts; or `booking`, if such a count is booked in part. */
+            status: string;
+            /** @description The ends of a transfer. */
+            to?: string[];
+            /**
+             * Format: int64
+             * @description The units that were delivered, moved or counted.
+             */
+            units: number;
+        };
+        /** @description The units of one item in a delivery or a transfer. */
+        StockPaperLine: {
+            /**
+             * Format: int64
+             * @description The units that were expected. Missing if there are none.
+             */
+            expected?: number;
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /** @description The location, for a transfer its start. */
+            location: string;
+            /**
+             * Format: int64
+             * @description The delivered or moved units. For an expected line, also those of its partial deliveries.
+             */
+            quantity: number;
+            /** @description The item's SKU. */
+            sku?: string | null;
+            /** @description The first 60 characters of its title. */
+            title: string;
+            /** @description The end of a transfer. */
+            to?: string | null;
+        };
+        /** @description `GET /v1/deliveries`, `GET /v1/transfers` and `GET /v1/counts`. */
+        StockPaperPage: {
+            /** @description The `cursor` of the next page; null on the last page. */
+            next_cursor?: string | null;
+            /** @description The rows. A page can have fewer than its limit, and still have a next one. */
+            papers: components["schemas"]["StockPaper"][];
+        };
+        /** @description What one clerk or one file has added to an open count. */
+        StockPaperPart: {
+            /**
+             * Format: date-time
+             * @description The time of its first line, RFC 3339 UTC.
+             */
+            happened_at: string;
+            /**
+             * Format: int64
+             * @description The number of its items.
+             */
+            items: number;
+            /** @description The location of its count. */
+            location: string;
+            /** @description Its name. */
+            name: string;
+            /**
+             * Format: int64
+             * @description Their units.
+             */
+            units: number;
+        };
         /** @description `/v1/policy/stock`: when sold units leave the shelf. */
         StockPolicy: {
             /** @description `true`: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale. */
@@ -3960,6 +4104,8 @@ export interface components {
             dry_run: boolean;
             /** @description One for each item and location, by item number. */
             lines: components["schemas"]["StockReportLine"][];
+            /** @description With `finish` or `full`: more items are left. Send the request again with this `cursor`. */
+            next_cursor?: string | null;
             /** @description How a file was read, and warnings. */
             notes: string[];
             /**
@@ -3969,6 +4115,13 @@ export interface components {
             ready_count: number;
             /** @description The first 100 of them. */
             ready_orders: number[];
+            /** @description The SKUs of the first 100 of them. */
+            uncounted?: string[];
+            /**
+             * Format: int64
+             * @description For a count without `full`: the number of items that the books have at its locations, and that it has left out. A replayed reply has the present ones.
+             */
+            uncounted_count?: number | null;
             /**
              * Format: int64
              * @description The number of orders that have lost units, and now wait.
@@ -3996,6 +4149,11 @@ export interface components {
             difference: number;
             /**
              * Format: int64
+             * @description The units that the expected delivery with this reference still lacks. Missing if there are none.
+             */
+            incoming?: number;
+            /**
+             * Format: int64
              * @description The item number.
              */
             item: number;
@@ -4013,29 +4171,45 @@ export interface components {
             quantity: number;
             /** @description The item's SKU. */
             sku?: string | null;
-            /** @description `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. */
+            /** @description `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; or `recount`, if it has moved during the count and stays as it is. */
             status: string;
             /** @description The first 60 characters of its title. */
             title: string;
         };
         /** @description `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`. */
         StockSheet: {
+            /** @description With `finish` or `full`: the `next_cursor` of the last reply. */
+            cursor?: string | null;
+            /** @description For a delivery: the units are on order. They are `incoming`, and not for sale. */
+            expected?: boolean;
+            /** @description For a count: adds up its parts, and books them. */
+            finish?: boolean;
+            /** @description For a count: also sets the items of its location to 0 that it has not counted. */
+            full?: boolean;
             /**
              * Format: date-time
              * @description When it has happened, RFC 3339 with an offset; without it, now.
              */
             happened_at?: string | null;
-            /** @description The units. Lines of one item and location add up. */
+            /** @description The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none. */
             lines: components["schemas"]["StockSheetLine"][];
             /** @description Where it has happened; without it, at the location of the token. */
             location?: string | null;
+            /** @description For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8. */
+            part?: string | null;
             /** @description The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8. */
             reference?: string | null;
+            /** @description For a delivery: the lines replace all that the reference has, at the time of the original. */
+            replace?: boolean;
+            /** @description Takes a delivery back, closes an expected one, or discards an open count or its `part`. */
+            undo?: boolean;
             /** @description Unless it is `false`, each item is booked once for the reference. */
             unique_reference?: boolean | null;
         };
         /** @description Delivered or counted units of an item. */
         StockSheetLine: {
+            /** @description For a count: when this item was counted; without it, at the time of the request. */
+            happened_at?: string | null;
             /**
              * Format: int64
              * @description The item number. Either `item` or `sku` names the item.
@@ -4043,6 +4217,8 @@ export interface components {
             item?: number | null;
             /** @description The name or the title of its location; without it, that of the request. */
             location?: string | null;
+            /** @description `true`: if the catalog lacks the item, the line is left out with a note. */
+            optional?: boolean;
             /**
              * Format: int64
              * @description The units.
@@ -4053,7 +4229,7 @@ export interface components {
              * @description Its row in a file, which an error then names.
              */
             row?: number | null;
-            /** @description The item's SKU. At most 200 bytes in UTF-8. */
+            /** @description The item's SKU, or one of its codes. At most 200 bytes in UTF-8. */
             sku?: string | null;
         };
         /**
@@ -4071,6 +4247,8 @@ export interface components {
             channel?: string | null;
             /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
             channel_only?: boolean;
+            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            clerk?: boolean;
             /**
              * Format: date-time
              * @description The time of its creation, RFC 3339 UTC.
@@ -4122,8 +4300,12 @@ export interface components {
             lines: components["schemas"]["StockSheetLine"][];
             /** @description The number of the transfer. Only a dry run needs none. At most 200 bytes in UTF-8. */
             reference?: string | null;
+            /** @description The route and the lines replace all that the reference has, at the time of the original. */
+            replace?: boolean;
             /** @description The location that gets them. */
             to: string;
+            /** @description Takes back all that the reference has moved. It takes no lines, and needs no route. */
+            undo?: boolean;
             /** @description Unless it is `false`, each item moves once between these locations for the reference. */
             unique_reference?: boolean | null;
         };
@@ -4206,6 +4388,7 @@ export type ImportChange = components['schemas']['ImportChange'];
 export type ImportColumn = components['schemas']['ImportColumn'];
 export type Invalidated = components['schemas']['Invalidated'];
 export type Item = components['schemas']['Item'];
+export type ItemCodes = components['schemas']['ItemCodes'];
 export type ItemLocation = components['schemas']['ItemLocation'];
 export type ItemPage = components['schemas']['ItemPage'];
 export type JoinToken = components['schemas']['JoinToken'];
@@ -4287,6 +4470,10 @@ export type SalesReport = components['schemas']['SalesReport'];
 export type SalesRow = components['schemas']['SalesRow'];
 export type Scope = components['schemas']['Scope'];
 export type ShipOrder = components['schemas']['ShipOrder'];
+export type StockPaper = components['schemas']['StockPaper'];
+export type StockPaperLine = components['schemas']['StockPaperLine'];
+export type StockPaperPage = components['schemas']['StockPaperPage'];
+export type StockPaperPart = components['schemas']['StockPaperPart'];
 export type StockPolicy = components['schemas']['StockPolicy'];
 export type StockReport = components['schemas']['StockReport'];
 export type StockReportLine = components['schemas']['StockReportLine'];
@@ -4746,6 +4933,43 @@ export interface operations {
             };
         };
     };
+    list_counts: {
+        parameters: {
+            query?: {
+                /** @description Only the one with this reference, whatever its status. */
+                reference?: string;
+                /** @description Only what has happened at this location. */
+                location?: string;
+                /** @description `true`: the expected deliveries, or the open counts. */
+                open?: boolean;
+                /** @description The maximum number of rows on the page. */
+                limit?: number;
+                /** @description The `next_cursor` of the previous page. */
+                cursor?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockPaperPage"];
+                };
+            };
+        };
+    };
     book_count: {
         parameters: {
             query?: {
@@ -4763,6 +4987,12 @@ export interface operations {
                 decimal?: "point" | "comma";
                 /** @description For a file: the field `location`. */
                 location?: string;
+                /** @description For a file: the field `part`. */
+                part?: string;
+                /** @description For a file: the field `full`. */
+                full?: boolean;
+                /** @description For a file: the field `cursor`. */
+                cursor?: string;
             };
             header?: never;
             path?: never;
@@ -4810,6 +5040,43 @@ export interface operations {
             };
         };
     };
+    list_deliveries: {
+        parameters: {
+            query?: {
+                /** @description Only the one with this reference, whatever its status. */
+                reference?: string;
+                /** @description Only what has happened at this location. */
+                location?: string;
+                /** @description `true`: the expected deliveries, or the open counts. */
+                open?: boolean;
+                /** @description The maximum number of rows on the page. */
+                limit?: number;
+                /** @description The `next_cursor` of the previous page. */
+                cursor?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockPaperPage"];
+                };
+            };
+        };
+    };
     book_delivery: {
         parameters: {
             query?: {
@@ -4827,6 +5094,10 @@ export interface operations {
                 decimal?: "point" | "comma";
                 /** @description For a file: the field `location`. */
                 location?: string;
+                /** @description For a file: the field `replace`. */
+                replace?: boolean;
+                /** @description For a file: the field `expected`. */
+                expected?: boolean;
             };
             header?: never;
             path?: never;
@@ -4856,11 +5127,13 @@ export interface operations {
                 /** @description The file format. */
                 format?: "csv" | "ndjson";
                 /** @description The exported collection. */
-                what?: "items" | "orders" | "journal" | "ledger" | "sales" | "stock";
+                what?: "items" | "orders" | "journal" | "ledger" | "sales" | "stock" | "differences";
                 /** @description Only orders, or rows of journal or ledger, from this time on. */
                 from?: string;
-                /** @description Only orders, or rows of journal or ledger, before this time. */
+                /** @description Only orders, or rows of journal or ledger, before this time; the stock at this time. */
                 to?: string;
+                /** @description For `differences`: the reference of the count. */
+                reference?: string;
                 /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
                 time_zone?: string;
                 /** @description `exchange`: exact, to be imported again. `spreadsheet`: CSV with a byte order mark, amounts in place of cents, and `'` before texts that a spreadsheet would change. */
@@ -4969,9 +5242,11 @@ export interface operations {
                 ids?: string;
                 /** @description Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`. */
                 skus?: string;
+                /** @description The item with this SKU, or else with this code. Like `ids`. */
+                code?: string;
                 /** @description Only items that are for sale, or only the others. */
                 active?: boolean;
-                /** @description Only items whose title or topic has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this SKU. */
+                /** @description Only items whose title or topic has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this SKU or code. */
                 q?: string;
                 /** @description Only items at or below their reorder point, or only the others. */
                 reorder?: boolean;
@@ -5152,6 +5427,36 @@ export interface operations {
             content: {
                 "application/json": components["schemas"]["PatchItem"];
                 "application/merge-patch+json": components["schemas"]["PatchItem"];
+            };
+        };
+        responses: {
+            /** @description The item after the change */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Item"];
+                };
+            };
+        };
+    };
+    add_item_codes: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The item number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ItemCodes"];
             };
         };
         responses: {
@@ -6613,6 +6918,43 @@ export interface operations {
             };
         };
     };
+    list_transfers: {
+        parameters: {
+            query?: {
+                /** @description Only the one with this reference, whatever its status. */
+                reference?: string;
+                /** @description Only what has happened at this location. */
+                location?: string;
+                /** @description `true`: the expected deliveries, or the open counts. */
+                open?: boolean;
+                /** @description The maximum number of rows on the page. */
+                limit?: number;
+                /** @description The `next_cursor` of the previous page. */
+                cursor?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockPaperPage"];
+                };
+            };
+        };
+    };
     book_transfer: {
         parameters: {
             query?: {
@@ -6634,6 +6976,8 @@ export interface operations {
                 to?: string;
                 /** @description For a file: the field `already_moved`. */
                 already_moved?: boolean;
+                /** @description For a file: the field `replace`. */
+                replace?: boolean;
             };
             header?: never;
             path?: never;

@@ -38,6 +38,8 @@ class TransferFields(TypedDict):
     unique_reference: NotRequired[bool | None]
     already_moved: NotRequired[bool]
     happened_at: NotRequired[str | None]
+    replace: NotRequired[bool]
+    undo: NotRequired[bool]
 
 
 class Operations:
@@ -152,6 +154,13 @@ class Operations:
         return self._write("PATCH", _path("skus", sku), body, key, if_version)
 
     @Operation
+    def add_item_codes(
+        self, item: int, /, *, key: str | None = None, **body: Unpack[t.ItemCodes]
+    ) -> Steps[t.Item]:
+        """Gives an item further barcodes, or numbers of its suppliers."""
+        return self._write("POST", _path("items", item, "codes"), body, key)
+
+    @Operation
     def change_stock(
         self,
         item: int,
@@ -198,6 +207,25 @@ class Operations:
         """Sets the units that a location keeps out of `available`."""
         path = _with_query("/v1/safety-stocks", {"dry_run": dry_run})
         return self._write("POST", path, body, key)
+
+    @Listing
+    def list_deliveries(
+        self, **query: Unpack[t.ListDeliveriesParametersQuery]
+    ) -> Pages[t.StockPaper]:
+        """Iterates over the deliveries, those with the newest change first."""
+        return self._pages("/v1/deliveries", "papers", query)
+
+    @Listing
+    def list_counts(self, **query: Unpack[t.ListCountsParametersQuery]) -> Pages[t.StockPaper]:
+        """Iterates over the counts, those with the newest change first."""
+        return self._pages("/v1/counts", "papers", query)
+
+    @Listing
+    def list_transfers(
+        self, **query: Unpack[t.ListTransfersParametersQuery]
+    ) -> Pages[t.StockPaper]:
+        """Iterates over the transfers, those with the newest change first."""
+        return self._pages("/v1/transfers", "papers", query)
 
     @Listing
     def list_locations(self) -> Pages[t.Location]:

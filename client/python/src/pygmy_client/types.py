@@ -323,6 +323,13 @@ class Invalidated(TypedDict):
     invalidated: bool
 
 
+class ItemCodes(TypedDict):
+    """`POST /v1/items/{id}/codes`."""
+
+    codes: list[str]
+    """Barcodes or numbers of suppliers, each of 1 to 64 bytes and without `|`."""
+
+
 class ItemLocation(TypedDict):
     """The units of an item at a location."""
 
@@ -609,6 +616,8 @@ class NewItem(TypedDict):
     """`false`: new orders and reservations are refused."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock; none if left out."""
+    codes: NotRequired[list[str] | None]
+    """Its barcodes, and the numbers of its suppliers."""
     customer_limit: NotRequired[int | None]
     """The most units that one customer may have in orders and reservations; 0 for no limit."""
     metadata: NotRequired[Metadata | None]
@@ -876,6 +885,8 @@ class PatchItem(TypedDict):
     """`false`: new orders and reservations are refused."""
     backorder_limit: NotRequired[int | None]
     """The new number of units that may be sold beyond the stock; null or 0 allows none."""
+    codes: NotRequired[list[str] | None]
+    """All of its barcodes and numbers of suppliers; null or an empty list removes them."""
     customer_limit: NotRequired[int | None]
     """The most units that one customer may have in orders and reservations; null or 0 removes the limit and its counts."""
     id: NotRequired[int | None]
@@ -947,6 +958,8 @@ class PreviewRow(TypedDict):
     """Whether it is for sale."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock."""
+    codes: NotRequired[list[str] | None]
+    """Its barcodes, and the numbers of its suppliers."""
     customer_limit: NotRequired[int | None]
     """The most units for one customer; 0 for no limit."""
     id: NotRequired[int | None]
@@ -1016,6 +1029,8 @@ class PutItem(TypedDict):
     """`false`: new orders and reservations are refused. Without it, an item that is replaced keeps its own."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock; 0 allows none. Without it, or with null, an item that is replaced keeps its own."""
+    codes: NotRequired[list[str] | None]
+    """Its barcodes, and the numbers of its suppliers. Without it, or with null, an item that is replaced keeps its own."""
     customer_limit: NotRequired[int | None]
     """The most units that one customer may have in orders and reservations; 0 for no limit. Without it, or with null, an item that is replaced keeps its own."""
     id: NotRequired[int | None]
@@ -1217,6 +1232,40 @@ class ShipOrder(TypedDict):
     """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
 
 
+class StockPaperLine(TypedDict):
+    """The units of one item in a delivery or a transfer."""
+
+    expected: NotRequired[int]
+    """The units that were expected. Missing if there are none."""
+    item: int
+    """The item number."""
+    location: str
+    """The location, for a transfer its start."""
+    quantity: int
+    """The delivered or moved units. For an expected line, also those of its partial deliveries."""
+    sku: NotRequired[str | None]
+    """The item's SKU."""
+    title: str
+    """The first 60 characters of its title."""
+    to: NotRequired[str | None]
+    """The end of a transfer."""
+
+
+class StockPaperPart(TypedDict):
+    """What one clerk or one file has added to an open count."""
+
+    happened_at: str
+    """The time of its first line, RFC 3339 UTC."""
+    items: int
+    """The number of its items."""
+    location: str
+    """The location of its count."""
+    name: str
+    """Its name."""
+    units: int
+    """Their units."""
+
+
 class StockPolicy(TypedDict):
     """`/v1/policy/stock`: when sold units leave the shelf."""
 
@@ -1235,6 +1284,8 @@ class StockReportLine(TypedDict):
     """The sold and unshipped units now."""
     difference: int
     """The units that this request has added, or removed if negative."""
+    incoming: NotRequired[int]
+    """The units that the expected delivery with this reference still lacks. Missing if there are none."""
     item: int
     """The item number."""
     location: NotRequired[str | None]
@@ -1246,7 +1297,7 @@ class StockReportLine(TypedDict):
     sku: NotRequired[str | None]
     """The item's SKU."""
     status: str
-    """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units."""
+    """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; or `recount`, if it has moved during the count and stays as it is."""
     title: str
     """The first 60 characters of its title."""
 
@@ -1254,16 +1305,20 @@ class StockReportLine(TypedDict):
 class StockSheetLine(TypedDict):
     """Delivered or counted units of an item."""
 
+    happened_at: NotRequired[str | None]
+    """For a count: when this item was counted; without it, at the time of the request."""
     item: NotRequired[int | None]
     """The item number. Either `item` or `sku` names the item."""
     location: NotRequired[str | None]
     """The name or the title of its location; without it, that of the request."""
+    optional: NotRequired[bool]
+    """`true`: if the catalog lacks the item, the line is left out with a note."""
     quantity: int
     """The units."""
     row: NotRequired[int | None]
     """Its row in a file, which an error then names."""
     sku: NotRequired[str | None]
-    """The item's SKU. At most 200 bytes in UTF-8."""
+    """The item's SKU, or one of its codes. At most 200 bytes in UTF-8."""
 
 
 class StoreCurrency(TypedDict):
@@ -1284,6 +1339,8 @@ class Token(TypedDict):
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
     """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    clerk: NotRequired[bool]
+    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
     created_at: str
     """The time of its creation, RFC 3339 UTC."""
     expires_at: NotRequired[str | None]
@@ -1329,7 +1386,9 @@ Transfer = TypedDict(
         'happened_at': NotRequired[str | None],
         'lines': list[StockSheetLine],
         'reference': NotRequired[str | None],
+        'replace': NotRequired[bool],
         'to': str,
+        'undo': NotRequired[bool],
         'unique_reference': NotRequired[bool | None],
     },
 )
@@ -1405,6 +1464,17 @@ class GetClusterSettingsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class ListCountsParametersQuery(TypedDict):
+    reference: NotRequired[str]
+    location: NotRequired[str]
+    open: NotRequired[bool]
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
 class BookCountParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     reference: NotRequired[str]
@@ -1414,6 +1484,20 @@ class BookCountParametersQuery(TypedDict):
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
     location: NotRequired[str]
+    part: NotRequired[str]
+    full: NotRequired[bool]
+    cursor: NotRequired[str]
+
+
+class ListDeliveriesParametersQuery(TypedDict):
+    reference: NotRequired[str]
+    location: NotRequired[str]
+    open: NotRequired[bool]
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
 
 
 class BookDeliveryParametersQuery(TypedDict):
@@ -1425,6 +1509,8 @@ class BookDeliveryParametersQuery(TypedDict):
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
     location: NotRequired[str]
+    replace: NotRequired[bool]
+    expected: NotRequired[bool]
 
 
 ExportParametersQuery = TypedDict(
@@ -1432,10 +1518,13 @@ ExportParametersQuery = TypedDict(
     {
         'format': NotRequired[Literal['csv', 'ndjson']],
         'what': NotRequired[
-            Literal['items', 'orders', 'journal', 'ledger', 'sales', 'stock']
+            Literal[
+                'items', 'orders', 'journal', 'ledger', 'sales', 'stock', 'differences'
+            ]
         ],
         'from': NotRequired[str],
         'to': NotRequired[str],
+        'reference': NotRequired[str],
         'time_zone': NotRequired[str],
         'for': NotRequired[Literal['exchange', 'spreadsheet']],
         'decimal': NotRequired[Literal['point', 'comma']],
@@ -1465,6 +1554,7 @@ class ListItemsParametersQuery(TypedDict):
     sku: NotRequired[str]
     ids: NotRequired[str]
     skus: NotRequired[str]
+    code: NotRequired[str]
     active: NotRequired[bool]
     q: NotRequired[str]
     """At most 200 bytes in UTF-8."""
@@ -1677,6 +1767,17 @@ class ListTopicsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class ListTransfersParametersQuery(TypedDict):
+    reference: NotRequired[str]
+    location: NotRequired[str]
+    open: NotRequired[bool]
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
 BookTransferParametersQuery = TypedDict(
     'BookTransferParametersQuery',
     {
@@ -1689,6 +1790,7 @@ BookTransferParametersQuery = TypedDict(
         'from': NotRequired[str],
         'to': NotRequired[str],
         'already_moved': NotRequired[bool],
+        'replace': NotRequired[bool],
     },
 )
 
@@ -1847,6 +1949,8 @@ class CreateToken(TypedDict):
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
     """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    clerk: NotRequired[bool]
+    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
     location: NotRequired[str | None]
     """The location of its facts that name none."""
     name: str
@@ -1899,6 +2003,8 @@ class Identity(TypedDict):
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
     """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    clerk: NotRequired[bool]
+    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
     location: NotRequired[str | None]
@@ -1965,6 +2071,8 @@ class Item(TypedDict):
     """Units that may be sold beyond the stock. Missing if there are none."""
     backordered: NotRequired[int]
     """Units sold or reserved beyond the stock: the next ones to be received are theirs. Missing if there are none."""
+    codes: NotRequired[list[str]]
+    """Its barcodes, and the numbers of its suppliers. Missing if it has none."""
     committed: NotRequired[int | None]
     """Sold units that have not left the shelf, or have not arrived on it."""
     created_at: str
@@ -1973,6 +2081,8 @@ class Item(TypedDict):
     """The most units that one customer may have in orders and reservations. Missing if there is no limit."""
     id: int
     """The item number."""
+    incoming: NotRequired[int]
+    """Units of expected deliveries that have not arrived. Missing if there are none."""
     locations: NotRequired[list[ItemLocation]]
     """Its units by location. Missing if all are at `main`, and none is bound or a safety stock."""
     metadata: NotRequired[Metadata]
@@ -2337,6 +2447,44 @@ class SalesReport(TypedDict):
     """The sums of all pages, for each currency."""
 
 
+class StockPaper(TypedDict):
+    """All that one reference has delivered, moved or counted."""
+
+    found: NotRequired[int]
+    """The units that a count has found beyond the books. Missing if there are none."""
+    happened_at: NotRequired[str | None]
+    """The time of its first line, RFC 3339 UTC. Missing if nothing has arrived yet."""
+    incoming: NotRequired[int]
+    """The units of an expected delivery that have not arrived. Missing if there are none."""
+    items: int
+    """The number of its items."""
+    lines: NotRequired[list[StockPaperLine]]
+    """If the request names the `reference` of a delivery or a transfer: its first 10,000 lines."""
+    locations: list[str]
+    """Where it has happened; for a transfer, its starts."""
+    missing: NotRequired[int]
+    """The units that a count has missed. Missing if there are none."""
+    parts: NotRequired[list[StockPaperPart]]
+    """The parts of an open count, oldest first."""
+    reference: str
+    """The reference."""
+    status: str
+    """`booked`; `undone`; `expected`, while units are incoming; `open`, while a count collects parts; or `booking`, if such a count is booked in part."""
+    to: NotRequired[list[str]]
+    """The ends of a transfer."""
+    units: int
+    """The units that were delivered, moved or counted."""
+
+
+class StockPaperPage(TypedDict):
+    """`GET /v1/deliveries`, `GET /v1/transfers` and `GET /v1/counts`."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    papers: list[StockPaper]
+    """The rows. A page can have fewer than its limit, and still have a next one."""
+
+
 class StockReport(TypedDict):
     """What a delivery or a count has changed, or would change."""
 
@@ -2346,12 +2494,18 @@ class StockReport(TypedDict):
     """Whether nothing was changed."""
     lines: list[StockReportLine]
     """One for each item and location, by item number."""
+    next_cursor: NotRequired[str | None]
+    """With `finish` or `full`: more items are left. Send the request again with this `cursor`."""
     notes: list[str]
     """How a file was read, and warnings."""
     ready_count: int
     """The number of orders that have got their last units."""
     ready_orders: list[int]
     """The first 100 of them."""
+    uncounted: NotRequired[list[str]]
+    """The SKUs of the first 100 of them."""
+    uncounted_count: NotRequired[int | None]
+    """For a count without `full`: the number of items that the books have at its locations, and that it has left out. A replayed reply has the present ones."""
     waiting_count: int
     """The number of orders that have lost units, and now wait."""
     waiting_orders: list[int]
@@ -2361,14 +2515,28 @@ class StockReport(TypedDict):
 class StockSheet(TypedDict):
     """`POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`."""
 
+    cursor: NotRequired[str | None]
+    """With `finish` or `full`: the `next_cursor` of the last reply."""
+    expected: NotRequired[bool]
+    """For a delivery: the units are on order. They are `incoming`, and not for sale."""
+    finish: NotRequired[bool]
+    """For a count: adds up its parts, and books them."""
+    full: NotRequired[bool]
+    """For a count: also sets the items of its location to 0 that it has not counted."""
     happened_at: NotRequired[str | None]
     """When it has happened, RFC 3339 with an offset; without it, now."""
     lines: list[StockSheetLine]
-    """The units. Lines of one item and location add up."""
+    """The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none."""
     location: NotRequired[str | None]
     """Where it has happened; without it, at the location of the token."""
+    part: NotRequired[str | None]
+    """For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
     """The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8."""
+    replace: NotRequired[bool]
+    """For a delivery: the lines replace all that the reference has, at the time of the original."""
+    undo: NotRequired[bool]
+    """Takes a delivery back, closes an expected one, or discards an open count or its `part`."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, each item is booked once for the reference."""
 
