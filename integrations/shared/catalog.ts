@@ -2,7 +2,7 @@
 
 import { type Client, isRefused } from "pygmy-client";
 
-import { chunks, ensureItem, itemsBySku, type Variant } from "./items.js";
+import { addCodes, chunks, ensureItem, itemsBySku, type Variant } from "./items.js";
 import { onHandAt, placeFirstStock } from "./locations.js";
 
 const CONCURRENT_WRITES = 25;
@@ -27,9 +27,11 @@ export interface CatalogCopy {
   /** Variants that share a SKU. None is copied, because they would share one stock. */
   duplicates: Named[];
   refused: { variant: Named; reason: string }[];
+  /** A sentence for each barcode that its item has not got. */
+  refusedCodes: string[];
 }
 
-/** Only creates items, so it can be repeated, and keeps the stock that another shop has brought. */
+/** Only adds items and codes, so it can be repeated, and keeps another shop's stock. */
 export async function copyCatalog(
   client: Client,
   variants: readonly Variant[],
@@ -44,6 +46,7 @@ export async function copyCatalog(
   const withoutSku = variants.filter((variant) => !hasSku(variant));
   const result: CatalogCopy = {
     location, isDryRun, created: [], kept: [], withoutSku, duplicates, refused: [],
+    refusedCodes: [],
   };
   let done = 0;
   for (const chunk of chunks(unique, CONCURRENT_WRITES)) {
@@ -65,6 +68,7 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
         // An earlier attempt has created the item, and failed before its stock was placed.
         isNew ||= item.metadata?.pygmy_first_stock !== undefined;
         item = await placeFirstStock(client, item, result.location);
+        result.refusedCodes.push(...(await addCodes(client, item, variant)));
       }
       if (item && !isNew) result.kept.push({ variant, onHand: onHandAt(item, result.location) });
       else result.created.push(variant);
@@ -97,5 +101,6 @@ export function describeCopy(copy: CatalogCopy): string[] {
       (one) => `duplicate SKU ${one.sku}: ${name(one)} is left out; give it a SKU of its own`,
     ),
     ...copy.refused.map(({ variant, reason }) => `refused: ${name(variant)}: ${reason}`),
+    ...copy.refusedCodes,
   ];
 }

@@ -1,6 +1,6 @@
 // Finds and creates the items for a shop's variants.
 
-import { type Client, isRefused, type Item } from "pygmy-client";
+import { type Client, isRefused, type Item, Refused } from "pygmy-client";
 
 import { firstStockNote } from "./locations.js";
 
@@ -21,6 +21,8 @@ export interface Variant {
   isTracked?: boolean;
   requiresShipping?: boolean;
   backorderLimit?: number;
+  /** Its barcodes. */
+  codes?: string[] | null;
 }
 
 export function* chunks<T>(values: readonly T[], size: number): Generator<T[]> {
@@ -63,6 +65,24 @@ export async function ensureItem(
     if (!item) throw error;
     return { item, isNew: false };
   }
+}
+
+/**
+ * Gives an item the barcodes of its variant, each in a write of its own, so that one which another
+ * item has keeps out nothing else. Returns a sentence for each refused one.
+ */
+export async function addCodes(client: Client, item: Item, variant: Variant): Promise<string[]> {
+  const refusals = [];
+  for (const code of new Set(variant.codes?.map((one) => one.trim()))) {
+    if (!code || code === item.sku || item.codes?.includes(code)) continue;
+    try {
+      await client.addItemCodes(item.id, { codes: [code] });
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      refusals.push(`barcode ${code} of ${item.sku} is left out: ${error.message}`);
+    }
+  }
+  return refusals;
 }
 
 /** The store's limits are in bytes, and a character has up to four. */

@@ -21,7 +21,8 @@ export async function readVariants(ids: string[] | null): Promise<Variant[]> {
        CASE WHEN is_whole THEN product.title || ', ' || v.title ELSE coalesce(i.title, '') END
          AS title,
        coalesce(round(price.amount * ?), 0)::float8 AS "priceCents",
-       CASE WHEN v.allow_backorder THEN ${UNLIMITED} ELSE 0 END AS "backorderLimit"
+       CASE WHEN v.allow_backorder THEN ${UNLIMITED} ELSE 0 END AS "backorderLimit",
+       array_remove(CASE WHEN is_whole THEN ARRAY[v.barcode, v.ean, v.upc] END, NULL) AS codes
      FROM ${STOCKED}
      LEFT JOIN (${KITS}) ON k.inventory_item_id = i.id
      CROSS JOIN LATERAL (

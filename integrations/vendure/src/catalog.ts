@@ -24,7 +24,7 @@ import { ADOPTED, PygmyBooking } from "./booking.js";
 import { sum } from "./lines.js";
 import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
-import { ensureItem } from "./shared/items.js";
+import { addCodes, ensureItem } from "./shared/items.js";
 import { onHandAt, placeFirstStock } from "./shared/locations.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
 import { log, Store } from "./store.js";
@@ -132,7 +132,11 @@ export class Catalog implements OnModuleInit {
       if (!item && mayCreate && (isNew || !(await manager.existsBy(PygmyBooking, adopted)))) {
         item = (await this.store.forClerk(FAILED, create)).item;
       }
-      if (item && mayCreate) item = await place(item);
+      if (item && mayCreate) {
+        const placed = (item = await place(item));
+        const refusals = await this.store.forClerk(FAILED, () => addCodes(client, placed, variant));
+        for (const refusal of refusals) log.warn(refusal);
+      }
       if (!item) this.store.warnOfUnknown(sku);
       else await this.mirror.copy(ctx, [item]);
       const kept = item && onHandAt(item, settings.location);

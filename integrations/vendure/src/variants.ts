@@ -8,6 +8,14 @@ import { chunks, type Variant } from "./shared/items.js";
 
 export const ROWS_PER_QUERY = 200;
 
+/** Vendure has no field for a barcode, so shops add one. */
+function codesOf(customFields: object | undefined): string[] {
+  const named = Object.entries(customFields ?? {}).filter(([name]) =>
+    /^(barcode|ean|gtin|upc|isbn)$/i.test(name),
+  );
+  return named.flatMap(([, value]) => (typeof value === "string" ? [value] : []));
+}
+
 /** Without ids, reads all variants. */
 export async function readVariants(
   db: EntityManager,
@@ -38,6 +46,7 @@ export async function readVariants(
         priceCents: price?.price ?? 0,
         onHand: isTracked ? sum(one.stockLevels.map((level) => level.stockOnHand)) : 0,
         isTracked,
+        codes: codesOf(one.customFields),
         ...(isTracked && outOfStockThreshold < 0 && { backorderLimit: -outOfStockThreshold }),
       });
     }
