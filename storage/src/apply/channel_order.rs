@@ -1,6 +1,7 @@
 //! Orders that another system keeps: finds the order and the hold of a reference, and decides
 //! whether a report is new.
 
+mod aside;
 mod dated;
 mod difference;
 mod hold;
@@ -52,7 +53,7 @@ pub(super) fn call(
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
     let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
-    let aside = pickup::find_aside(state, (request, author));
+    let aside = aside::find(state, (request, author), hold.is_some());
     // An expiry can have changed the units that the hold has on the shelf.
     let hold = hold.and_then(|hold| match request.reservation {
         Some(_) => still_held(state, hold.id),
@@ -159,7 +160,8 @@ fn report(
         }
     };
     let (at, reference) = (state.source().spot(), order.reference.clone());
-    let mut taking = Taking { holds: [aside, hold], is_recorded: true, place, at, reference };
+    let mut taking =
+        Taking { holds: [aside.clone(), hold], is_recorded: true, place, at, reference };
     movements::expect_shelves(state, &moves, (&taking.at, pickup.is_some()));
     if state.amendment(order.id).is_some_and(|row| row.pickup_location != pickup) {
         stock::move_order(state, order.id, pickup.as_ref());
@@ -180,6 +182,9 @@ fn report(
     let sale = is_limited.then(|| Sale::with(&order, &amendment));
     let customer = amendment.customer.clone().unwrap_or_else(|| order.customer.clone());
     movements::book(state, amendment, &moves, taking);
+    if let Some(aside) = aside {
+        aside::free_rest(state, &aside);
+    }
     if let Some(sale) = sale {
         customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
     }

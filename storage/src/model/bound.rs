@@ -18,11 +18,14 @@ pub struct Pickup {
     pub location: Arc<str>,
     /// Whether the customer holds them already, so that they never wait.
     pub is_in_hand: bool,
+    /// The reference of the channel order whose hold counts on these units, and the log time at
+    /// which that hold ends.
+    pub(crate) claim: Option<(Arc<str>, u64)>,
 }
 
 impl Pickup {
     pub(crate) fn at(location: &Arc<str>) -> Self {
-        Self { location: Arc::clone(location), is_in_hand: false }
+        Self { location: Arc::clone(location), is_in_hand: false, claim: None }
     }
 }
 

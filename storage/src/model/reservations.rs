@@ -88,6 +88,12 @@ impl Reservation {
         self.pickup.as_ref().map(|pickup| &pickup.location)
     }
 
+    /// The reference of the channel order whose hold counts on its units at this log time.
+    pub(crate) fn claimant(&self, now_ms: LogTimeMs) -> Option<&Arc<str>> {
+        let (reference, ends_ms) = self.pickup.as_ref()?.claim.as_ref()?;
+        (*ends_ms > now_ms).then_some(reference)
+    }
+
     pub(crate) fn is_in_hand(&self) -> bool {
         self.pickup.as_ref().is_some_and(|pickup| pickup.is_in_hand)
     }

@@ -32,6 +32,12 @@ fn listed_reference(row: &Reservation) -> Option<&Arc<str>> {
     row.reference.as_ref().filter(|_| row.is_stock_only && row.ended.is_none())
 }
 
+/// The entry of a reservation in [`Holds::by_claim`].
+fn listed_claim(row: &Reservation) -> Option<&Arc<str>> {
+    let (reference, _) = row.pickup.as_ref()?.claim.as_ref()?;
+    row.ended.is_none().then_some(reference)
+}
+
 /// Reservations are numbered in log order, and each one is in `expiries` or in `ended`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Holds {
@@ -49,6 +55,8 @@ pub(crate) struct Holds {
     holding: ByQueue,
     /// Derived: the held reservations of channel orders, by their reference.
     by_reference: TextMap,
+    /// Derived: the held reservations that channel orders have claimed, by the same reference.
+    by_claim: TextMap,
     /// The queues whose reserved units the current entry has yet to share again.
     unshared: Vec<Queue>,
 }
@@ -99,6 +107,21 @@ impl Holds {
 
     pub(crate) fn of_channel_order(&self, reference: &str) -> Option<ReservationId> {
         self.by_reference.get(reference).copied()
+    }
+
+    /// The reservation that a channel order has claimed last. That claim may have ended.
+    pub(crate) fn claimed_by(&self, reference: &str) -> Option<ReservationId> {
+        if self.by_claim.is_empty() { None } else { self.by_claim.get(reference).copied() }
+    }
+
+    /// Replaces the claim on a bound reservation. No reply shows a claim, so this is no change for
+    /// the feed. A reference must have one claim at most.
+    pub(crate) fn set_claim(&mut self, id: ReservationId, claim: Option<(Arc<str>, LogTimeMs)>) {
+        let Some(mut row) = self.all.get(&id).map(|row| Reservation::clone(row)) else { return };
+        if let Some(pickup) = row.pickup.as_mut().filter(|pickup| pickup.claim != claim) {
+            pickup.claim = claim;
+            self.put(&Arc::new(row));
+        }
     }
 
     /// The items with reserved units. An item may occur more than once.
@@ -176,6 +199,9 @@ impl Holds {
         if let Some(reference) = listed_reference(row) {
             self.by_reference.insert(reference, row.id);
         }
+        if let Some(reference) = listed_claim(row) {
+            self.by_claim.insert(reference, row.id);
+        }
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),
             Some((index, _)) => self.ended.insert((index, row.id)),
@@ -199,6 +225,9 @@ impl Holds {
     fn unlist(&mut self, row: &Reservation) {
         if let Some(reference) = listed_reference(row) {
             self.by_reference.remove(reference);
+        }
+        if let Some(reference) = listed_claim(row) {
+            self.by_claim.remove(reference);
         }
         match row.ended {
             None => self.expiries.remove(&(row.expires_ms, row.id)),
@@ -234,7 +263,8 @@ impl Holds {
         findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
         });
-        findings.expect(derived.by_reference == self.by_reference, || {
+        let by_reference = (&derived.by_reference, &derived.by_claim);
+        findings.expect(by_reference == (&self.by_reference, &self.by_claim), || {
             "the list of references does not match the reservations".to_owned()
         });
         findings.expect(derived.ended.iter().eq(&self.ended), || {

@@ -9,10 +9,10 @@ use pygmy_storage::model::{
 };
 
 use super::{
-    Machine, batch, batch_outcome, channel_orders,
+    Machine, at, batch, batch_outcome, channel_orders,
     locations::{NAMES, receipt, sheet},
     order, plain_order, reserve,
-    shelf_debts::{Lamps, hour},
+    shelf_debts::{Lamps, NOW_MS, hour},
 };
 
 const DAY_MS: u64 = 86_400_000;
@@ -275,7 +275,6 @@ fn till_sells_the_unit_put_aside() {
     for units in [1, 2] {
         lamps.run(put_aside(1, Some("town"), units, 1));
     }
-    let for_first = |call| with(call, |call| call.reservation = Some(1));
     assert_eq!(lamps.lacks(for_first(in_hand(1, "town", 2))), 0);
     assert_eq!(lamps.try_run(for_first(in_hand(1, "town", 1))), Outcome::NothingHeld(()));
     let view = lamps.0.view();
@@ -283,6 +282,61 @@ fn till_sells_the_unit_put_aside() {
     lamps.run(for_first(report(1, 1, [1, 1, 0])));
     assert_eq!(lamps.0.view().reservation(1).unwrap().status.order(), Some(1));
     assert_eq!((lamps.shelves(), lamps.short(2)), ([5, 2, 4], 0));
+}
+
+fn for_first(call: Command) -> Command {
+    with(call, |call| call.reservation = Some(1))
+}
+
+/// All 3 lamps in town are put aside, 2 of them under the number 1, for which receipt 1 holds 1.
+fn claimed() -> Lamps {
+    let mut lamps = Lamps::new();
+    for units in [2, 1] {
+        lamps.run(put_aside(1, Some("town"), units, 3 * DAY_MS));
+    }
+    lamps.run(for_first(in_hand(1, "town", 1)));
+    lamps
+}
+
+#[test]
+fn second_receipt_cannot_count_the_same_units() {
+    let mut lamps = claimed();
+    assert_eq!(lamps.lacks(for_first(in_hand(2, "town", 2))), 0);
+    lamps.run(for_first(in_hand(1, "town", 2)));
+}
+
+#[test]
+fn claim_ends_with_its_hold() {
+    let release = |reference| {
+        channel_orders::call(reference, ChannelCall::Hold { lines: Vec::new(), ttl_ms: 1 })
+    };
+    let mut lamps = claimed();
+    lamps.run(release(1));
+    let short = ChannelCall::Hold { lines: vec![("SKU 1".into(), 2)], ttl_ms: 1 };
+    lamps.run(for_first(bound_to(Some("town"), channel_orders::call(2, short))));
+    lamps.0.apply(&at(NOW_MS + 1, release(9)));
+    lamps.run(for_first(in_hand(3, "town", 2)));
+    lamps.run(release(2));
+    assert_eq!(lamps.lacks(for_first(in_hand(4, "town", 1))), 0);
+}
+
+#[test]
+fn report_sells_claimed_unit_and_frees_rest() {
+    let mut lamps = claimed();
+    lamps.run(report(1, 1, [1, 1, 0]));
+    assert_eq!((lamps.shelves(), lamps.short(1), lamps.short(2)), ([5, 2, 4], 0, 0));
+    lamps.run(for_first(in_hand(2, "town", 1)));
+}
+
+#[test]
+fn report_with_own_hold_spares_claimed_units() {
+    let mut lamps = claimed();
+    lamps.run(transfer("main", "town", 1));
+    lamps.run(for_first(in_hand(2, "town", 1)));
+    lamps.run(for_first(report(2, 1, [1, 1, 0])));
+    let view = lamps.0.view();
+    assert_eq!(view.reservation(1).unwrap().lines[0].quantity, 2);
+    assert_eq!(view.reservation(3).unwrap().status.order(), Some(1));
 }
 
 #[test]

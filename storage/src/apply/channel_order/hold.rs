@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Known, difference::Items};
+use super::{Known, aside, difference::Items};
 use crate::{
     apply::sales::{
         cart::replace,
-        reservations::{check_ttl, expiry, extend, release, reserve_as},
+        reservations::{check_ttl, expiry, release, reserve_as},
     },
     model::{
         Author, ChannelOrder, Outcome, Pickup, PlaceOrderLine, RefusedLine, Rejection, Reservation,
@@ -40,10 +40,7 @@ pub(super) fn hold(
         }
         false => reserve(state, (request, known), lacking, (ttl_ms, pickup))?,
     };
-    // What is put aside must outlast the payment, too.
-    if let Some(aside) = aside {
-        extend(state, aside.id, ttl_ms).ok();
-    }
+    aside::claim(state, (request, author), aside.map(|row| row.id), ttl_ms);
     Ok(outcome)
 }
 

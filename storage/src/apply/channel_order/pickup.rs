@@ -1,27 +1,12 @@
-//! Where the hold and the order of a reference are bound, and what is put aside for them.
+//! Where the hold and the order of a reference are bound.
 
 use std::sync::Arc;
 
 use super::Known;
 use crate::{
-    apply::sales::reservations::still_held,
-    model::{Amendment, Author, ChannelOrder, LocationRefusal, Pickup, Reservation},
+    model::{Amendment, Author, ChannelOrder, LocationRefusal, Pickup},
     state::State,
 };
-
-/// The bound reservation that a call names. One that has ended is passed over, like one that the
-/// author does not see, because the shelf may still have its units. So is the hold of a channel
-/// order, whose own report would sell the units again.
-pub(super) fn find_aside(
-    state: &mut State,
-    (request, author): (&ChannelOrder, &Author),
-) -> Option<Arc<Reservation>> {
-    let row = state.holds.all().get(&request.reservation?)?;
-    let is_seen =
-        author.sees(row.source.channel.as_deref()) || author.serves(row.pickup_location());
-    let is_aside = row.pickup.is_some() && !row.is_stock_only;
-    still_held(state, Some(row.id).filter(|_| is_seen && is_aside)?)
-}
 
 impl Known<'_> {
     fn amendment<'a>(&self, state: &'a State) -> Option<&'a Amendment> {

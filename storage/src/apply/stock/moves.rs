@@ -34,7 +34,7 @@ pub(crate) fn move_hold(
                 Some(from) => bound::change(state, item, from, |bound, _| bound.release(held)),
                 None => release_units(item, had),
             }
-            if let Some(Pickup { location, is_in_hand }) = to.filter(|_| has > 0) {
+            if let Some(Pickup { location, is_in_hand, .. }) = to.filter(|_| has > 0) {
                 bound::change(state, item, location, |bound, _| bound.reserve(has, *is_in_hand));
             }
             settle_pool(state, item);

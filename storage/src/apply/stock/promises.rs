@@ -14,7 +14,7 @@ use crate::{
 
 /// Reserves units that a plan has found.
 pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64, pickup: Option<&Pickup>) {
-    if let Some(Pickup { location, is_in_hand }) = pickup {
+    if let Some(Pickup { location, is_in_hand, .. }) = pickup {
         return update_copy(state, id, Event::Reserved, |state, item| {
             bound::change(state, item, location, |bound, _| bound.reserve(units, *is_in_hand))
         });
