@@ -23,12 +23,10 @@ pub struct PatchOrder {
         deserialize_with = "object::present",
         skip_serializing_if = "Option::is_none"
     )]
-    #[cfg_attr(feature = "openapi", schema(
-        value_type = Option<String>,
-        min_length = 1,
-        max_length = 40,
-        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-    ))]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, min_length = 1, max_length = 40)
+    )]
     pub label: Option<Option<String>>,
     /// Changes of the metadata: null removes a key, others keep their values. Null in place of the
     /// object removes all of them.
@@ -45,12 +43,10 @@ pub struct PatchOrder {
         deserialize_with = "object::present",
         skip_serializing_if = "Option::is_none"
     )]
-    #[cfg_attr(feature = "openapi", schema(
-        value_type = Option<String>,
-        min_length = 1,
-        max_length = 200,
-        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-    ))]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, min_length = 1, max_length = 200)
+    )]
     pub customer: Option<Option<String>>,
     /// The corrected reference; null removes it.
     #[serde(
@@ -58,12 +54,10 @@ pub struct PatchOrder {
         deserialize_with = "object::present",
         skip_serializing_if = "Option::is_none"
     )]
-    #[cfg_attr(feature = "openapi", schema(
-        value_type = Option<String>,
-        min_length = 1,
-        max_length = 200,
-        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-    ))]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, min_length = 1, max_length = 200)
+    )]
     pub reference: Option<Option<String>>,
     /// Moves the unshipped units to this location, or with null to the pool, if they are available
     /// there.
@@ -122,10 +116,7 @@ pub struct LineUnits {
     pub item: Option<u64>,
     /// The SKU that the line shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// The position of the line, from 0. Needed if its item is in several lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -165,10 +156,7 @@ pub struct ShipOrder {
     pub lines: Vec<LineUnits>,
     /// The caller's own reference, such as a tracking number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: the parcel has left, so units that wait for stock are accepted, too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -207,10 +195,7 @@ impl ShipOrder {
 pub struct CancelBody {
     /// The reason; stored with the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reason: Option<String>,
     /// The refunded amount, in cents. Without it, all that is left of the payment, or the share
     /// of the unshipped units if the customer keeps shipped ones.
@@ -227,10 +212,7 @@ pub struct CancelBody {
     pub lines: Option<Vec<LineUnits>>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if the order has a change of this kind with this
     /// `reference`.
@@ -303,17 +285,11 @@ pub struct ReturnBody {
     pub tax_cents: Option<u64>,
     /// The reason; stored with the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reason: Option<String>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if the order has a change of this kind with this
     /// `reference`.
@@ -381,17 +357,11 @@ pub struct RefundOrder {
     pub tax_cents: Option<u64>,
     /// The reason; stored with the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reason: Option<String>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if the order has a change of this kind with this
     /// `reference`.
@@ -444,10 +414,7 @@ pub struct NewReturn {
     pub tax_cents: Option<u64>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if such a return has this `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

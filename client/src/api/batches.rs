@@ -39,17 +39,11 @@ pub struct NewBatchOrderBody {
     pub lines: Vec<NewOrderLineBody>,
     /// The customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: Option<String>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// The idempotency key: under it this order is placed at most once, alone or in any batch.
     /// Either all orders of a batch have one, or none; then the request may have one in its header.

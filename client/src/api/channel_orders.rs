@@ -20,10 +20,7 @@ pub struct ChannelHold {
     pub ttl_seconds: Option<u64>,
     /// The customer, for the limits of items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: Option<String>,
     /// When its own system first used the reference, RFC 3339 with an offset. If the stored order
     /// has another time, the call is refused with `reference_reused`.
@@ -68,10 +65,7 @@ impl ChannelHold {
 #[non_exhaustive]
 pub struct ChannelHoldLine {
     /// The SKU.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: String,
     /// Units.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
@@ -108,10 +102,7 @@ pub struct ChannelReport {
     pub baseline: bool,
     /// The customer, if this is the first report; without it, that of the hold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: Option<String>,
     /// When the units have moved, RFC 3339 with an offset; without it, now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -157,10 +148,7 @@ impl ChannelReport {
 #[non_exhaustive]
 pub struct ChannelReportLine {
     /// The SKU.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: String,
     /// Sold units, with the shipped and returned ones, and without the cancelled ones.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]

@@ -42,18 +42,12 @@ pub struct ConfirmBody {
     pub expected_total_cents: Option<u64>,
     /// The customer of the order. Without it, that of the reservation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: Option<String>,
     /// The reference of the order, such as that of the payment. Without it, that of the
     /// reservation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// Entries that the order has besides those of the reservation, or in their place.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -139,10 +133,7 @@ pub struct ConfirmLine {
     pub item: Option<u64>,
     /// The SKU that the line shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// The position of the line, from 0. Needed if its item is in several lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]

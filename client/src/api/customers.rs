@@ -9,10 +9,7 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub struct EraseCustomer {
     /// The customer, exactly as in the orders. This field is always erased.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: String,
     /// `true`: erase the reference, too.
     #[serde(default)]

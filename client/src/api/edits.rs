@@ -50,20 +50,14 @@ pub struct EditOrder {
     pub already_sold: bool,
     /// The caller's own reference of this edit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if an edit of this order has this `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
     /// Why the units are removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reason: Option<String>,
 }
 

@@ -16,16 +16,10 @@ use super::{Metadata, MetadataPatch, object::present};
 #[non_exhaustive]
 pub struct PutItemBody {
     /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 1000))]
     pub title: String,
     /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub topic: String,
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
@@ -39,10 +33,7 @@ pub struct PutItemBody {
     /// The shop's own stock keeping unit, unique among items. Without it, or with null, an item
     /// that is replaced keeps its own; `PATCH` removes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// The shop's own strings by key. Without it, or with null, an item that is replaced keeps its
     /// own; an empty object removes them.
@@ -200,16 +191,10 @@ impl<'de> Deserialize<'de> for Computed {
 #[non_exhaustive]
 pub struct NewItemBody {
     /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 1000))]
     pub title: String,
     /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub topic: String,
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
@@ -220,10 +205,7 @@ pub struct NewItemBody {
     pub stock: u64,
     /// The shop's own stock keeping unit, unique among items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -323,27 +305,11 @@ impl NewItemBody {
 pub struct PatchItemBody {
     /// The new title.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 1000,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, min_length = 1, max_length = 1000))]
     pub title: Option<String>,
     /// The new topic.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 200,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, min_length = 1, max_length = 200))]
     pub topic: Option<String>,
     /// The new price in cents.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
@@ -351,12 +317,10 @@ pub struct PatchItemBody {
     pub price_cents: Option<u64>,
     /// The new SKU; null removes it.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(
-        value_type = Option<String>,
-        min_length = 1,
-        max_length = 200,
-        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-    ))]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<String>, min_length = 1, max_length = 200)
+    )]
     pub sku: Option<Option<String>>,
     /// Changes of the metadata: null removes a key, others keep their values. Null in place of the
     /// object removes all of them.

@@ -14,10 +14,7 @@ pub struct PutLocation {
     pub pooled: bool,
     /// Its name for people, and in the files of other systems.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub title: Option<String>,
     /// Whether the units that its counts find are withheld, since another location may have them
     /// in its books. Unchanged if left out, and `false` for a new location.
@@ -110,10 +107,7 @@ pub struct Transfer {
     pub lines: Vec<StockSheetLine>,
     /// The number of the transfer. Only a dry run needs none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// Unless it is `false`, each item moves once between these locations for the reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]

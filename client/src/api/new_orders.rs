@@ -27,17 +27,11 @@ pub struct NewOrderBody {
     pub lines: Vec<NewOrderLineBody>,
     /// The customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: Option<String>,
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// Discount on the whole order, in cents.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -176,10 +170,7 @@ pub struct NewOrderLineBody {
     pub item: Option<u64>,
     /// In place of `item`: the SKU that the item has when the order is placed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// Units, at least 1.
     #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000u64))]

@@ -27,10 +27,7 @@ pub struct ChangeStockBody {
     pub reason: String,
     /// The caller's own reference, kept in the ledger.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// `true`: refused with `reference_taken` if the item has a change with this `reason` and
     /// `reference`.

@@ -18,10 +18,7 @@ pub struct StockSheet {
     /// The number of the delivery note, or a name for the count. Dry runs and safety stocks need
     /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
     /// Unless it is `false`, each item is booked once for the reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -44,10 +41,7 @@ pub struct StockSheet {
     pub expected: bool,
     /// For a count: the name of a part, which waits for `finish`. It replaces a part of this name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub part: Option<String>,
     /// For a count: adds up its parts, and books them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -88,10 +82,7 @@ pub struct StockSheetLine {
     pub item: Option<u64>,
     /// The item's SKU, or one of its codes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub sku: Option<String>,
     /// The units.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000u64))]

@@ -86,16 +86,10 @@ impl From<ItemDetails> for Item {
 #[serde(deny_unknown_fields)]
 pub struct PutItem {
     /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 1000))]
     pub title: String,
     /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub topic: String,
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
@@ -122,16 +116,10 @@ impl From<PutItem> for PutItemBody {
 #[serde(deny_unknown_fields)]
 pub struct NewItem {
     /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 1000))]
     pub title: String,
     /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub topic: String,
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
@@ -162,15 +150,7 @@ pub struct PatchItem {
         deserialize_with = "object::present",
         skip_serializing_if = "Option::is_none"
     )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 1000,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, min_length = 1, max_length = 1000))]
     pub title: Option<String>,
     /// The new topic.
     #[serde(
@@ -178,15 +158,7 @@ pub struct PatchItem {
         deserialize_with = "object::present",
         skip_serializing_if = "Option::is_none"
     )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 200,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, min_length = 1, max_length = 200))]
     pub topic: Option<String>,
     /// The new price in cents.
     #[serde(

@@ -16,6 +16,9 @@ use super::{descriptions, examples};
 /// The methods that a path can have operations for.
 const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "patch"];
 
+/// A text without control characters.
+const TEXT_PATTERN: &str = r"^[^\x00-\x1f\x7f-\x9f]+$";
+
 /// The headers of replies that many endpoints have: name, type and description.
 const HEADERS: [(&str, &str, &str); 10] = [
     ("X-Request-Id", "string", "The id of the request."),
@@ -67,6 +70,9 @@ pub(super) fn finish(mut document: Value) -> Value {
     let headers =
         HEADERS.map(|(name, kind, description)| (name.to_owned(), header(kind, description)));
     document["components"]["headers"] = Value::Object(headers.into_iter().collect());
+    let schemas = document["components"]["schemas"].as_object_mut().into_iter().flatten();
+    // Released documents have no pattern for the name of a member.
+    schemas.filter(|(name, _)| *name != "MemberChange").for_each(|(_, it)| add_text_patterns(it));
     finish_schemas(&mut document);
     let codes = Code::ALL.map(Code::as_str).into_iter().chain(AddedCode::ALL.map(|code| code.name));
     let codes = codes.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
@@ -188,6 +194,19 @@ fn header(kind: &str, description: &str) -> Value {
         _ => json!({ "type": kind }),
     };
     json!({ "schema": schema, "description": description })
+}
+
+/// A field with `min_length` and `max_length` is a text in the sense of `Validator::check_text`,
+/// unless it has a pattern of its own.
+fn add_text_patterns(value: &mut Value) {
+    match value {
+        Value::Object(it) if it.contains_key("minLength") && it.contains_key("maxLength") => {
+            it.entry("pattern").or_insert_with(|| json!(TEXT_PATTERN));
+        }
+        Value::Object(object) => object.values_mut().for_each(add_text_patterns),
+        Value::Array(array) => array.iter_mut().for_each(add_text_patterns),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
 }
 
 fn finish_schemas(value: &mut Value) {
