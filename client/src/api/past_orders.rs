@@ -62,6 +62,9 @@ pub struct PastOrder {
     /// Its sales channel; by default that of the token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
+    /// The name of the location at which it was sold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Metadata::is_empty")]
     // Without limits in the schema, because they refuse the order and not the request.

@@ -232,6 +232,7 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
         validator.check_text(label, 1, LABEL_BYTES_MAX, "/label");
     }
     validator.check_channel(given.channel.as_deref(), "");
+    validator.check_location(given.location.as_deref(), "");
     validator.check_metadata(&given.metadata, "/metadata");
     let count = given.lines.len();
     let limit = format_args!("must have 1 to {LINES_MAX} lines, not {count}");
@@ -261,6 +262,7 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
     (order.number, order.exported_index) = (given.number, given.exported_index);
     (order.customer, order.reference, order.label) = (given.customer, given.reference, given.label);
     (order.is_credit_note, order.channel) = (given.credit_note, given.channel);
+    order.location = given.location;
     order.expected_total_cents = given.credit_note.then_some(0).or(given.expected_total_cents);
     order
 }

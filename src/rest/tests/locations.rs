@@ -483,3 +483,19 @@ async fn count_outlives_location_of_its_lines() {
     assert_eq!(ok(&store, count("r")).await["lines"][0]["status"], "already_booked");
     assert!(refused(&store, count("new"), Code::Invalid).await.contains("which is no location"));
 }
+
+#[tokio::test]
+async fn imported_order_keeps_its_branch() {
+    let store = lamps().await;
+    let order = |location: &str| {
+        let lines = json!([{ "sku": "L", "quantity": 2, "unit_price_cents": 100 }]);
+        let placed_at = "2020-01-01T10:00:00Z";
+        json!({ "number": location, "placed_at": placed_at, "lines": lines, "location": location })
+    };
+    let (before, both) = (shelves(&store).await, json!({ "orders": [order("town"), order("x")] }));
+    let report = ok(&store, post("/v1/orders/import", &both)).await;
+    assert_eq!(table(&json!([report]), "created refused"), ["1 1"]);
+    let sales = store.get("/v1/sales?by=location").await.json();
+    assert_eq!(table(&sales["rows"], "location sold"), ["town 2"]);
+    assert_eq!(shelves(&store).await, before);
+}

@@ -240,7 +240,7 @@ fn texts(rows: &[Row<'_>]) -> Result<PastOrder, RowProblem> {
         order.reference.get_or_insert_with(|| order.number.clone());
     }
     (order.customer, order.label) = (text(rows, Field::Customer)?, text(rows, Field::Label)?);
-    order.channel = text(rows, Field::Channel)?;
+    (order.channel, order.location) = (text(rows, Field::Channel)?, text(rows, Field::Location)?);
     order.metadata = json(rows, Field::Metadata)?.unwrap_or_default();
     order.exported_index = of_order(rows, Field::Index, Row::whole)?;
     order.currency = rows[0].currency.clone();

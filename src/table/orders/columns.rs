@@ -22,6 +22,7 @@ pub(super) enum Field {
     Reference,
     Label,
     Channel,
+    Location,
     Metadata,
     Currency,
     CurrencyDecimals,
@@ -58,7 +59,7 @@ pub(super) enum Field {
 
 /// Each field in the order of [`Field`]: its name, and the folded names with that meaning alone.
 #[rustfmt::skip]
-pub(super) const FIELDS: [(Field, &str, &[&str]); 40] = [
+pub(super) const FIELDS: [(Field, &str, &[&str]); 41] = [
     (Field::Order, "order", &[
         "orderid", "ordernumber", "orderno", "invoice", "invoiceno", "invoicenumber", "invoiceid",
         "bestellnummer", "auftragsnummer", "rechnungsnummer",
@@ -73,6 +74,7 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 40] = [
     (Field::Reference, "reference", &[]),
     (Field::Label, "label", &[]),
     (Field::Channel, "channel", &[]),
+    (Field::Location, "location", &[]),
     (Field::Metadata, "metadata", &[]),
     (Field::Currency, "currency", &["wahrung"]),
     (Field::CurrencyDecimals, "currency_decimals", &[]),
@@ -255,12 +257,17 @@ impl Use {
         Self { field, in_cents: false, is_included: false }
     }
 
+    /// The field with this name. A location needs the map, because the store may not have it.
+    fn of_own(name: &str) -> Option<Self> {
+        Self::parse(name).filter(|one| one.field != Field::Location)
+    }
+
     /// The meaning of a name in a table of an unknown source, if it has only one.
     fn of_certain(name: &str) -> Option<Self> {
         let folded = folded(name);
         let synonym = FIELDS.iter().find(|(.., names)| names.contains(&&*folded));
         let is_unclear = UNCLEAR.iter().any(|(names, _)| names.contains(&&*folded));
-        let own = || Self::parse(name).filter(|_| !is_unclear);
+        let own = || Self::of_own(name).filter(|_| !is_unclear);
         synonym.map(|(field, ..)| Self::of(*field)).or_else(own)
     }
 
@@ -346,7 +353,7 @@ impl Source {
             list.iter().find(|(own, _)| *own == folded(name)).map(|(_, field)| Use::of(*field))
         };
         match self {
-            Self::Pygmy => Use::parse(name),
+            Self::Pygmy => Use::of_own(name),
             Self::Shopify => listed(&SHOPIFY),
             Self::Etsy => listed(&ETSY).or_else(|| Use::of_certain(name)),
             Self::Amazon => listed(&AMAZON).or_else(|| Use::of_certain(name)),

@@ -529,6 +529,8 @@ fn export_with_sources_needs_no_map() {
     let order = orders(&file, "").remove(0);
     assert!(order["placed_at"] == at && order["credit_note"] == true, "{order}");
     assert_eq!(order["channel"], "town");
+    assert_eq!(order.get("location"), None);
+    assert_eq!(orders(&file, "location=location")[0]["location"], "outlet");
 }
 
 #[test]
@@ -545,4 +547,21 @@ fn foreign_channel_needs_a_map() {
     let file = "Order,Date,SKU,Qty,Unit price,Channel\n1,2025-01-31,A,1,10,web";
     assert_eq!(orders(file, "")[0].get("channel"), None);
     assert_eq!(orders(file, "Channel=channel")[0]["channel"], "web");
+}
+
+/// A till has its own names for the branches, which the store may not have.
+#[test]
+fn location_needs_a_map() {
+    for name in ["Location", "Branch"] {
+        let file = format!("{HEAD},{name}\n1,2025-01-31,A,1,10,town\n1,2025-01-31,B,1,5,");
+        assert_eq!(orders(&file, "")[0].get("location"), None);
+        assert_eq!(orders(&file, &format!("{name}=location"))[0]["location"], "town");
+    }
+}
+
+#[test]
+fn order_with_two_locations_is_refused() {
+    let file = format!("{HEAD},Branch\n1,2025-01-31,A,1,10,town\n1,2025-01-31,B,1,5,north");
+    let refused = "3 Branch: differs from line 2 of the same order";
+    assert_eq!(orders(&file, "Branch=location"), [refused]);
 }

@@ -231,6 +231,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
     });
     let mut source = state.source().clone();
     source.channel = past.channel.as_deref().map(Arc::from).or(source.channel);
+    source.location = state.locations().find_any(past.location.as_deref())?.cloned();
     let order = Order {
         id,
         charged: charged.transpose()?,

@@ -309,6 +309,7 @@ fn credit_note(mut past: PastOrder, sale: Option<&BookedRow>) -> PastOrder {
         placed_ms: past.placed_ms,
         currency: past.currency,
         refunds: past.refunds,
+        location: past.location,
         is_credit_note: true,
         lines,
         ..PastOrder::default()

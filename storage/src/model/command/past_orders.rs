@@ -66,6 +66,10 @@ pub struct PastOrder {
     #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
+    /// The location at which it was sold.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub location: Option<String>,
 }
 
 /// Writes the orders of a command in the form in which they were read.
