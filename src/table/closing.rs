@@ -1,6 +1,6 @@
 //! The lines that a report has below its rows, such as `Total` or `2,record(s) downloaded`.
 
-use crate::{cells::Cell, folded, profiles::is_in, short};
+use crate::{cells::Cell, folded, names::is_in, short};
 
 /// What such a line says, as [`folded`] returns it.
 const LABELS: &str = "total totals subtotal grandtotal totalunits totalitems totalquantity \

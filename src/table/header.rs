@@ -6,7 +6,8 @@ use std::cmp::Reverse;
 use crate::{
     Refusal,
     cells::{self, Cell},
-    columns::{self, ColumnMap, Columns, FirstRows},
+    chooser::FirstRows,
+    columns::{ColumnMap, Columns},
     lines::{LineSplitter, Record},
     source::Source,
 };
@@ -60,7 +61,7 @@ pub(super) fn find(
     map: &ColumnMap,
     record_max: usize,
 ) -> Result<Option<Header>, Refusal> {
-    let located = locate(text, &|cells| columns::known(cells, map), record_max)?;
+    let located = locate(text, &|cells| map.pairs.count_known(cells), record_max)?;
     let Some(Located { separator, position, record }) = located else { return Ok(None) };
     let cells = cells::parse(&record, separator).map_err(|fault| {
         Refusal::malformed(format!("The header line cannot be parsed: it {}.", fault.detail))

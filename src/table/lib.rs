@@ -15,21 +15,20 @@
 #![allow(missing_docs)]
 
 mod adjacent;
-mod advice;
 pub mod amount;
 mod cells;
+mod chooser;
 mod closing;
 mod columns;
 mod currency;
 mod encoding;
-mod examples;
 mod fields;
 mod header;
 mod input;
 mod json;
 mod lines;
-mod map;
 mod marks;
+mod names;
 mod number;
 pub mod orders;
 mod profiles;

@@ -1,6 +1,6 @@
 //! The mark `'`, which keeps a spreadsheet from converting a text.
 
-use crate::profiles::is_in;
+use crate::names::is_in;
 
 /// The longest whole number that a spreadsheet shows without an exponent.
 const SHOWN_DIGITS_MAX: usize = 11;

@@ -1,6 +1,6 @@
 //! What the name of a column of units says about them.
 
-use crate::{folded, profiles::is_in};
+use crate::{folded, names::is_in};
 
 /// The units that a column has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,7 +6,8 @@ use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
 use crate::{
     Content, Fault, HeaderReport, ItemValues, Options, Refusal, Row, cells,
-    columns::{Columns, FirstRows},
+    chooser::FirstRows,
+    columns::Columns,
     encoding::{self, TextDecoder},
     header,
     input::Input,
@@ -189,7 +190,7 @@ impl Reader {
         // A list of categories has an ID and a name, too, so the sheet with the most columns is it.
         let headers = sheets.iter().enumerate().filter_map(|(index, sheet)| {
             let rows = workbook.rows(sheet.rows.clone()).map(|(_, cells)| as_names(cells));
-            header::position(rows, &|cells| crate::columns::known(cells, &options.map))
+            header::position(rows, &|cells| options.map.pairs.count_known(cells))
                 .map(|(position, known)| (index, position, known))
         });
         let best = headers.max_by_key(|(index, _, known)| (*known, Reverse(*index)));
@@ -375,7 +376,7 @@ impl Reader {
         let columns = self.rows.as_ref().map(RowReader::columns);
         HeaderReport {
             source: columns.map_or(&profiles::PYGMY, |columns| columns.profile).name,
-            columns: columns.map(Columns::reported).unwrap_or_default(),
+            columns: columns.map(|columns| columns.all.reported()).unwrap_or_default(),
             may_be_delivery: columns.is_some_and(Columns::may_be_delivery),
             stock_offer: columns.map(Columns::stock_offer).unwrap_or_default(),
             title_offer: columns.and_then(Columns::title_offer),

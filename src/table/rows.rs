@@ -97,7 +97,7 @@ impl RowReader {
             let price = crate::short(price);
             checked.map_err(|why| Refusal::malformed(format!("The column {price:?} {why}.")))?;
         }
-        let roles = (0..).zip(&columns.all).filter_map(|(at, column)| Some((at, column.role?)));
+        let roles = columns.all.iter().filter_map(|column| Some((column.at, column.role?)));
         let mut roles: Vec<(usize, Role)> = roles.collect();
         roles.sort_by_cached_key(|(at, _)| {
             columns.all[*at].name.replace(|c: char| !c.is_ascii_digit(), "").parse::<u32>().ok()
@@ -243,7 +243,7 @@ impl RowReader {
     }
 
     fn is_closing(&self, cells: &[Cell<'_>]) -> bool {
-        let mut named = cells.iter().zip(&self.columns.all);
+        let mut named = cells.iter().zip(self.columns.all.iter());
         // With a key of digits, `Total` is the title of an item.
         !self.columns.is_exact
             && !named.any(|(cell, column)| {
@@ -268,7 +268,7 @@ impl RowReader {
             true => &*cell.text,
             false => unmarked(&cell.text),
         };
-        let fields = cells.iter().zip(&self.columns.all).filter_map(|(cell, column)| {
+        let fields = cells.iter().zip(self.columns.all.iter()).filter_map(|(cell, column)| {
             Some((column.field?, Cell { text: text(cell).into(), kind: cell.kind }))
         });
         let roles = self.roles.iter().filter_map(|(at, role)| Some((*role, text(cells.get(*at)?))));
@@ -432,7 +432,7 @@ impl RowReader {
         if cells.len() < width || has_more {
             return Some(Fault::row(format!("has {} fields instead of {width}", cells.len())));
         }
-        (1..).zip(cells.iter().zip(&self.columns.all)).find_map(|(number, (cell, column))| {
+        (1..).zip(cells.iter().zip(self.columns.all.iter())).find_map(|(number, (cell, column))| {
             let Cell { text, kind } = cell;
             match kind {
                 _ if column.name.is_empty() && !column.is_mapped && !text.is_empty() => {

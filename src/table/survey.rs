@@ -29,7 +29,7 @@ impl Survey {
         cells: &[Cell<'_>],
         columns: &Columns,
     ) -> Result<(), Refusal> {
-        for (cell, column) in cells.iter().zip(&columns.all) {
+        for (cell, column) in cells.iter().zip(columns.all.iter()) {
             let Some(field) = column.field else { continue };
             let is_plain = cell.text.bytes().all(|byte| byte.is_ascii_digit());
             match field.column().form {

@@ -61,7 +61,7 @@ pub(crate) struct Tally {
 impl Tally {
     /// `None` if the table has no stock, or its profile knows which rows belong together.
     pub(crate) fn new(columns: &Columns) -> Option<Self> {
-        let all = || (0..).zip(&columns.all);
+        let all = || (0..).zip(columns.all.iter());
         let place = |field| all().find(|(_, it)| it.field == Some(field)).map(|(at, _)| at);
         let has_groups = all().any(|(_, it)| matches!(it.role, Some(Role::Location | Role::Kind)));
         let is_grouped = has_groups && columns.profile.origin == Origin::Shop;

@@ -1,5 +1,4 @@
-//! The usual names of columns, and how certain each one is. Names are compared without case, spaces
-//! and accents.
+//! The usual names of the columns of a catalog.
 
 use std::{collections::HashSet, sync::LazyLock};
 
@@ -7,81 +6,67 @@ use crate::{
     currency,
     fields::{COLUMNS, Column, Field, Form},
     folded,
-    profiles::{SHOPS, is_in},
+    names::{Names, is_in},
+    profiles::SHOPS,
 };
 
-/// The names of a field in tables of any program, as [`folded`] returns them.
-pub(super) struct Names {
-    pub(super) field: Field,
-    /// They mean nothing else.
-    pub(super) certain: &'static str,
-    /// They mean the field unless a column has a certain name.
-    pub(super) usual: &'static str,
-    /// They mean the field if no other column may.
-    pub(super) doubtful: &'static str,
-    /// Parts of names that may mean the field.
-    pub(super) hints: &'static str,
+/// The names of a field beside the one that [`own_field`] knows.
+pub(super) fn of(field: Field) -> Names {
+    let certain = |certain| Names { certain, ..Names::NONE };
+    match field {
+        Field::Id => certain("id itemnumber"),
+        Field::Sku => Names {
+            usual: &["productcode itemcode articlenumber", "customlabelsku"],
+            parts: "sku yourcode yourarticle yourpart artikelnr productid itemid productnumber \
+                    partnumber itemno reference barcode gtin isbn upc",
+            ..certain("sku variantsku artikelnummer artikelnr artnr ugs")
+        },
+        Field::Title => Names {
+            certain: "title titel titre titulo titolo name nom nombre naam nome artikelname \
+                      produktname productname bezeichnung artikelbezeichnung",
+            parts: "itemname producttitle itemtitle title titel name bezeichnung",
+            ..Names::NONE
+        },
+        Field::Topic => Names {
+            certain: "topic thema category categories kategorie kategorien categorie categoria \
+                      categorias categorieen warengruppe",
+            usual: &["productcategory"],
+            doubtful: "",
+            parts: "categor kategor collection department rubrik gruppe group section genre",
+        },
+        Field::PriceCents => certain("pricecents priceincents preisincent preiscent"),
+        Field::Price => Names {
+            certain: "price regularprice variantprice preis normalpreis regularerpreis \
+                      regulaererpreis verkaufspreis bruttopreis preisbrutto vkpreis vkbrutto prix \
+                      tarifregulier precio precionormal prezzo prijs reguliereprijs",
+            usual: &["salesprice sellingprice retailprice prixdevente preciodeventa verkoopprijs"],
+            // Usually what the shop has paid.
+            doubtful: "cost",
+            parts: "price preis prix precio prezzo prijs cost msrp rrp",
+        },
+        Field::Stock => Names {
+            certain: "stock onhand bestand lagerbestand inventario voorraad inventory \
+                      inventoryquantity variantinventoryqty",
+            usual: &[
+                "qty quantity quantityonhand qtyonhand stockquantity stockqty unitsinstock",
+                "stockonhand",
+            ],
+            // A warehouse, or the content of a package.
+            doubtful: "lager menge anzahl quantite cantidad aantal",
+            parts: "stock qty quantit bestand lager menge voorraad cantidad inventor",
+        },
+        Field::ReorderPoint => certain(
+            "reorderat reorderlevel lowstock minstock minimumstock mindestbestand meldebestand",
+        ),
+        _ => Names::NONE,
+    }
 }
-
-const fn certain(field: Field, certain: &'static str) -> Names {
-    Names { field, certain, usual: "", doubtful: "", hints: "" }
-}
-
-/// The fields that have more names than [`own_field`] knows.
-pub(super) const NAMES: [Names; 8] = [
-    certain(Field::Id, "id itemnumber"),
-    Names {
-        usual: "productcode itemcode articlenumber customlabelsku",
-        ..certain(Field::Sku, "sku variantsku artikelnummer artikelnr artnr ugs")
-    },
-    certain(
-        Field::Title,
-        "title titel titre titulo titolo name nom nombre naam nome artikelname produktname \
-         productname bezeichnung artikelbezeichnung",
-    ),
-    Names {
-        usual: "productcategory",
-        ..certain(
-            Field::Topic,
-            "topic thema category categories kategorie kategorien categorie categoria categorias \
-             categorieen warengruppe",
-        )
-    },
-    certain(Field::PriceCents, "pricecents priceincents preisincent preiscent"),
-    Names {
-        field: Field::Price,
-        certain: "price regularprice variantprice preis normalpreis regularerpreis \
-                  regulaererpreis verkaufspreis bruttopreis preisbrutto vkpreis vkbrutto prix \
-                  tarifregulier precio precionormal prezzo prijs reguliereprijs",
-        usual: "salesprice sellingprice retailprice prixdevente preciodeventa verkoopprijs",
-        // Usually what the shop has paid.
-        doubtful: "cost",
-        hints: "price preis prix precio prezzo prijs cost msrp rrp",
-    },
-    Names {
-        field: Field::Stock,
-        certain: "stock onhand bestand lagerbestand inventario voorraad inventory \
-                  inventoryquantity variantinventoryqty",
-        usual: "qty quantity quantityonhand qtyonhand stockquantity stockqty unitsinstock \
-                stockonhand",
-        // A warehouse, or the content of a package.
-        doubtful: "lager menge anzahl quantite cantidad aantal",
-        hints: "stock qty quantit bestand lager menge voorraad cantidad inventor",
-    },
-    certain(
-        Field::ReorderPoint,
-        "reorderat reorderlevel lowstock minstock minimumstock mindestbestand meldebestand",
-    ),
-];
 
 /// The names of further codes. `Supplier code` is missing, because it can mean the supplier.
 pub(super) const CODE_NAMES: &str = "codes barcode barcodes variantbarcode ean eancode gtin \
                                      gtinupcean* upc upccode isbn strichcode codebarre codebarres \
                                      codigodebarras streepjescode suppliersku vendorsku \
                                      supplierarticleno lieferantenartikelnummer";
-
-/// Usual names that yield to the other usual ones.
-pub(super) const LAST_NAMES: &str = "customlabelsku stockonhand";
 
 /// They mean the title in a catalog. A price list or a delivery note has them only for its reader.
 pub(super) const CATALOG_TITLES: &str = "product produkt producttitle itemname itemtitle";
@@ -101,17 +86,16 @@ pub(super) fn own_field(name: &str) -> Option<Field> {
 pub(super) fn bare(name: &str) -> String {
     let price = currency::split_name(name).map(|(rest, _)| folded(rest));
     let price = price.as_deref().map(|price| price.strip_suffix("in").unwrap_or(price));
-    let is_price = |name: &&str| {
-        let mut prices = NAMES.iter().filter(|names| names.field == Field::Price);
-        prices.any(|of| [of.certain, of.usual, of.doubtful].iter().any(|list| is_in(list, name)))
-    };
+    let names = of(Field::Price);
+    let is_price = |name: &&str| names.rank(name).is_some() || is_in(names.doubtful, name);
     price.filter(is_price).map_or_else(|| folded(name), str::to_owned)
 }
 
 /// Whether a header of any program would have this name.
 pub(super) fn is_known(name: &str) -> bool {
     static ALL: LazyLock<HashSet<&str>> = LazyLock::new(|| {
-        let usual = NAMES.iter().flat_map(|names| [names.certain, names.usual, names.doubtful]);
+        let names = COLUMNS.iter().map(|column| of(column.field));
+        let usual = names.flat_map(|names| names.lists().chain([names.doubtful]));
         let of_shops = SHOPS.iter().flat_map(|shop| shop.fields).map(|(_, names)| *names);
         usual.chain(of_shops).chain(["handle urlhandle"]).flat_map(str::split_whitespace).collect()
     });

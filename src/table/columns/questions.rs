@@ -2,28 +2,19 @@
 
 use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
-use super::{Columns, NO_COLUMN, TableColumn, names::misspelled};
+use super::{Columns, TableColumn, names};
 use crate::{
     Refusal,
-    advice::{Advice, Question, likeliest, quoted},
+    chooser::{Advice, CHOICES_MAX, NO_COLUMN, Question, leave_out, likeliest, listed, quoted},
     fields::{COLUMNS, Field},
-    listed,
     profiles::{Origin, Role},
     quantities::Units,
     short,
 };
 
-/// The most columns that one question offers.
-const CHOICES_MAX: usize = 5;
-
-/// Parts of the names of columns that may have a missing field, the likeliest first.
-const TITLE_PARTS: &str = "itemname producttitle itemtitle title titel name bezeichnung";
-const TOPIC_PARTS: &str = "categor kategor collection department rubrik gruppe group section genre";
-const SKU_PARTS: &str = "sku yourcode yourarticle yourpart artikelnr productid itemid \
-                         productnumber partnumber itemno reference barcode gtin isbn upc";
-/// Whole names, because longer ones have other meanings.
-const SKU_NAMES: [&str; 7] = ["nr", "no", "number", "nummer", "code", "ref", "ean"];
-const TITLE_NAMES: [&str; 3] = ["product", "produkt", "description"];
+/// Names that may mean a missing field. They are no parts, because longer ones have other meanings.
+const SKU_NAMES: &str = "nr no number nummer code ref ean";
+const TITLE_NAMES: &str = "product produkt description";
 
 /// What a field is called in a sentence.
 fn meaning(field: Field) -> &'static str {
@@ -33,46 +24,21 @@ fn meaning(field: Field) -> &'static str {
     }
 }
 
-/// Offers each column for a field, with its values. `without`: what it means that none has it, if
-/// the table can do without.
-fn offer(candidates: &[(&TableColumn, Field)], field: Field, without: Option<&str>) -> Question {
-    let mut text = format!("It is unclear which column has the {}.", meaning(field));
-    let (first, others) = candidates.split_at(candidates.len().min(CHOICES_MAX));
-    for (TableColumn { name, shown, .. }, as_) in first {
-        let map = quoted(&format!("{name}={}", as_.column().name));
-        text += &format!(" If it is {shown}, add map={map}.");
+pub(super) fn mapped_twice(first: &TableColumn, other: &TableColumn, field: Field) -> Question {
+    if field != Field::Stock || first.name == other.name {
+        return Question::twice(&first.name, &other.name, meaning(field));
     }
-    if !others.is_empty() {
-        text += &format!(" Or map one of {}.", listed(&names(others.iter().map(|(it, _)| *it))));
-    }
-    let none: Vec<_> = candidates.iter().map(|(column, _)| format!("{}=", column.name)).collect();
-    let none = none.join(",");
-    if let Some(without) = without.filter(|_| none.len() <= IMPORT_MAP_BYTES_MAX) {
-        text += &format!(" If none has it{without}, add map={}.", quoted(&none));
-    } else if matches!(field, Field::Price) {
-        text += " If none has it, add a column price to the file.";
-    }
-    let assume = |question: Question, (it, as_): &(&TableColumn, Field)| {
-        question.guess(&it.name, as_.column().name)
-    };
-    first.iter().take(1).fold(Question::choice(text), assume)
-}
-
-pub(super) fn mapped_twice(first: &str, other: &str, field: Field) -> Question {
-    if field != Field::Stock || first == other {
-        return Question::twice(first, other, meaning(field));
-    }
-    let (one, two) = (short(first), short(other));
+    let (one, two) = (short(&first.name), short(&other.name));
     let text = format!("{one:?} and {two:?} are both the stock. {}", count_of_location(other));
-    Question::new(text).guess(other, "")
+    Question::new(text).guess(&other.name, "")
 }
 
-fn count_of_location(column: &str) -> String {
+fn count_of_location(column: &TableColumn) -> String {
     format!(
         "If each location has a column, import that of main. A count of the file then books all \
          that have the name of a location. For any other: pygmy count FILE --location NAME --map \
          {}.",
-        quoted(&format!("{column}=quantity"))
+        column.map_to("quantity")
     )
 }
 
@@ -85,19 +51,34 @@ pub(super) fn assumed(name: &str, field: Field) -> String {
     )
 }
 
-fn names<'a>(columns: impl Iterator<Item = &'a TableColumn>) -> Vec<&'a str> {
-    columns.map(|column| column.name.as_str()).collect()
-}
-
 impl Columns {
+    /// Offers each column for a field. `without`: what it means that none has it, if the table can
+    /// do without.
+    fn offer(&self, columns: &[&TableColumn], field: Field, without: Option<&str>) -> Question {
+        let mut text = format!("It is unclear which column has the {}.", meaning(field));
+        let name = |column: &TableColumn| column.form_of(field, self.profile).column().name;
+        let (first, others) = columns.split_at(columns.len().min(CHOICES_MAX));
+        text.extend(first.iter().map(|column| column.offer("it", name(column))));
+        if !others.is_empty() {
+            text += &format!(" Or map one of {}.", listed(others));
+        }
+        let none = leave_out(columns);
+        if let Some(without) = without.filter(|_| none.len() <= IMPORT_MAP_BYTES_MAX) {
+            text += &format!(" If none has it{without}, add map={}.", quoted(&none));
+        } else if matches!(field, Field::Price) {
+            text += " If none has it, add a column price to the file.";
+        }
+        first.iter().take(1).fold(Question::choice(text), |ask, it| ask.guess(&it.name, name(it)))
+    }
+
     /// Asks which of these columns has a field, if any.
-    pub(super) fn which(&self, candidates: &[(&TableColumn, Field)], field: Field) -> Question {
+    pub(super) fn which(&self, candidates: &[&TableColumn], field: Field) -> Question {
         let is_needed = field.column().pointer == "/price_cents"
             && self.has("/title")
             && (self.has("/topic") || !self.has_key());
         let mut fed = self.all.iter().filter_map(TableColumn::feeds);
         let has_more = fed.any(|field| !matches!(field, Field::Id | Field::Sku));
-        offer(candidates, field, (has_more && !is_needed).then_some(""))
+        self.offer(candidates, field, (has_more && !is_needed).then_some(""))
     }
 
     /// Offers the likeliest column to a table that has prices, and no titles for new items.
@@ -105,27 +86,20 @@ impl Columns {
         let is_lacking = !self.has("/title") && self.has("/price_cents");
         let column = self.guess(Field::Title).filter(|_| is_lacking)?;
         let topic = if self.has("/topic") { String::new() } else { format!(",{NO_COLUMN}=topic") };
-        let map = quoted(&format!("{column}=title{topic}"));
+        let map = column.map_to(&format!("title{topic}"));
         Some(format!("No column has the title, so no item is created. For that, add map={map}."))
     }
 
     /// Offers the unknown columns with whole numbers to a table without a stock.
     pub(crate) fn stock_offer(&self) -> String {
-        let unused = self.all.iter().filter(|it| it.has_unused_counts());
-        let counts: Vec<_> = unused.take(CHOICES_MAX).collect();
-        let offers = counts.iter().map(|TableColumn { name, shown, .. }| {
-            format!(" If the stock is {shown}, add map={}.", quoted(&format!("{name}=stock")))
-        });
-        offers.chain(counts.get(1).map(|it| format!(" {}", count_of_location(&it.name)))).collect()
+        let counts = self.all.select(TableColumn::has_unused_counts);
+        let offers = counts.iter().take(CHOICES_MAX).map(|it| it.offer("the stock", "stock"));
+        offers.chain(counts.get(1).map(|it| format!(" {}", count_of_location(it)))).collect()
     }
 
     /// The unknown columns whose values can be those of a field.
-    fn candidates(&self, field: Field) -> Vec<(&TableColumn, Field)> {
-        let fitting = self.unknown().filter(|it| it.values.fit(field));
-        fitting
-            .filter(|it| field != Field::Price || Units::of(&it.name).is_none())
-            .map(|it| (it, field))
-            .collect()
+    fn candidates(&self, field: Field) -> Vec<&TableColumn> {
+        self.all.select(|column| column.is_unknown() && column.fits(field))
     }
 
     /// `answered`: the columns with the answers of the advice.
@@ -145,37 +119,35 @@ impl Columns {
         if !known.is_empty() {
             detail += &format!(" These columns are clear: {}.", known.join(", "));
         }
-        Refusal { columns: self.reported(), ..Refusal::malformed(detail) }
+        self.all.refusal(detail)
     }
 
     /// Asks about the columns that look like misspelled fields, whose values would be lost.
     pub(super) fn misspellings(&self, ignored: &[Field]) -> impl Iterator<Item = Question> {
-        self.unknown().filter(|_| self.profile.origin != Origin::Shop).filter_map(|column| {
-            let field = misspelled(&column.bare)
-                .find(|field| !ignored.contains(field) && !self.has(field.column().pointer))?;
-            Some(self.which(&[(column, field)], field))
-        })
+        self.unknown().into_iter().filter(|_| self.profile.origin != Origin::Shop).filter_map(
+            |column| {
+                let field = names::misspelled(&column.folded)
+                    .find(|field| !ignored.contains(field) && !self.has(field.column().pointer))?;
+                Some(self.which(&[column], field))
+            },
+        )
     }
 
     /// The columns that have values and no meaning.
-    fn unknown(&self) -> impl Iterator<Item = &TableColumn> {
-        self.all.iter().filter(|column| column.is_unknown())
+    pub(super) fn unknown(&self) -> Vec<&TableColumn> {
+        self.all.select(TableColumn::is_unknown)
     }
 
-    /// The unknown column that is the likeliest to have a field, if its name or its values say so.
-    fn guess(&self, field: Field) -> Option<&str> {
-        let fitting = || self.unknown().filter(|column| column.values.fit(field));
-        let all = names(fitting().filter(|column| !column.bare.starts_with("tax")));
+    /// The unknown column that is the likeliest to have a text, if its name says so.
+    fn guess(&self, field: Field) -> Option<&TableColumn> {
+        let mut fitting = self.candidates(field);
+        fitting.retain(|column| !column.is("tax*"));
+        let named = |names| fitting.iter().copied().find(|column| column.is(names));
+        let by_part = likeliest(&fitting, names::of(field).parts);
         match field {
-            Field::Title => likeliest(&all, TITLE_PARTS).or_else(|| {
-                TITLE_NAMES
-                    .iter()
-                    .find_map(|name| Some(&*fitting().find(|it| it.bare == *name)?.name))
-            }),
-            Field::Topic => likeliest(&all, TOPIC_PARTS),
-            Field::Sku => likeliest(&all, SKU_PARTS)
-                .or_else(|| Some(&fitting().find(|it| SKU_NAMES.contains(&&*it.bare))?.name)),
-            _ => None,
+            Field::Title => by_part.or_else(|| TITLE_NAMES.split(' ').find_map(named)),
+            Field::Sku => by_part.or_else(|| named(SKU_NAMES)),
+            _ => by_part.filter(|_| field == Field::Topic),
         }
     }
 
@@ -183,13 +155,16 @@ impl Columns {
     fn ask_for(&self, field: Field) -> Question {
         let name = field.column().name;
         let start = format!("The column {name:?} is missing");
-        let unknown = names(self.unknown().filter(|column| column.values.fit(field)));
+        let mut unknown = self.candidates(field);
         match self.guess(field) {
-            Some(column) => Question::new(format!("{start}, and may be {:?}.", short(column)))
-                .guess(column, name),
+            Some(column) => {
+                Question::new(format!("{start}, and may be {:?}.", short(&column.name)))
+                    .guess(&column.name, name)
+            }
             None if unknown.is_empty() => Question::new(format!("{start}; add it to the file.")),
             None if matches!(field, Field::Price | Field::Stock) => {
-                offer(&self.candidates(field), field, None)
+                unknown.retain(|column| field == Field::Stock || column.units().is_none());
+                self.offer(&unknown, field, None)
             }
             None => Question::new(format!(
                 "{start}. If it is one of {}, add COLUMN={name} to the map.",
@@ -202,13 +177,15 @@ impl Columns {
     fn ask_for_key(&self) -> Question {
         let text = "The column \"sku\" is missing. Unless another one has it, the titles become \
                     the SKUs.";
-        self.unknown().fold(Question::new(text.into()), |question, it| question.guess(&it.name, ""))
+        self.unknown()
+            .iter()
+            .fold(Question::new(text.into()), |question, it| question.guess(&it.name, ""))
     }
 
     /// Asks for the required fields. A table without titles or prices changes existing items only.
     pub(super) fn missing_fields(&self, has_codes: bool) -> Vec<Question> {
         let [title, topic, price] = ["/title", "/topic", "/price_cents"].map(|at| self.has(at));
-        let has_unknown = self.unknown().next().is_some();
+        let has_unknown = !self.unknown().is_empty();
         let is_stock_list = self.has_key() && self.has("/stock") && !price;
         // An unknown column may be the missing one.
         let may_hide = has_unknown && self.profile.origin != Origin::Shop && !is_stock_list;
@@ -224,9 +201,10 @@ impl Columns {
         }
         // A delivery has its own question, and must not be advised to map a stock.
         let has_changes = fed.any(|field| !matches!(field, Field::Id | Field::Sku))
-            || self.with_units(Units::Delivered).next().is_some()
+            || !self.with_units(Units::Delivered).is_empty()
             || has_codes
-                && self.unknown().map(|it| it.names_codes(self.profile)).min() == Some(true);
+                && has_unknown
+                && self.unknown().iter().all(|it| it.names_codes(self.profile));
         // Each guess changes what the next question can offer, so they come one at a time.
         let question =
             if !title && (may_hide && topic || !self.has_key()) && can_guess(Field::Title) {
@@ -243,7 +221,7 @@ impl Columns {
                 self.ask_for_key()
             } else if !title && topic && may_hide {
                 let without = ", so that no item is created";
-                offer(&self.candidates(Field::Title), Field::Title, Some(without))
+                self.offer(&self.candidates(Field::Title), Field::Title, Some(without))
             } else if !(has_changes || self.has("/id") && self.has("/sku")) {
                 self.ask_for_changes()
             } else {

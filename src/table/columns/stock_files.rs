@@ -1,10 +1,10 @@
 //! Recognizes delivery notes and count sheets, for which an import is the wrong command.
 
-use super::{Columns, TableColumn, names::NAMES};
+use super::{Columns, TableColumn, names};
 use crate::{
-    advice::{Question, quoted},
+    chooser::Question,
     fields::Field,
-    profiles::{Origin, Role, is_in},
+    profiles::{Origin, Role},
     quantities::Units,
 };
 
@@ -23,7 +23,7 @@ impl Columns {
     /// Whether the table has quantities that no name calls the stock, or names that suppliers use.
     pub(crate) fn may_be_delivery(&self) -> bool {
         let is_quantity = |it: &TableColumn| {
-            !it.has_dates && matches!(Units::of(&it.name), Some(Units::Plain | Units::Delivered))
+            !it.values.has_dates() && matches!(it.units(), Some(Units::Plain | Units::Delivered))
         };
         let has_doubtful_units = match self.stock_units() {
             Some(Units::OnHand) => self.is_assumed(Field::Stock),
@@ -38,31 +38,27 @@ impl Columns {
 
     /// What the name of the stock's column says.
     pub(super) fn stock_units(&self) -> Option<Units> {
-        Units::of(&self.feeding("/stock").next()?.name)
+        self.feeding("/stock").next()?.units()
     }
 
-    /// The columns with such units that have no meaning so far, and their places.
-    pub(super) fn with_units(&self, units: Units) -> impl Iterator<Item = (usize, &TableColumn)> {
-        let open =
-            (0..).zip(&self.all).filter(|(_, it)| it.is_open() && it.values.fit(Field::Stock));
-        open.filter(move |(_, it)| {
-            self.profile.origin != Origin::Shop
-                && !it.has_dates
-                && Units::of(&it.name) == Some(units)
+    /// The columns with such units that have no meaning so far.
+    pub(super) fn with_units(&self, units: Units) -> Vec<&TableColumn> {
+        self.all.select(|it| {
+            let may_have_units = it.is_open() && it.fits(Field::Stock) && !it.values.has_dates();
+            self.profile.origin != Origin::Shop && may_have_units && it.units() == Some(units)
         })
     }
 
     /// Whether a column has the price, or will get it.
     pub(super) fn names_price(&self) -> bool {
-        let names = NAMES.iter().filter(|names| names.field.column().pointer == "/price_cents");
-        let mut lists = names.flat_map(|names| [names.certain, names.usual]);
-        let is_used = |list| self.all.iter().any(|it| !it.bare.is_empty() && is_in(list, &it.bare));
-        self.has("/price_cents") || lists.any(is_used)
+        let rank =
+            |it: &TableColumn| names::of(it.form_of(Field::Price, self.profile)).rank(&it.folded);
+        self.has("/price_cents") || self.all.iter().any(|it| rank(it).is_some())
     }
 
     /// [`STOCK_COMMANDS`], if the file looks like one of theirs.
     pub(super) fn stock_commands(&self) -> Option<String> {
-        let units: Vec<_> = self.all.iter().filter_map(|column| Units::of(&column.name)).collect();
+        let units: Vec<_> = self.all.iter().filter_map(TableColumn::units).collect();
         let (has_price, has_topic) = (self.has("/price_cents"), self.has("/topic"));
         let is_scanned = self.all.len() <= 2 && self.all.iter().all(|it| it.feeds().is_none());
         let looks_so = is_scanned
@@ -90,13 +86,13 @@ impl Columns {
             Some(Units::OnHand) => !self.is_assumed(Field::Stock),
             _ => self.has("/stock") && self.has("/topic"),
         };
-        let (_, column) = self.with_units(Units::Delivered).next().filter(|_| !is_stock_list)?;
-        let mut text = format!("{} has delivered units, which an import cannot add.", column.shown);
+        let column = *self.with_units(Units::Delivered).first().filter(|_| !is_stock_list)?;
+        let mut text =
+            format!("{} has delivered units, which an import cannot add.", column.shown());
         if !["/title", "/price_cents", "/stock"].iter().any(|field| self.has(field)) {
             return Some(Question::new(text));
         }
-        let map = quoted(&format!("{}=", column.name));
-        text += &format!(" If the file is no delivery, add map={map}.");
+        text += &format!(" If the file is no delivery, add map={}.", column.map_to(""));
         Some(Question::choice(text).guess(&column.name, ""))
     }
 }

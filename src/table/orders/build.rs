@@ -8,12 +8,14 @@ use pygmy_client::api::{OrderDetails, PastOrder, PastReturnLine, RowProblem};
 use super::{
     Numbers, OrderRow,
     cells::{Form, Row, is_tax_included, json, of_order, text},
-    columns::{Field, Source},
-    dates, exported, groups,
+    dates, exported,
+    fields::Field,
+    groups,
     line::{self, Line},
     refunds::{self, Status},
+    sources::Source,
 };
-use crate::{advice::quoted, amount::DECIMALS_DEFAULT};
+use crate::amount::DECIMALS_DEFAULT;
 
 /// The most states that a note counts.
 const STATES_MAX: usize = 12;
@@ -54,7 +56,8 @@ impl OrderBuilder {
 
     /// The name of each column, with that of its field unless it is left out.
     pub fn columns(&self) -> Vec<(String, Option<String>)> {
-        self.form.as_ref().map_or_else(Vec::new, |form| form.columns.described())
+        let reported = self.form.iter().flat_map(|form| form.columns.all.reported());
+        reported.map(|column| (column.name, column.field)).collect()
     }
 
     /// How the orders so far were read, as far as that is no matter of course.
@@ -73,7 +76,7 @@ impl OrderBuilder {
                 format!(
                     "The tax was added to the prices, because no column shows whether they include \
                      it. If they do, add --map {}.",
-                    quoted(&format!("{column}={field}"))
+                    column.map_to(&field)
                 )
             }),
             counted(reused_numbers, "numbers are used on several days, each day for an order."),

@@ -4,9 +4,7 @@ use jiff::Timestamp;
 use pygmy_client::api::RowProblem;
 
 use super::{
-    DateOrder, OrderOptions, OrderRow,
-    columns::{Columns, FIELDS, Field, Source},
-    dates,
+    DateOrder, OrderOptions, OrderRow, columns::Columns, dates, fields::Field, sources::Source,
 };
 use crate::{
     amount::{DECIMALS, DECIMALS_DEFAULT},
@@ -33,7 +31,7 @@ pub(super) struct Form {
 pub(super) struct Row<'a> {
     pub(super) form: &'a Form,
     line: u64,
-    values: [&'a str; FIELDS.len()],
+    values: [&'a str; Field::ALL.len()],
     /// The code that its order has in the file, and the decimals of its amounts.
     pub(super) currency: Option<String>,
     pub(super) decimals: u8,
@@ -79,7 +77,7 @@ impl<'a> Row<'a> {
 
     /// A problem with the value of a field.
     pub(super) fn problem(&self, field: Field, detail: impl Into<String>) -> RowProblem {
-        let column = self.form.columns.find(field).map_or(field.name(), |(name, _)| name);
+        let column = self.form.columns.find(field).map_or(field.name(), |(it, _)| &it.name);
         RowProblem { line: self.line, pointer: column.to_owned(), detail: detail.into() }
     }
 

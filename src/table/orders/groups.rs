@@ -8,7 +8,7 @@ use pygmy_client::api::{PastNamesake, PastOrder};
 use super::{
     Numbers, OrderRow,
     cells::{Form, Row},
-    columns::Field,
+    fields::Field,
     line::SALE_DURATION_MAX,
     refunds::total_cents,
 };

@@ -5,7 +5,7 @@ use pygmy_client::api::{PastOrderLine, RowProblem};
 
 use super::{
     cells::{FINE_PLACES, Row},
-    columns::Field,
+    fields::Field,
 };
 
 /// The most that the dates of the lines of one sale differ.

@@ -11,11 +11,13 @@ mod cells;
 mod columns;
 mod dates;
 mod exported;
+mod fields;
 mod groups;
 mod line;
 mod marketplaces;
 mod questions;
 mod refunds;
+mod sources;
 #[cfg(test)]
 mod tests;
 
@@ -32,15 +34,16 @@ pub use self::{
 };
 use self::{
     cells::{Form, PLUS, SEPARATOR},
-    columns::{Columns, FIELDS, Field, Source},
+    columns::Columns,
     dates::DateSurvey,
+    fields::Field,
+    sources::Source,
 };
 use crate::{
     DecimalMark, Refusal,
     cells::{Cell, Kind},
+    chooser::FirstRows,
     closing,
-    examples::Examples,
-    folded,
     marks::unmarked,
     number::DecimalMarks,
     records::{self, Record},
@@ -91,15 +94,14 @@ pub fn read(
     options: OrderOptions,
     mut take: impl FnMut(&str, OrderRow),
 ) -> Result<OrderBuilder, Refusal> {
-    let (mut table, mut rows) = (None::<Table>, 0u64);
-    let (map, mut examples, mut is_clear) = (&options.map.0, Examples::default(), true);
-    let known =
-        |cells: &[Cell<'_>]| cells.iter().filter(|one| options.map.knows(&one.text)).count();
+    let (mut table, mut names, mut rows) = (None::<Table>, Vec::new(), 0u64);
+    let (map, mut examples, mut is_clear) = (&options.map.0, FirstRows::default(), true);
+    let known = |cells: &[Cell<'_>]| map.count_known(cells);
     let note = records::read(file, u64::MAX, options.encoding, &known, &mut |line, record| {
         let row = match (record, &mut table) {
             (record, Some(table)) if !is_clear => match record {
                 Record::Cells(cells) if table.is_closing(cells) || examples.note(cells) => None,
-                _ => return questions::check(&table.columns, map, &examples),
+                _ => return questions::check(&names, &examples, map),
             },
             (Record::Unreadable(detail), _) => Some(Err(detail.to_owned())),
             (Record::Json(json), _) => Some(exported::row(json)),
@@ -108,10 +110,9 @@ pub fn read(
                 table.row(line, cells).transpose()
             }
             (Record::Cells(cells), None) => {
-                let names: Vec<_> = cells.iter().map(|cell| short(&cell.text)).collect();
-                let columns = Columns::new(&names, map);
-                is_clear = questions::check(&columns, map, &examples).is_ok();
-                table = Some(Table::new(columns));
+                names = cells.iter().map(|cell| short(&cell.text)).collect();
+                is_clear = questions::check(&names, &examples, map).is_ok();
+                table = Some(Table::new(Columns::new(&names, &examples, map)));
                 None
             }
         };
@@ -124,9 +125,9 @@ pub fn read(
     })?;
     let mut notes = Vec::from_iter(note);
     if let Some(table) = &table {
-        questions::check(&table.columns, map, &examples)?;
+        questions::check(&names, &examples, map)?;
         if table.has_line_tax {
-            questions::check_tax(&table.columns, map, &examples)?;
+            questions::check_tax(&Columns::new(&names, &examples, map))?;
         }
         notes.extend(table.first_closing_line.map(closing::note));
         let void = Some(table.void_rows).filter(|rows| *rows > 0);
@@ -151,12 +152,11 @@ fn unreadable(line: u64, detail: &str) -> Refusal {
 /// A table during the first pass.
 struct Table {
     columns: Columns,
-    folded_names: Vec<String>,
     first_closing_line: Option<u64>,
     void_rows: u64,
     has_line_tax: bool,
     /// For each field, the positions of its columns.
-    places: [Vec<usize>; FIELDS.len()],
+    places: [Vec<usize>; Field::ALL.len()],
     is_exact: bool,
     marks: DecimalMarks,
     dates: DateSurvey,
@@ -164,15 +164,10 @@ struct Table {
 
 impl Table {
     fn new(columns: Columns) -> Self {
-        let place = |field| {
-            let has_field = |at: &usize| columns.all[*at].1.is_some_and(|used| used.field == field);
-            (0..columns.all.len()).filter(has_field).collect()
-        };
-        let places = FIELDS.map(|(field, ..)| place(field));
+        let places = Field::ALL.map(|field| columns.with(field).map(|it| it.at).collect());
         let (marks, dates) = (DecimalMarks::default(), DateSurvey::default());
         Self {
             is_exact: columns.is_exact(),
-            folded_names: columns.all.iter().map(|(name, _)| folded(name)).collect(),
             first_closing_line: None,
             void_rows: 0,
             has_line_tax: false,
@@ -208,13 +203,12 @@ impl Table {
         if count < width || filled > width {
             return Err(format!("has {count} cells, and the header has {width}"));
         }
-        let Some(cells) = marketplaces::adapt(self.columns.source, &self.folded_names, cells)
-        else {
+        let Some(cells) = marketplaces::adapt(&self.columns, cells) else {
             self.void_rows += 1;
             return Ok(None);
         };
         let mut values = String::new();
-        for (field, ..) in FIELDS {
+        for field in Field::ALL {
             let start = values.len();
             for nth in 0..self.places[field as usize].len() {
                 let cell = &cells[self.places[field as usize][nth]];

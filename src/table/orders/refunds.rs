@@ -12,9 +12,10 @@ use pygmy_client::api::{
 
 use super::{
     cells::{Row, is_tax_included, json, of_order, text, time},
-    columns::{Field, Source},
     exported,
+    fields::Field,
     line::{self, Line, SALE_DURATION_MAX},
+    sources::Source,
 };
 use crate::short;
 

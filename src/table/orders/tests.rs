@@ -46,7 +46,7 @@ fn refusal(file: &str, map: &str) -> String {
 
 #[test]
 fn fields_are_listed_in_their_order() {
-    assert!((0..).zip(FIELDS).all(|(place, (field, ..))| field as usize == place));
+    assert!((0..).zip(Field::ALL).all(|(place, field)| field as usize == place));
 }
 
 #[test]
@@ -489,8 +489,7 @@ fn random_cells_are_read_or_refused() {
     for _ in 0..files {
         let mut fields =
             vec![Field::Order, Field::PlacedAt, Field::Sku, Field::Quantity, Field::UnitPrice];
-        let further =
-            FIELDS.map(|(field, ..)| field).into_iter().filter(|field| !fields.contains(field));
+        let further = Field::ALL.into_iter().filter(|field| !fields.contains(field));
         fields.extend(further.filter(|_| random.random_bool(0.15)).collect::<Vec<_>>());
         let names: Vec<_> = fields.iter().map(|field| field.name()).collect();
         let mut file = names.join(";");

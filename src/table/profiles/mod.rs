@@ -1,8 +1,7 @@
 //! The programs whose tables are known. A [`Profile`] recognizes one by its whole header, and says
 //! what its columns, marks, variations and drafts mean.
 //!
-//! Names are written as [`folded`](crate::folded) returns them, separated by spaces.
-//! One that ends with `*` is the beginning of a name.
+//! Its lists of names have the form that [`names`](crate::names) describes.
 
 mod ebay;
 mod etsy;
@@ -26,7 +25,7 @@ pub(crate) use self::{
     shopify::shopify_sku,
     variants::{LastProduct, SharedTitles},
 };
-use crate::fields::Field;
+use crate::{fields::Field, names::is_in};
 
 /// What is known about the tables of one program.
 #[derive(Debug)]
@@ -203,11 +202,4 @@ impl Profile {
             shop.unwrap_or(&TABLE)
         }
     }
-}
-
-/// Whether a list of words, separated by spaces, has this one.
-pub(crate) fn is_in(list: &str, word: &str) -> bool {
-    list.split(' ').any(|listed| {
-        listed.strip_suffix('*').map_or(listed == word, |start| word.starts_with(start))
-    })
 }

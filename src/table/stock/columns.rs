@@ -1,47 +1,25 @@
-//! The columns that matter in a delivery note or a count sheet, and the questions about them.
-
-use pygmy_client::api::ImportColumn;
+//! Chooses the columns that matter in a delivery note or a count sheet, or asks about them.
 
 use super::{
     Purpose, export,
-    header::{self, Choice, Field, Header, only},
-    locations::{LOCATION_NAMES, UnitsColumn},
+    header::{self, Choice, Columns, Field, StockColumn, only},
+    locations::UnitsColumn,
 };
 use crate::{
     Refusal,
-    advice::{likeliest, quoted},
+    chooser::{Advice, CHOICES_MAX, NO_COLUMN, Question, best, leave_out, quoted},
     folded,
-    map::{Map, NO_COLUMN},
-    profiles::is_in,
+    names::is_in,
     quantities::Units,
-    short, skus,
+    skus,
 };
 
-/// The most columns that one question offers.
-const CHOICES_MAX: usize = 6;
-/// Parts of names that may mean the SKU.
-const SKU_PARTS: &str = "sku code item product arti part ref";
 /// Parts of the names of numbers that are no units on a shelf.
 const NO_UNITS: &str = "price preis prix cost value wert sku code ean gtin upc isbn location \
                         lagerort warehouse aisle bin reorder minimum lowstock date size weight";
-const SAFETY_NAMES: &str = "safety safetystock sicherheitsbestand";
-const PACK_NAMES: &str = "packsize casesize cartonsize boxsize casepack unitsperpack unitspercase \
-                          unitsperbox unitspercarton qtyperpack qtypercase qtyperbox piecesperpack \
-                          vpe verpackungseinheit pack packqty caseqty unitscase unitspack pcsctn \
-                          inner innerqty";
 /// The names of a column that says what the quantity counts, and the words there for several units.
 const MEASURE_NAMES: &str = "uom unit unitofmeasure einheit mengeneinheit";
 const PACK_WORDS: &str = "case* cs box* carton* ctn pack* pk karton* doz*";
-/// Whether a header would have this name. A SKU such as `PACK-6` is no name.
-pub(super) fn is_known(name: &str, map: &Map<Field>) -> bool {
-    let name = short(name);
-    map.get(&name).is_some()
-        || skus::is_sku(&name)
-        || is_in("item product productid itemid itemno code name description", &folded(&name))
-        || Units::of(&name).is_some_and(|units| units != Units::Other)
-        || is_in("available expected ordered cases", &folded(&name))
-        || is_in(SAFETY_NAMES, &folded(&name))
-}
 
 /// The columns that are read.
 #[derive(Default)]
@@ -67,202 +45,173 @@ impl Layout {
     }
 }
 
-impl Header<'_> {
-    /// Errors: all questions about the header.
-    pub(super) fn layout(&self) -> Result<Layout, Refusal> {
-        let names: Vec<_> = self.names.iter().map(|name| folded(name)).collect();
-        let missing = self.options.map.0.missing(&names).map(|name| {
-            format!("The file does not have the column {:?}; remove it from the map.", short(name))
-        });
-        let (mut questions, mut layout) = (Vec::from_iter(missing), Layout::default());
+impl Columns<'_> {
+    /// Gives each field to its column. Errors: all questions about the header.
+    pub(super) fn choose(&mut self) -> Result<Layout, Refusal> {
+        let map = &self.options.map.0;
+        let (mut questions, mut layout) = (self.all.ask_about_map(map), Layout::default());
         for field in [Field::Sku, Field::Pack, Field::From, Field::To, Field::Location] {
-            let taken: Vec<_> = layout.places.iter().flatten().copied().collect();
-            let choice = only(self.mapped(field)).or_else(|| match field {
-                Field::Sku => {
-                    Some(self.choose_sku()).filter(|it| it.is_ok() || !self.has_imported_skus)
-                }
+            let choice = only(self.with(field)).or_else(|| match field {
+                Field::Sku => self.choose_sku(),
                 Field::Pack | Field::Quantity => None,
-                _ => self.choose_location(field, &taken),
+                _ => self.choose_location(field),
             });
             match choice {
-                Some(Ok(at)) => layout.places[field as usize] = Some(at),
+                Some(Ok(column)) => layout.places[field as usize] = Some(column.at),
                 // A store with one location only notes that it adds them up.
                 Some(Err(_)) if field == Field::Location && !self.options.has_locations => {}
-                Some(Err(places)) => questions.push(self.ask(field, &places)),
+                Some(Err(columns)) => questions.push(Question::new(self.ask(field, &columns))),
                 None => {}
             }
+            self.give(field, layout.place(field).as_slice());
         }
-        match self.choose_units(&layout) {
+        match self.choose_units() {
             Ok(units) => layout.units = units,
-            Err(question) => questions.push(question),
+            Err(question) => questions.push(Question::new(question)),
         }
-        layout.time =
-            names.iter().position(|name| name == "time").filter(|_| self.has_differences());
-        match questions.is_empty() {
-            true => Ok(layout),
-            false => Err(Refusal {
-                columns: self.reported(&layout),
-                ..Refusal::malformed(questions.join(" "))
-            }),
+        self.give(Field::Quantity, &Vec::from_iter(layout.units.iter().map(|(at, _)| *at)));
+        if !self.options.has_locations {
+            self.give(Field::Location, &[]);
         }
+        layout.time = self.all.iter().position(|it| it.is("time") && self.has_differences());
+        if questions.is_empty() {
+            return Ok(layout);
+        }
+        // Units are never guessed, so there are no answers that could raise further questions.
+        Err(self.all.refusal(Advice::new(questions, map, |_| Vec::new()).message(" ", "map=")))
     }
 
-    pub(super) fn reported(&self, layout: &Layout) -> Vec<ImportColumn> {
-        let report = |(at, name): (usize, &String)| {
-            let is_at = |field: &Field| match field {
-                Field::Quantity => layout.units.iter().any(|(place, _)| *place == at),
-                Field::Location if !self.options.has_locations => false,
-                _ => layout.place(*field) == Some(at),
-            };
-            let mut column = ImportColumn::default();
-            column.field = Field::ALL.into_iter().find(is_at).map(|it| it.name().to_owned());
-            column.name = name.clone();
-            column
-        };
-        self.names.iter().enumerate().map(report).collect()
-    }
-
-    fn choose_sku(&self) -> Choice {
-        let named = only(skus::best_named(self.open(|_, _| true), |at| &self.names[at]));
-        let numbers_lines =
-            |at: &usize| skus::numbers_lines(&self.names[*at], self.examples.of(*at));
-        named.filter(|choice| !choice.as_ref().is_ok_and(numbers_lines)).unwrap_or_else(|| {
-            let mut places = self.open(|_, name| Units::of(name).is_none());
-            places.sort_by_key(|at| likeliest(&[&self.names[*at]], SKU_PARTS).is_none());
-            Err(places)
-        })
+    fn choose_sku(&self) -> Option<Choice<'_>> {
+        match only(best(self.unmapped(|_| true), |it| skus::NAMES.rank(&it.folded))) {
+            Some(Ok(column)) if !skus::numbers_lines(column) => Some(Ok(column)),
+            _ if self.has_imported_skus => None,
+            Some(Err(columns)) => Some(Err(columns)),
+            _ => {
+                let mut columns = self.unmapped(|it| it.units().is_none());
+                columns.sort_by_key(|it| !it.has_part(skus::NAMES.parts));
+                Some(Err(columns))
+            }
+        }
     }
 
     /// Errors: the question.
-    fn choose_units(&self, layout: &Layout) -> Result<Vec<UnitsColumn>, String> {
+    fn choose_units(&self) -> Result<Vec<UnitsColumn>, String> {
         let is_transfer = self.purpose == Purpose::Transfer;
-        let located =
-            |at: usize| (at, self.location_in(at).filter(|_| !is_transfer).map(|it| it.0));
-        let mapped = self.mapped(Field::Quantity);
+        let located = |column: &StockColumn| {
+            (column.at, self.location_in(column).filter(|_| !is_transfer).map(|it| it.0))
+        };
+        let mapped = self.with(Field::Quantity);
         let chosen: Vec<_> = mapped.iter().copied().map(located).collect();
         if chosen.len() > 1 && chosen.iter().any(|(_, location)| location.is_none()) {
             return Err(self.ask(Field::Quantity, &mapped));
         }
-        if !chosen.is_empty()
-            || self.options.map.0.get_exact(NO_COLUMN) == Some(Some(Field::Quantity))
-        {
+        if !chosen.is_empty() || self.options.map.0.without_column() == Some(Field::Quantity) {
             return Ok(chosen);
         }
         let by_location = self.columns_of_locations()?;
         let is_stock = matches!(self.purpose, Purpose::Count | Purpose::Delivery);
-        let places = Vec::from_iter(by_location.iter().map(|(at, _)| *at));
-        let is_added = |at: &usize| self.role(*at).is_none() && !self.has_new_units(*at);
-        let units = match self.choose_quantity(layout) {
+        let wide = Vec::from_iter(by_location.iter().map(|(at, _)| &self.all[*at]));
+        let is_added = |it: &&StockColumn| it.role.is_none() && !it.has_new_units();
+        let units = match self.choose_quantity() {
             Err(_) if self.is_inventory() && self.purpose == Purpose::Count => {
                 return Err(export::NEEDS_ALL_STATES.to_owned());
             }
-            Ok(at) if places.is_empty() || places == [at] => vec![located(at)],
-            Ok(at) if !self.is_of_shop() || places.iter().all(is_added) => {
-                let (name, first) = (&self.names[at], self.shown(places[0]));
-                let [plain, wide] =
-                    ["=quantity", "="].map(|field| quoted(&format!("{name}{field}")));
-                let wide = is_stock
-                    .then(|| format!(" To book each such column at its location, add map={wide}."));
+            Ok(column) if wide.is_empty() || wide == [column] => vec![located(column)],
+            Ok(column) if !self.is_of_shop() || wide.iter().all(is_added) => {
+                let each = is_stock.then(|| {
+                    let map = column.map_to("");
+                    format!(" To book each such column at its location, add map={map}.")
+                });
                 return Err(format!(
-                    "{first} has the name of a location. To book only {}, add map={plain}.{}",
-                    self.shown(at),
-                    wide.unwrap_or_default()
+                    "{} has the name of a location. To book only {}, add map={}.{}",
+                    wide[0].shown(),
+                    column.shown(),
+                    column.map_to("quantity"),
+                    each.unwrap_or_default()
                 ));
             }
-            choice if is_stock && !places.is_empty() => {
+            choice if is_stock && !wide.is_empty() => {
                 // Beside the columns of locations, a further one of numbers may be misspelled.
-                let is_odd =
-                    |at: &usize| !places.contains(at) && Units::of(&self.names[*at]).is_none();
+                let is_odd = |it: &&StockColumn| !wide.contains(it) && it.units().is_none();
                 let odd = choice.err().into_iter().flatten().find(is_odd);
                 odd.filter(|_| !self.is_of_shop())
-                    .map_or(Ok(by_location), |at| Err(self.ask_about_place(at)))?
+                    .map_or(Ok(by_location), |column| Err(column.ask_about_place()))?
             }
-            choice => {
-                return Err(
-                    self.ask(Field::Quantity, &choice.map_or_else(|all| all, |at| vec![at]))
-                );
-            }
+            Ok(column) => return Err(self.ask(Field::Quantity, &[column])),
+            Err(columns) => return Err(self.ask(Field::Quantity, &columns)),
         };
-        self.check_packs(&units, layout).map(|()| units)
+        self.ask_about_packs(&units).map_or(Ok(units), Err)
     }
 
-    /// The place of a column that has the sizes of packs by its name and its values.
-    fn pack_size(&self) -> Option<usize> {
-        let has_packs =
-            |at: usize| self.examples.of(at).iter().any(|it| it.parse().is_ok_and(|n: u64| n > 1));
-        self.open(|at, name| is_in(PACK_NAMES, &folded(name)) && has_packs(at)).first().copied()
+    /// A column that has the sizes of packs by its name and its values.
+    fn pack_size(&self) -> Option<&StockColumn> {
+        let sizes = self.unmapped(|it| it.is(Field::Pack.names().doubtful));
+        sizes.into_iter().find(|it| it.values.has_counts())
     }
 
     /// Beside the size of a pack, a quantity can mean packs or single units.
-    fn check_packs(&self, units: &[UnitsColumn], layout: &Layout) -> Result<(), String> {
-        let says_packs = |at| self.examples.of(at).iter().any(|it| is_in(PACK_WORDS, &folded(it)));
-        let measures = self.open(|at, name| is_in(MEASURE_NAMES, &folded(name)) && says_packs(at));
-        if let (Some(&at), None, None) =
-            (measures.first(), self.pack_size(), layout.place(Field::Pack))
-        {
-            let map = quoted(&format!("{}=", self.names[at]));
-            return Err(format!(
-                "By {}, a quantity may count packs. If it counts the items of your catalog, add \
-                 map={map}. Otherwise add a column Pack size to the file.",
-                self.shown(at)
+    fn ask_about_packs(&self, units: &[UnitsColumn]) -> Option<String> {
+        if !self.with(Field::Pack).is_empty() {
+            return None;
+        }
+        if let Some(pack) = self.pack_size() {
+            return Some(format!(
+                "It is unclear what {} counts. If it is single units, add map={}. If it is packs \
+                 of {}, add map={}.",
+                self.all[units.first()?.0].shown(),
+                pack.map_to(""),
+                pack.shown(),
+                pack.map_to("pack")
             ));
         }
-        let (Some(pack), Some((at, _)), None) =
-            (self.pack_size(), units.first(), layout.place(Field::Pack))
-        else {
-            return Ok(());
-        };
-        let [single, packed] =
-            ["=", "=pack"].map(|field| quoted(&format!("{}{field}", self.names[pack])));
-        Err(format!(
-            "It is unclear what {} counts. If it is single units, add map={single}. If it is packs \
-             of {}, add map={packed}.",
-            self.shown(*at),
-            self.shown(pack)
+        let is_pack = |value: &String| is_in(PACK_WORDS, &folded(value));
+        let measures = self.unmapped(|it| it.is(MEASURE_NAMES));
+        let measure = measures.iter().find(|it| it.values.first.iter().any(is_pack))?;
+        Some(format!(
+            "By {}, a quantity may count packs. If it counts the items of your catalog, add \
+             map={}. Otherwise add a column Pack size to the file.",
+            measure.shown(),
+            measure.map_to("")
         ))
     }
 
-    fn choose_quantity(&self, layout: &Layout) -> Choice {
+    fn choose_quantity(&self) -> Choice<'_> {
         let is_count = self.purpose == Purpose::Count;
-        let alone: &[Units] =
-            if is_count { &[Units::Plain, Units::OnHand] } else { &[Units::Plain] };
         // Shopify's current units are only what the books expected, unless no count is filled in.
-        let current =
-            self.open(|_, name| is_count && self.is_inventory() && export::is_current(name));
-        let certain = self.open(|at, name| match self.purpose {
-            Purpose::Delivery | Purpose::Transfer => Units::of(name) == Some(Units::Delivered),
+        let current = self.unmapped(|it| is_count && self.is_inventory() && it.is(export::CURRENT));
+        let certain = self.unmapped(|it| match self.purpose {
+            Purpose::Delivery | Purpose::Transfer => it.units() == Some(Units::Delivered),
             Purpose::Count => {
-                Units::of(name) == Some(Units::Counted)
-                    && (current.is_empty() || self.is_filled(at))
+                it.units() == Some(Units::Counted) && (current.is_empty() || self.is_filled(it))
             }
-            Purpose::Safety => is_in(SAFETY_NAMES, &folded(name)),
+            Purpose::Safety => it.is(header::SAFETY_NAMES),
         });
-        let imported = self.imported_stock.filter(|_| is_count).map(Ok);
+        let imported = self.imported_stock.filter(|_| is_count).map(|at| Ok(&self.all[at]));
         if let Some(choice) = only(certain).or(only(current)).or(imported) {
             return choice;
         }
-        let is_other = |at: usize, name: &str| {
-            skus::is_sku(name)
-                || layout.places.contains(&Some(at))
-                || self.is_own_export() && is_in(header::EXPORTED, &folded(name))
-                || self.options.has_locations && is_in(LOCATION_NAMES, &folded(name))
-                || is_in("id no nr pos line row", &folded(name))
-                || is_in(PACK_NAMES, &folded(name))
-                || likeliest(&[name], NO_UNITS).is_some()
+        let is_other = |it: &StockColumn| {
+            skus::NAMES.rank(&it.folded).is_some()
+                || it.field.is_some()
+                || self.is_own_export() && it.is(header::EXPORTED)
+                || self.options.has_locations && it.is(Field::Location.names().certain)
+                || it.is("id no nr pos line row")
+                || it.is(Field::Pack.names().doubtful)
+                || it.has_part(NO_UNITS)
         };
-        let named = self.open(|at, name| Units::of(name).is_some() && !is_other(at, name));
-        let unknown = self
-            .open(|at, name| self.has_numbers(at) && !named.contains(&at) && !is_other(at, name));
+        let named = self.unmapped(|it| it.units().is_some() && !is_other(it));
+        let unknown =
+            self.unmapped(|it| it.units().is_none() && it.values.are_whole() && !is_other(it));
         // A count may stand beside the figure of the books under any name, such as `Anna`.
         let has_rival = is_count && !unknown.is_empty();
-        let suffices = |at: usize| Units::of(&self.names[at]).is_some_and(|it| alone.contains(&it));
+        let suffices = |units| units == Units::Plain || is_count && units == Units::OnHand;
         match named[..] {
-            [at] if suffices(at) && !has_rival => Ok(at),
+            [column] if column.units().is_some_and(suffices) && !has_rival => Ok(column),
             _ => Err([named, unknown].concat()),
         }
     }
 
-    fn ask(&self, field: Field, places: &[usize]) -> String {
+    fn ask(&self, field: Field, columns: &[&StockColumn]) -> String {
         let what = match (field, self.purpose) {
             (Field::Sku, _) => "the SKUs of this store",
             (Field::Quantity, Purpose::Delivery) => "the single units that were delivered",
@@ -274,33 +223,32 @@ impl Header<'_> {
             (Field::To, _) => "the locations that get the units",
             (Field::Pack, _) => "the size of a pack",
         };
-        let is_named = |at: &usize| Units::of(&self.names[*at]).is_some();
+        let mut text = match columns {
+            [] => format!("No column has {what}. Add one with the name {}.", field.name()),
+            _ => format!("It is unclear which one column has {what}."),
+        };
+        for column in columns.iter().take(CHOICES_MAX) {
+            text += &match self.all.select(|other| other.folded == column.folded).len() {
+                1 => column.offer("it", field.name()),
+                _ => format!(" If it is {}, give that column a name of its own.", column.shown()),
+            };
+        }
         // The log of a scanner has a row for each unit.
-        let each_row = (field == Field::Quantity
-            && self.purpose != Purpose::Safety
-            && !places.iter().any(is_named))
-        .then(|| format!(" If each row is one unit, add map='{NO_COLUMN}=quantity'."));
-        let packs = self.pack_size().filter(|_| field == Field::Quantity).map(|at| {
-            let map = quoted(&format!("{}=pack", self.names[at]));
-            format!(" If that column counts packs of {}, also add map={map}.", self.shown(at))
-        });
-        let none = (field == Field::Location).then(|| {
-            let pairs: Vec<_> = places.iter().map(|at| format!("{}=", self.names[*at])).collect();
-            format!(" If none has them, add map={}.", quoted(&pairs.join(",")))
-        });
-        let field = field.name();
-        let offer = |at: &usize| {
-            let (name, shown) = (&self.names[*at], self.shown(*at));
-            match self.names.iter().filter(|other| folded(other) == folded(name)).count() {
-                1 => format!(" If it is {shown}, add map={}.", quoted(&format!("{name}={field}"))),
-                _ => format!(" If it is {shown}, give that column a name of its own."),
+        let may_be_log =
+            self.purpose != Purpose::Safety && columns.iter().all(|it| it.units().is_none());
+        let otherwise = match (field, self.pack_size()) {
+            (Field::Location, _) => {
+                format!(" If none has them, add map={}.", quoted(&leave_out(columns)))
             }
+            (Field::Quantity, Some(pack)) => {
+                let (shown, map) = (pack.shown(), pack.map_to("pack"));
+                format!(" If that column counts packs of {shown}, also add map={map}.")
+            }
+            (Field::Quantity, None) if may_be_log => {
+                format!(" If each row is one unit, add map='{NO_COLUMN}=quantity'.")
+            }
+            _ => String::new(),
         };
-        let question = match places.iter().take(CHOICES_MAX).map(offer).collect::<String>().as_str()
-        {
-            "" => format!("No column has {what}. Add one with the name {field}."),
-            offers => format!("It is unclear which one column has {what}.{offers}"),
-        };
-        question + &none.or(packs).or(each_row).unwrap_or_default()
+        text + &otherwise
     }
 }

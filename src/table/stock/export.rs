@@ -3,16 +3,18 @@
 
 use std::collections::HashMap;
 
-use super::header::{Field, Header, NOT_STOCKED, only};
+use super::header::{Columns, Field, NOT_STOCKED, only};
 use crate::{
     Content, Options,
     cells::Cell,
-    folded,
-    profiles::{Origin, Role, is_in, shopify_sku},
+    profiles::{Origin, Role, shopify_sku},
 };
 
 /// The longest row that the import is asked about.
 const ROW_BYTES_MAX: usize = 1 << 20;
+
+/// The names of the units on hand in Shopify's inventory, at the time of the export.
+pub(super) const CURRENT: &str = "onhand onhandcurrent";
 
 /// The export with a column for each location has no units on hand.
 pub(super) const NEEDS_ALL_STATES: &str = "Shopify's available units lack those of unshipped \
@@ -23,7 +25,7 @@ pub(super) const NEEDS_ALL_STATES: &str = "Shopify's available units lack those 
 /// A line that it refuses or leaves out is missing.
 pub(super) type Imported = HashMap<u64, Option<(String, String)>>;
 
-impl Header<'_> {
+impl Columns<'_> {
     pub(super) fn is_of_shop(&self) -> bool {
         self.profile.origin == Origin::Shop
     }
@@ -33,14 +35,9 @@ impl Header<'_> {
         self.profile.name == "shopify_inventory"
     }
 
-    /// The role that the profile gives to a column.
-    pub(super) fn role(&self, at: usize) -> Option<Role> {
-        self.profile.role_of(&folded(&self.names[at])).map(|(role, _)| role)
-    }
-
     /// Reads the export of a catalog as an import does, unless the client names the SKU's column.
     pub(super) fn import(&mut self, bytes: &[u8]) -> Option<Imported> {
-        if !self.is_of_shop() || self.is_inventory() || !self.mapped(Field::Sku).is_empty() {
+        if !self.is_of_shop() || self.is_inventory() || !self.with(Field::Sku).is_empty() {
             return None;
         }
         let mut options = Options::new(false, self.options.bytes_max, ROW_BYTES_MAX);
@@ -52,17 +49,18 @@ impl Header<'_> {
             }
         }
         // Shopify's products have the available units, which are no count.
-        let columns = file.header().columns.into_iter().filter(|_| self.profile.name != "shopify");
-        let stock = columns.enumerate().filter(|(_, it)| it.field.as_deref() == Some("stock"));
-        let stock = stock.map(|(at, _)| at).filter(|at| self.open(|_, _| true).contains(at));
-        self.imported_stock = only(stock.collect()).and_then(Result::ok);
+        let (imported, is_count) = (file.header().columns, self.profile.name != "shopify");
+        let is_stock =
+            |at: usize| imported.get(at).is_some_and(|it| it.field.as_deref() == Some("stock"));
+        let stock = only(self.unmapped(|it| is_count && is_stock(it.at)));
+        self.imported_stock = stock.and_then(Result::ok).map(|column| column.at);
         self.has_imported_skus = true;
         Some(lines)
     }
 
     /// The columns that tell the variants of a product apart, with their roles.
     pub(super) fn variant_columns(&self) -> Vec<(Role, usize)> {
-        let open = self.open(|_, _| true).into_iter().filter_map(|at| Some((self.role(at)?, at)));
+        let open = self.unmapped(|_| true).into_iter().filter_map(|it| Some((it.role?, it.at)));
         open.filter(|(role, _)| matches!(role, Role::Handle | Role::Choice)).collect()
     }
 }
@@ -70,11 +68,6 @@ impl Header<'_> {
 /// The SKU that an import gives to a row of Shopify's inventory.
 pub(super) fn inventory_sku(sku: &Cell<'_>, variant: Vec<(Role, &str)>) -> Cell<'static> {
     Cell { text: shopify_sku(&sku.text, variant).into(), kind: sku.kind }
-}
-
-/// Whether a column of Shopify's inventory has the units on hand at the time of the export.
-pub(super) fn is_current(name: &str) -> bool {
-    is_in("onhand onhandcurrent", &folded(name))
 }
 
 /// Whether the location of a row does not carry its variant.

@@ -1,8 +1,14 @@
-//! The names of a file's columns with their first values, and the fields that they can have.
+//! The header of a stock file: the fields that its columns can have, and the names of those.
 
 use super::{Purpose, StockOptions};
 use crate::{
-    cells::Cell, closing, examples::Examples, folded, map::Target, profiles::Profile, short,
+    cells::Cell,
+    chooser::{Column, FirstRows, Header, Map, Target},
+    closing, folded,
+    names::{fields, is_in},
+    profiles::Profile,
+    quantities::Units,
+    short, skus,
 };
 
 /// What Shopify writes for a location that does not carry a variant.
@@ -11,24 +17,36 @@ pub(super) const NOT_STOCKED: &str = "not stocked";
 pub(super) const EXPORTED: &str = "item sku title location pooled unbooked safetystock";
 /// Those of its export of a count's differences.
 const DIFFERENCES: &str = "item sku title location expected counted difference time";
+pub(super) const SAFETY_NAMES: &str = "safety safetystock sicherheitsbestand";
+/// Names that mean no field, and still show that their row is a header.
+const OTHER_NAMES: &str = "item product productid itemid itemno code name description available \
+                           expected ordered cases";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Field {
-    Sku,
-    Quantity,
-    Location,
-    From,
-    To,
+fields! {
+    /// Its names are [`skus::NAMES`].
+    Sku = "sku" {}
+    /// Its names depend on the purpose of the file; see [`Units`].
+    Quantity = "quantity" {}
+    Location = "location" {
+        certain: "location locationname stocklocation warehouse branch store outlet lagerort \
+                  standort filiale emplacement entrepot ubicacion almacen locatie magazijn shop \
+                  shopname storename warehousename branchname",
+        parts: "location warehouse branch store shop outlet site lager filiale deliverto",
+    }
+    From = "from" {
+        certain: "from fromlocation fromstore fromwarehouse frombranch fromoutlet fromshop \
+                  shipfrom transferfrom sourcelocation sourcewarehouse sourcestore von",
+    }
+    To = "to" {
+        certain: "to tolocation tostore towarehouse tobranch tooutlet toshop shipto transferto \
+                  destination* dest targetlocation nach ziel ziellager",
+    }
     /// The single units in each of the quantity.
-    Pack,
-}
-
-impl Field {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Sku, Self::Quantity, Self::Location, Self::From, Self::To, Self::Pack];
-
-    pub(super) fn name(self) -> &'static str {
-        ["sku", "quantity", "location", "from", "to", "pack"][self as usize]
+    Pack = "pack" {
+        doubtful: "packsize casesize cartonsize boxsize casepack unitsperpack unitspercase \
+                   unitsperbox unitspercarton qtyperpack qtypercase qtyperbox piecesperpack vpe \
+                   verpackungseinheit pack packqty caseqty unitscase unitspack pcsctn inner \
+                   innerqty",
     }
 }
 
@@ -37,19 +55,69 @@ impl Target for Field {
         Self::ALL.into_iter().find(|field| field.name() == name)
     }
 
-    fn names() -> Vec<&'static str> {
+    fn map_name(self) -> String {
+        self.name().to_owned()
+    }
+
+    fn map_names() -> Vec<&'static str> {
         Self::ALL.map(Self::name).into()
+    }
+
+    /// A SKU such as `PACK-6` is no name.
+    fn is_known(name: &str, map: &Map<Self>) -> bool {
+        let name = short(name);
+        let folded = folded(&name);
+        map.get(&name).is_some()
+            || skus::NAMES.rank(&folded).is_some()
+            || Units::of(&name).is_some_and(|units| units != Units::Other)
+            || [SAFETY_NAMES, OTHER_NAMES].iter().any(|names| is_in(names, &folded))
     }
 }
 
-/// The names of the columns, and what decides on them.
-pub(super) struct Header<'a> {
-    pub(super) names: Vec<String>,
+pub(super) type StockColumn = Column<Field>;
+
+/// A column, or the columns between which the user must choose.
+pub(super) type Choice<'a> = Result<&'a StockColumn, Vec<&'a StockColumn>>;
+
+/// `None` without any column.
+pub(super) fn only(columns: Vec<&StockColumn>) -> Option<Choice<'_>> {
+    match columns[..] {
+        [] => None,
+        [column] => Some(Ok(column)),
+        _ => Some(Err(columns)),
+    }
+}
+
+/// The names of the columns, and what the rows so far show about them.
+pub(super) struct Survey {
+    names: Vec<String>,
+    rows: FirstRows,
+    /// For each column, whether any row has a value in it.
+    filled: Vec<bool>,
+}
+
+impl Survey {
+    pub(super) fn new(header: &[Cell<'_>]) -> Self {
+        let names = header.iter().map(|cell| short(cell.text.trim())).collect();
+        Self { names, rows: FirstRows::default(), filled: vec![false; header.len()] }
+    }
+
+    pub(super) fn note(&mut self, cells: &[Cell<'_>]) {
+        for (is_filled, cell) in self.filled.iter_mut().zip(cells) {
+            *is_filled |= !cell.text.is_empty() && !cell.text.eq_ignore_ascii_case(NOT_STOCKED);
+        }
+        if !closing::is_closing(cells) {
+            self.rows.note(cells);
+        }
+    }
+}
+
+/// The columns, and what decides on them.
+pub(super) struct Columns<'a> {
+    pub(super) all: Header<Field>,
     pub(super) purpose: Purpose,
     pub(super) options: &'a StockOptions,
     pub(super) profile: &'static Profile,
-    pub(super) examples: Examples,
-    /// For each column, whether any row has a value in it.
     filled: Vec<bool>,
     /// Whether an import has given the rows their SKUs, so that they need no column.
     pub(super) has_imported_skus: bool,
@@ -57,80 +125,52 @@ pub(super) struct Header<'a> {
     pub(super) imported_stock: Option<usize>,
 }
 
-/// The place of a column, or the places between which the user must choose.
-pub(super) type Choice = Result<usize, Vec<usize>>;
-
-impl<'a> Header<'a> {
-    pub(super) fn new(cells: &[Cell<'_>], purpose: Purpose, options: &'a StockOptions) -> Self {
-        let names: Vec<_> = cells.iter().map(|cell| short(cell.text.trim())).collect();
-        let profile = Profile::of(false, &Vec::from_iter(names.iter().map(|name| folded(name))));
-        let (examples, filled) = (Examples::default(), vec![false; names.len()]);
+impl<'a> Columns<'a> {
+    pub(super) fn new(survey: Survey, purpose: Purpose, options: &'a StockOptions) -> Self {
+        let Survey { names, rows, filled } = survey;
+        let mut all = Header::new(&names, &rows, &options.map.0);
+        let profile = Profile::of(false, &all.folded_names());
+        for column in all.iter_mut() {
+            column.role = profile.role_of(&column.folded).map(|(role, _)| role);
+        }
         Self {
-            names,
+            all,
             purpose,
             options,
             profile,
-            examples,
             filled,
             has_imported_skus: false,
             imported_stock: None,
         }
     }
 
-    /// Looks at a row.
-    pub(super) fn note(&mut self, cells: &[Cell<'_>]) {
-        for (is_filled, cell) in self.filled.iter_mut().zip(cells) {
-            *is_filled |= !cell.text.is_empty() && !cell.text.eq_ignore_ascii_case(NOT_STOCKED);
-        }
-        if !closing::is_closing(cells) {
-            self.examples.note(cells);
-        }
-    }
-
-    fn has_all(&self, names: &str) -> bool {
-        names.split(' ').all(|own| self.names.iter().any(|name| folded(name) == own))
-    }
-
     pub(super) fn is_own_export(&self) -> bool {
-        self.has_all(EXPORTED) || self.has_all(DIFFERENCES)
-    }
-
-    pub(super) fn is_filled(&self, at: usize) -> bool {
-        self.filled[at]
-    }
-
-    pub(super) fn has_numbers(&self, at: usize) -> bool {
-        let is_whole = |value: &String| value.bytes().all(|byte| byte.is_ascii_digit());
-        self.examples.of(at).iter().map(is_whole).min() == Some(true)
-    }
-
-    pub(super) fn shown(&self, at: usize) -> String {
-        self.examples.show(at, &self.names[at])
+        self.all.has_all(EXPORTED) || self.has_differences()
     }
 
     pub(super) fn has_differences(&self) -> bool {
-        self.has_all(DIFFERENCES)
+        self.all.has_all(DIFFERENCES)
     }
 
-    /// The places of the columns that fit, and that the map does not name.
-    pub(super) fn open(&self, fits: impl Fn(usize, &str) -> bool) -> Vec<usize> {
-        let open =
-            (0..).zip(&self.names).filter(|(_, name)| self.options.map.0.get(name).is_none());
-        open.filter(|(at, name)| fits(*at, name)).map(|(at, _)| at).collect()
+    pub(super) fn is_filled(&self, column: &StockColumn) -> bool {
+        self.filled[column.at]
     }
 
-    /// The places of the columns that the map gives to a field.
-    pub(super) fn mapped(&self, field: Field) -> Vec<usize> {
-        let is_mapped = |at: &usize| self.options.map.0.get(&self.names[*at]) == Some(Some(field));
-        (0..self.names.len()).filter(is_mapped).collect()
+    /// The columns that fit, and that the map does not name.
+    pub(super) fn unmapped(&self, fits: impl Fn(&StockColumn) -> bool) -> Vec<&StockColumn> {
+        self.all.select(|column| !column.is_mapped && fits(column))
     }
-}
 
-/// `None` without any place.
-pub(super) fn only(places: Vec<usize>) -> Option<Choice> {
-    match places[..] {
-        [] => None,
-        [at] => Some(Ok(at)),
-        _ => Some(Err(places)),
+    /// The columns that have a field. Before it is chosen, they are those of the map.
+    pub(super) fn with(&self, field: Field) -> Vec<&StockColumn> {
+        self.all.select(|column| column.field == Some(field))
+    }
+
+    /// Gives a field to the columns at these places, and takes it from all others.
+    pub(super) fn give(&mut self, field: Field, places: &[usize]) {
+        self.all
+            .iter_mut()
+            .for_each(|column| column.field = column.field.filter(|it| *it != field));
+        places.iter().for_each(|at| self.all[*at].field = Some(field));
     }
 }

@@ -14,13 +14,13 @@ use encoding_rs::Encoding;
 use pygmy_client::api::ImportColumn;
 
 use self::{
-    header::{Field, Header},
+    header::{Columns, Field, Survey},
     rows::Table,
 };
 use crate::{
     DecimalMark, Refusal,
     cells::Cell,
-    map::Map,
+    chooser::Map,
     records::{self, Record},
 };
 
@@ -128,7 +128,7 @@ pub struct StockFile {
 
 /// Reads a whole file. That can take seconds, so a server calls it on a blocking thread.
 pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<StockFile, Refusal> {
-    let mut header = survey(bytes, purpose, options)?;
+    let mut header = survey(bytes, options)?.map(|survey| Columns::new(survey, purpose, options));
     let imported = header.as_mut().and_then(|header| header.import(bytes));
     let mut table = Table::new(header, imported, purpose, options)?;
     let note = each_record(bytes, options, &mut |line, cells| table.push(line, cells))?;
@@ -144,17 +144,13 @@ pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<St
 
 /// The header with the values of its columns, which decide on their meaning. `None` for a scanner's
 /// list.
-fn survey<'a>(
-    bytes: &[u8],
-    purpose: Purpose,
-    options: &'a StockOptions,
-) -> Result<Option<Header<'a>>, Refusal> {
-    let (mut header, mut is_first) = (None::<Header<'_>>, true);
+fn survey(bytes: &[u8], options: &StockOptions) -> Result<Option<Survey>, Refusal> {
+    let (mut header, mut is_first) = (None::<Survey>, true);
     each_record(bytes, options, &mut |line, cells| {
         match (std::mem::take(&mut is_first), cells, &mut header) {
             (true, Err(why), _) => return Err(rows::refusal(vec![(line, why)], Vec::new())),
             (true, Ok(cells), _) if rows::is_header(line, cells, &options.map.0)? => {
-                header = Some(Header::new(cells, purpose, options));
+                header = Some(Survey::new(cells));
             }
             (false, Ok(cells), Some(header)) => header.note(cells),
             _ => {}
@@ -173,9 +169,7 @@ fn each_record(
     options: &StockOptions,
     visit: &mut dyn FnMut(u64, Cells<'_>) -> Result<(), Refusal>,
 ) -> Result<Option<String>, Refusal> {
-    let known = |cells: &[Cell<'_>]| {
-        cells.iter().filter(|cell| columns::is_known(&cell.text, &options.map.0)).count()
-    };
+    let known = |cells: &[Cell<'_>]| options.map.0.count_known(cells);
     records::read(bytes, options.bytes_max, options.encoding, &known, &mut |line, record| {
         match record {
             Record::Json(_) => Err(Refusal::malformed(

@@ -6,17 +6,16 @@ use pygmy_client::api::{ImportColumn, SKU_BYTES_MAX};
 
 use super::{
     Cells, Purpose, StockFile, StockOptions, StockRow,
-    columns::{Layout, is_known},
+    columns::Layout,
     export::{self, Imported},
-    header::{Field, Header},
+    header::{Columns, Field},
 };
 use crate::{
     DecimalMark, Refusal,
-    advice::quoted,
     cells::{Cell, Kind, is_invisible},
+    chooser::{Map, Target, leave_out, quoted},
     closing,
     fields::{self, Value},
-    map::Map,
     marks::unmarked,
     number::{self, DecimalMarks},
     profiles::Role,
@@ -55,7 +54,7 @@ pub(super) struct Table<'a> {
     options: &'a StockOptions,
     purpose: Purpose,
     /// `None` for a scanner's list.
-    header: Option<Header<'a>>,
+    header: Option<Columns<'a>>,
     imported: Option<Imported>,
     /// The number of cells in the first record.
     width: Option<usize>,
@@ -73,11 +72,13 @@ pub(super) struct Table<'a> {
 /// Whether the first record has the names of the columns, or is already a row.
 pub(super) fn is_header(line: u64, cells: &[Cell<'_>], map: &Map<Field>) -> Result<bool, Refusal> {
     let is_row = match cells {
-        [sku] => sku.text.contains(|c: char| c.is_ascii_digit()) || !is_known(&sku.text, map),
-        [sku, units] => is_listed(&units.text) && !is_known(&sku.text, map),
+        [sku] => {
+            sku.text.contains(|c: char| c.is_ascii_digit()) || !Field::is_known(&sku.text, map)
+        }
+        [sku, units] => is_listed(&units.text) && !Field::is_known(&sku.text, map),
         _ => false,
     };
-    let has_names = cells.iter().any(|cell| is_known(&cell.text, map));
+    let has_names = cells.iter().any(|cell| Field::is_known(&cell.text, map));
     if !is_row && !has_names && cells.iter().any(|cell| cell.text.parse::<f64>().is_ok()) {
         return Err(refusal(vec![(line, NEEDS_HEADER.to_owned())], Vec::new()));
     }
@@ -87,7 +88,7 @@ pub(super) fn is_header(line: u64, cells: &[Cell<'_>], map: &Map<Field>) -> Resu
 impl<'a> Table<'a> {
     /// Errors: the header leaves a question.
     pub(super) fn new(
-        header: Option<Header<'a>>,
+        mut header: Option<Columns<'a>>,
         imported: Option<Imported>,
         purpose: Purpose,
         options: &'a StockOptions,
@@ -95,8 +96,8 @@ impl<'a> Table<'a> {
         Ok(Self {
             options,
             purpose,
-            layout: header.as_ref().map(Header::layout).transpose()?.unwrap_or_default(),
-            variant_columns: header.as_ref().map(Header::variant_columns).unwrap_or_default(),
+            layout: header.as_mut().map(Columns::choose).transpose()?.unwrap_or_default(),
+            variant_columns: header.as_ref().map(Columns::variant_columns).unwrap_or_default(),
             header,
             imported,
             width: None,
@@ -130,7 +131,7 @@ impl<'a> Table<'a> {
         Ok(())
     }
 
-    fn is(&self, property: fn(&Header<'a>) -> bool) -> bool {
+    fn is(&self, property: fn(&Columns<'a>) -> bool) -> bool {
         self.header.as_ref().is_some_and(property)
     }
 
@@ -159,7 +160,7 @@ impl<'a> Table<'a> {
         let named = self.sku(line, sku, cells).map_err(|why| format!("the SKU {why}"))?;
         let is_optional = self.imported.as_ref().is_some_and(|lines| !lines.contains_key(&line));
         let Some((sku, product)) = named.filter(|_| !units.is_empty()) else {
-            let may_skip = is_optional || self.is(Header::is_own_export) && !self.options.is_full;
+            let may_skip = is_optional || self.is(Columns::is_own_export) && !self.options.is_full;
             if has_units && !may_skip {
                 return Err("it has a quantity and no SKU; enter the SKU, or remove the row. If \
                             another column has the SKUs, map that one to sku"
@@ -196,13 +197,13 @@ impl<'a> Table<'a> {
         });
         let mut units: Vec<_> = each.collect();
         let is_of_till =
-            |at: usize| self.header.as_ref().and_then(|it| it.role(at)) == Some(Role::Count);
+            |at: usize| self.header.as_ref().and_then(|it| it.all[at].role) == Some(Role::Count);
         // `No` is the stock of an item that Square does not count.
         let is_blank = |cell: &Cell<'_>| ["", "No"].contains(&&*cell.text);
         let is_counted = units.iter().any(|(.., cell)| !is_blank(cell));
         units.retain_mut(|(at, _, cell)| {
             // The books may still have these goods there, as at `main` before the first count.
-            let is_zero = match self.is(Header::is_inventory) {
+            let is_zero = match self.is(Columns::is_inventory) {
                 true if export::is_not_stocked(&cell.text, cells) => {
                     self.options.has_locations && !cell.text.is_empty()
                 }
@@ -231,7 +232,7 @@ impl<'a> Table<'a> {
             .filter_map(|(role, at)| Some((*role, &*cells.get(*at)?.text)));
         let product = texts.clone().map(|(_, text)| text).filter(|it| !it.is_empty());
         let product = product.collect::<Vec<_>>().join(" / ");
-        let sku = match self.is(Header::is_inventory) {
+        let sku = match self.is(Columns::is_inventory) {
             true => read_sku(&export::inventory_sku(sku, texts.collect())),
             false => read_sku(sku),
         };
@@ -241,7 +242,7 @@ impl<'a> Table<'a> {
     /// The catalog has one item for a SKU, so the sum of two products would be oversold. A supplier
     /// may deliver one item in several colours.
     fn check_product(&mut self, line: u64, sku: &str, product: String) -> Result<(), String> {
-        if product.is_empty() || self.purpose != Purpose::Count && !self.is(Header::is_of_shop) {
+        if product.is_empty() || self.purpose != Purpose::Count && !self.is(Columns::is_of_shop) {
             return Ok(());
         }
         let (first, other) = self.products.entry(sku.to_owned()).or_insert((line, product.clone()));
@@ -254,12 +255,9 @@ impl<'a> Table<'a> {
              --sku shows which of them the catalog has, so remove the line of the other one"
         );
         if let Some(header) = self.header.as_ref().filter(|header| !header.is_of_shop()) {
-            let names =
-                self.variant_columns.iter().map(|(_, at)| format!("{}=", header.names[*at]));
-            why += &format!(
-                ". To add them up, add map={}",
-                quoted(&names.collect::<Vec<_>>().join(","))
-            );
+            let variants =
+                Vec::from_iter(self.variant_columns.iter().map(|(_, at)| &header.all[*at]));
+            why += &format!(". To add them up, add map={}", quoted(&leave_out(&variants)));
         }
         Err(why)
     }
@@ -267,12 +265,11 @@ impl<'a> Table<'a> {
     pub(super) fn finish(mut self) -> Result<StockFile, Refusal> {
         let mut file = StockFile::default();
         if let Some(header) = &self.header {
-            file.columns = header.reported(&self.layout);
-            let is_unused = |(at, it): &(usize, &ImportColumn)| {
-                it.field.is_none() && !it.name.is_empty() && self.layout.time != Some(*at)
-            };
-            let others = file.columns.iter().enumerate().filter(is_unused);
-            file.left_out = others.map(|(_, column)| column.name.clone()).collect();
+            file.columns = header.all.reported();
+            let unused =
+                header.all.select(|it| it.field.is_none() && self.layout.time != Some(it.at));
+            file.left_out =
+                unused.iter().map(|it| it.name.clone()).filter(|it| !it.is_empty()).collect();
         } else {
             let what =
                 if self.width == Some(1) { "one unit of a SKU" } else { "a SKU and its units" };
@@ -344,10 +341,10 @@ impl<'a> Table<'a> {
     /// Whether a column has the stock in the books of a program, which can be below zero.
     fn may_be_oversold(&self, column: usize) -> bool {
         self.header.as_ref().filter(|_| self.purpose == Purpose::Count).is_some_and(|header| {
-            let name = &header.names[column];
+            let column = &header.all[column];
             match header.is_inventory() {
-                true => export::is_current(name),
-                false => header.is_of_shop() || name == "expected" && header.is_own_export(),
+                true => column.is(export::CURRENT),
+                false => header.is_of_shop() || column.name == "expected" && header.is_own_export(),
             }
         })
     }
@@ -356,7 +353,7 @@ impl<'a> Table<'a> {
         let decimal = self.options.decimal.or(self.marks.decided());
         let decimal = if cell.kind == Kind::Text { decimal } else { Some(DecimalMark::Point) };
         number::whole(&cell.text, decimal).map_err(|why| {
-            let name = self.header.as_ref().map_or("", |header| &header.names[column]);
+            let name = self.header.as_ref().map_or("", |header| &header.all[column].name);
             format!("in {name:?}, {why}. Enter whole units for {}, 0 or more", row.sku)
         })
     }

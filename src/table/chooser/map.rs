@@ -1,6 +1,6 @@
 //! The parameter `map`: the fields of columns, as the client decides them.
 
-use crate::folded;
+use crate::{cells::Cell, folded};
 
 /// In a map, `(none)=topic` says that a table without topics is a catalog, and `(none)=quantity`
 /// that each row is one unit.
@@ -10,8 +10,14 @@ pub(crate) const NO_COLUMN: &str = "(none)";
 pub(crate) trait Target: Copy {
     fn parse(name: &str) -> Option<Self>;
 
-    /// The names, for a message.
-    fn names() -> Vec<&'static str>;
+    /// The name that [`Target::parse`] accepts for it.
+    fn map_name(self) -> String;
+
+    /// All of those names, for a message.
+    fn map_names() -> Vec<&'static str>;
+
+    /// Whether a header would have a column with this name.
+    fn is_known(name: &str, map: &Map<Self>) -> bool;
 }
 
 /// The names of columns as the client maps them. Of two pairs for a column the later one counts, so
@@ -53,7 +59,7 @@ impl<T: Target> Map<T> {
                 return Err(format!(
                     "{rest:?} does not name a field; write COLUMN=FIELD, where FIELD is one of {}, \
                      or empty to leave the column out",
-                    T::names().join(", ")
+                    T::map_names().join(", ")
                 ));
             };
             map.push(column, field);
@@ -62,13 +68,13 @@ impl<T: Target> Map<T> {
         Ok(map)
     }
 
-    pub(crate) fn push(&mut self, column: &str, field: Option<T>) {
+    pub(super) fn push(&mut self, column: &str, field: Option<T>) {
         let column = column.trim().to_owned();
         self.0.push(Mapping { folded: folded(&column), column, field });
     }
 
     /// What the client says about a column with exactly this name. `None`: nothing.
-    pub(crate) fn get_exact(&self, name: &str) -> Option<Option<T>> {
+    fn get_exact(&self, name: &str) -> Option<Option<T>> {
         self.0.iter().rfind(|mapping| mapping.column == name).map(|mapping| mapping.field)
     }
 
@@ -80,8 +86,18 @@ impl<T: Target> Map<T> {
         })
     }
 
+    /// The field that it gives to [`NO_COLUMN`].
+    pub(crate) fn without_column(&self) -> Option<T> {
+        self.get_exact(NO_COLUMN).flatten()
+    }
+
+    /// The number of known names in a row, by which the header is found.
+    pub(crate) fn count_known(&self, cells: &[Cell<'_>]) -> usize {
+        cells.iter().filter(|cell| T::is_known(cell.text.trim(), self)).count()
+    }
+
     /// The mapped columns that are not among these folded names.
-    pub(crate) fn missing(&self, names: &[String]) -> impl Iterator<Item = &str> {
+    pub(super) fn missing(&self, names: &[String]) -> impl Iterator<Item = &str> {
         let missing = self.0.iter().filter(|mapping| !names.contains(&mapping.folded));
         missing.map(|mapping| mapping.column.as_str()).filter(|name| *name != NO_COLUMN)
     }

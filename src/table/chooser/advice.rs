@@ -8,14 +8,14 @@
 
 use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
-use crate::{
-    map::{Map, Target},
-    short,
-};
+use super::map::{Map, Target};
+use crate::short;
 
 /// The most times that a header is read with further answers.
 const ROUNDS_MAX: usize = 6;
 const QUESTIONS_MAX: usize = 30;
+/// The most columns that are offered for one field.
+pub(crate) const CHOICES_MAX: usize = 6;
 
 /// Something unclear in a header.
 pub(crate) struct Question {
@@ -47,7 +47,7 @@ impl Question {
         !self.answer.is_empty()
     }
 
-    pub(crate) fn not_in_file(column: &str) -> Self {
+    pub(super) fn not_in_file(column: &str) -> Self {
         let column = short(column);
         Self::new(format!("The file does not have the column {column:?}; remove it from the map."))
     }
@@ -120,12 +120,4 @@ impl<T: Target> Advice<T> {
 /// A map as one argument for a shell.
 pub(crate) fn quoted(map: &str) -> String {
     format!("'{}'", map.replace('\'', "'\\''"))
-}
-
-/// The first name that has one of these parts, which are separated by spaces. An earlier part has
-/// precedence.
-pub(crate) fn likeliest<'a>(names: &[&'a str], parts: &str) -> Option<&'a str> {
-    let folded: Vec<String> = names.iter().map(|name| crate::folded(name)).collect();
-    let place = |part| folded.iter().position(|name| name.contains(part));
-    parts.split(' ').find_map(place).map(|place| names[place])
 }
