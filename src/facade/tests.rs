@@ -60,6 +60,12 @@ fn write(method: Method, path: &str) -> Write {
     }
 }
 
+/// A page adds up all rows of its papers, and a count can have 100,000.
+#[test]
+fn lists_of_papers_may_take_long() {
+    assert!(["/v1/counts", "/v1/deliveries", "/v1/transfers"].iter().all(|path| read(path).long));
+}
+
 #[test]
 fn reads_have_the_role_of_their_data() {
     for path in ["/search/Misc/", "/lookup/5", "/v1/items", "/v1/items/5", "/v1/topics"] {

@@ -72,13 +72,13 @@ table! {
     SKU_STOCK = "/v1/skus/{sku}/stock":
         write("POST", &[Stock, Clerk], Shown, WithKey, &[Versioned]);
     DELIVERIES = "/v1/deliveries":
-        read(&[Read, Clerk], CATALOG, NO, &[]),
+        read(&[Read, Clerk], CATALOG, NO, &[Slow]),
         write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
     COUNTS = "/v1/counts":
-        read(&[Read, Clerk], CATALOG, NO, &[]),
+        read(&[Read, Clerk], CATALOG, NO, &[Slow]),
         write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
     TRANSFERS = "/v1/transfers":
-        read(&[Read, Clerk], CATALOG, NO, &[]),
+        read(&[Read, Clerk], CATALOG, NO, &[Slow]),
         write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
     SAFETY_STOCKS = "/v1/safety-stocks": write("POST", &[Stock], All, WithKey, &[Sheet]);
     LOCATIONS = "/v1/locations": read(&[Read, Catalog], ANY, NO, &[]);
