@@ -16,6 +16,8 @@ export async function adoption(business: Business): Promise<void> {
   await west.offer("mug", 50);
   await west.offer("lamp", 10);
   await west.offer("nameless", 5, null);
+  const lamp = west.variants.get("lamp");
+  await west.post(`products/${lamp?.product}/variants/${lamp?.id}`, { ean: "2000000000015" });
   business.arrive("mug", 7);
   business.arrive("lamp", 10);
   const old = await Cart.paid(west, { lamp: 2 });
@@ -29,7 +31,8 @@ export async function adoption(business: Business): Promise<void> {
   assert.match(plan, /to create: 1, with 7 units.*mug has 7 .*empty SKU: "nameless.*orders: 2/s);
   assert.deepEqual(await store.getItemsBySku(["lamp"]), []);
   assert.match(await west.run("adopt"), /created: 1, with 7 units.*open orders: 2/s);
-  assert.equal((await business.item("lamp")).price_cents, 1190);
+  const { price_cents, codes } = await business.item("lamp");
+  assert.deepEqual({ price_cents, codes }, { price_cents: 1190, codes: ["2000000000015"] });
   await audit(business);
 
   await old.takeBack("lamp", 1);

@@ -12,8 +12,9 @@ import { ERROR } from "./session.js";
 export async function newVariants(business: Business): Promise<void> {
   const { east } = business;
   await adoption(business);
-  await east.offer("oil", 5);
+  await east.offer("oil", 5, { customFields: { barcode: "2000000000022" } });
   await expectStock(business, { oil: [5, 0] });
+  assert.deepEqual((await business.item("oil")).codes, ["2000000000022"]);
   await assert.rejects(east.offer("oil", 1), /another variant has the SKU oil/);
   await assert.rejects(east.offer("", 1), /Enter a SKU/);
   await east.update("oil", { stockLevels: [{ stockLocationId: 1, stockOnHand: 50 }] });

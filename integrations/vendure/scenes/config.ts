@@ -38,6 +38,7 @@ export const config: v.VendureConfig = {
   apiOptions: { hostname: "127.0.0.1", port: 0, cors: false },
   authOptions: { tokenMethod: "bearer", superadminCredentials: { identifier: "clerk", password } },
   dbConnectionOptions: { type: "postgres", database: shop, synchronize: true, poolSize },
+  customFields: { ProductVariant: [{ name: "barcode", type: "string" }] },
   paymentOptions: { paymentMethodHandlers: [bank] },
   plugins: [
     ...paymentPlugins(setup.providersPort),
