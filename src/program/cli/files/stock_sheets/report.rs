@@ -16,6 +16,9 @@ const SHOWN_MAX: usize = 30;
 pub(super) const UNDATED: &str = "This count is taken as the shelf of now. Sales since the \
                                   counting are kept only with --happened-at.";
 
+const COUNTED_SINCE: &str = "If you book these goods again, give the time of the original with \
+                             --happened-at, because a later count has seen them";
+
 /// Adds the result of a part. An order in several parts counts once, as far as they list it.
 pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
     let add = |orders: &mut Vec<u64>, count: u64, listed: Vec<u64>| {
@@ -74,7 +77,9 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         booked().map(|line| (line.item, &line.sku)).collect::<BTreeSet<_>>().len(),
         "item",
     );
-    let locations: BTreeSet<_> = booked().filter_map(|line| line.location.as_ref()).collect();
+    let is_named = |line: &&StockReportLine| line.quantity > 0 || !terms.expected;
+    let locations: BTreeSet<_> =
+        booked().filter(is_named).filter_map(|line| line.location.as_ref()).collect();
     let at = match (locations.first(), locations.len()) {
         (None, _) => String::new(),
         (Some(name), 1) => format!(" at {name}"),
@@ -147,6 +152,10 @@ pub(super) fn summary(report: &StockReport, job: &Job) -> String {
             format!("{}{}", name(line), show::cell(at))
         });
         texts.extend(list(title, skus, with(status).count() as u64));
+    }
+    if job.terms.undo && !job.terms.expected && job.purpose != Purpose::Count {
+        let counted = || report.lines.iter().filter(|line| line.difference == 0);
+        texts.extend(list(COUNTED_SINCE, counted().map(name), counted().count() as u64));
     }
     if let Some(count) = report.uncounted_count {
         let title = format!(
