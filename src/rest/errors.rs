@@ -246,6 +246,9 @@ fn advice(why: &LocationRefusal) -> &'static str {
             " `pygmy orders` and `pygmy reservations` list them with --pickup-location. Move, \
              ship, cancel or release them first."
         }
+        LocationRefusal::BeingSold { .. } => {
+            " That sale confirms the reservation. If it was broken off, release the till's hold."
+        }
         LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
             " To use another location, first change the order's `pickup_location`."
         }

@@ -126,10 +126,10 @@ fn bound_promises_have_golden_bytes() {
     (call.pickup_location, call.is_in_hand) = (Some(Some("t".into())), true);
     call.reservation = Some(9);
     check_sealed(&call, "1001720000000001000000000000000001010174010109");
-    let pickup = Some(codec::decode(b"\x01t\x01\x01\x01r\x09", "in hand at t, claimed").unwrap());
+    let pickup = Some(codec::decode(b"\x01t\x01\x01\x01r\x09\x00\x00", "in hand at t, claimed").unwrap());
     check_sealed(
         &Reservation { pickup, ..reservation(ReservationStatus::Held, None) },
-        "10010102015403040000000c000101630005060700000000000000000000000101740101017209",
+        "10010102015403040000000c0001016300050607000000000000000000000001017401010172090000",
     );
     let bytes = b"\x01t\x01\x0a\x00\x00\x00\x01\x01\x02\x02\x03\x04";
     let shelf: Shelf = codec::decode_form(Level::LATEST, bytes, "a shelf").unwrap();

@@ -75,7 +75,8 @@ pub(crate) async fn hold(
         Outcome::NothingHeld(()) => None,
         Outcome::Rejected(why @ Rejection::OutOfStock { .. }) if is_bound => {
             let advice = "Any further units there are put aside or promised to other customers. To \
-                          sell what is put aside, name its reservation.";
+                          sell what is put aside, name its reservation, which only one receipt at \
+                          a time can use.";
             return Ok(errors::refused_with(&reply, why, advice));
         }
         _ => return Ok(refused(&reply, has_created_at)),

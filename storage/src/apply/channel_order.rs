@@ -53,7 +53,7 @@ pub(super) fn call(
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
     let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
-    let aside = aside::find(state, (request, author), hold.is_some());
+    let aside = aside::find(state, (request, author), hold.is_some())?;
     // An expiry can have changed the units that the hold has on the shelf.
     let hold = hold.and_then(|hold| match request.reservation {
         Some(_) => still_held(state, hold.id),

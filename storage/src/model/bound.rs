@@ -18,9 +18,18 @@ pub struct Pickup {
     pub location: Arc<str>,
     /// Whether the customer holds them already, so that they never wait.
     pub is_in_hand: bool,
-    /// The reference of the channel order whose hold counts on these units, and the log time at
-    /// which that hold ends.
-    pub(crate) claim: Option<(Arc<str>, u64)>,
+    pub(crate) claim: Option<Arc<Claim>>,
+}
+
+/// The hold of a channel order that counts on the units of a bound reservation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Claim {
+    pub(crate) reference: Arc<str>,
+    /// The log time at which that hold ends.
+    pub(crate) ends_ms: u64,
+    /// These two tell it from another order with that reference.
+    pub(crate) channel: Option<Arc<str>>,
+    pub(crate) created_ms: Option<u64>,
 }
 
 impl Pickup {

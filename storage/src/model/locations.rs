@@ -212,4 +212,12 @@ pub enum LocationRefusal {
     CollectedAt(#[serde(with = "Added::<16>")] Arc<str>),
     #[error("the order takes its units from the pool")]
     InPool(#[serde(with = "Added::<16>")] ()),
+    #[error(
+        "a till is selling the goods of reservation {reservation}, for at most {seconds} s more"
+    )]
+    BeingSold {
+        #[serde(with = "Added::<16>")]
+        reservation: u64,
+        seconds: u64,
+    },
 }

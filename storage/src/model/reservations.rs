@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, Pickup, Queue,
+    Claim, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, Pickup, Queue,
     ReservationId, Source,
 };
 use crate::disk::Since;
@@ -88,10 +88,9 @@ impl Reservation {
         self.pickup.as_ref().map(|pickup| &pickup.location)
     }
 
-    /// The reference of the channel order whose hold counts on its units at this log time.
-    pub(crate) fn claimant(&self, now_ms: LogTimeMs) -> Option<&Arc<str>> {
-        let (reference, ends_ms) = self.pickup.as_ref()?.claim.as_ref()?;
-        (*ends_ms > now_ms).then_some(reference)
+    /// The hold that counts on its units at this log time.
+    pub(crate) fn claim_at(&self, now_ms: LogTimeMs) -> Option<&Claim> {
+        self.pickup.as_ref()?.claim.as_deref().filter(|claim| claim.ends_ms > now_ms)
     }
 
     pub(crate) fn is_in_hand(&self) -> bool {

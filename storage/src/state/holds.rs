@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Effects, Findings, State, Table, text_map::TextMap};
 use crate::model::{
-    ChangeKind, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
+    ChangeKind, Claim, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
 };
 
 /// The newest reservations are searched one by one. Under load most of them end before they would
@@ -34,8 +34,8 @@ fn listed_reference(row: &Reservation) -> Option<&Arc<str>> {
 
 /// The entry of a reservation in [`Holds::by_claim`].
 fn listed_claim(row: &Reservation) -> Option<&Arc<str>> {
-    let (reference, _) = row.pickup.as_ref()?.claim.as_ref()?;
-    row.ended.is_none().then_some(reference)
+    let claim = row.pickup.as_ref()?.claim.as_ref()?;
+    row.ended.is_none().then_some(&claim.reference)
 }
 
 /// Reservations are numbered in log order, and each one is in `expiries` or in `ended`.
@@ -116,7 +116,7 @@ impl Holds {
 
     /// Replaces the claim on a bound reservation. No reply shows a claim, so this is no change for
     /// the feed. A reference must have one claim at most.
-    pub(crate) fn set_claim(&mut self, id: ReservationId, claim: Option<(Arc<str>, LogTimeMs)>) {
+    pub(crate) fn set_claim(&mut self, id: ReservationId, claim: Option<Arc<Claim>>) {
         let Some(mut row) = self.all.get(&id).map(|row| Reservation::clone(row)) else { return };
         if let Some(pickup) = row.pickup.as_mut().filter(|pickup| pickup.claim != claim) {
             pickup.claim = claim;

@@ -306,6 +306,22 @@ fn second_receipt_cannot_count_the_same_units() {
 }
 
 #[test]
+fn claimed_units_are_not_given_away() {
+    let mut lamps = claimed();
+    for command in [Command::ReleaseReservation { id: 1 }, Command::ConfirmReservation { id: 1 }] {
+        assert!(lamps.refusal(command).contains("a till is selling"));
+    }
+}
+
+#[test]
+fn claim_refuses_other_order_with_its_reference() {
+    let mut lamps = claimed();
+    let of_cart = |ms| with(for_first(in_hand(1, "town", 1)), |call| call.created_ms = Some(ms));
+    lamps.run(of_cart(1));
+    assert_eq!(lamps.try_run(of_cart(2)), Outcome::Rejected(Rejection::ReferenceReused(())));
+}
+
+#[test]
 fn claim_ends_with_its_hold() {
     let release = |reference| {
         channel_orders::call(reference, ChannelCall::Hold { lines: Vec::new(), ttl_ms: 1 })
@@ -325,6 +341,8 @@ fn report_sells_claimed_unit_and_frees_rest() {
     let mut lamps = claimed();
     lamps.run(report(1, 1, [1, 1, 0]));
     assert_eq!((lamps.shelves(), lamps.short(1), lamps.short(2)), ([5, 2, 4], 0, 0));
+    // The hold arrives again, and lacks nothing.
+    lamps.run(for_first(in_hand(1, "town", 1)));
     lamps.run(for_first(in_hand(2, "town", 1)));
 }
 

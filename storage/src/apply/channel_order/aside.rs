@@ -1,19 +1,26 @@
 //! The reservation that has put goods aside for a channel order.
 //!
 //! A hold leaves that reservation in place, so that the goods stay put aside if the payment fails.
-//! It *claims* the reservation for its own duration, so that no second hold counts the same units.
+//! It *claims* the reservation for its own duration, so that nothing else gives the units away.
 
 use std::sync::Arc;
 
 use crate::{
     apply::sales::reservations::{expiry, extend, still_held},
-    model::{Author, ChannelCall, ChannelOrder, Reservation, ReservationId},
+    model::{Author, ChannelCall, ChannelOrder, Claim, Rejection, Reservation, ReservationId},
     state::State,
 };
 
-/// Whether an author may use a reservation.
-fn is_seen(row: &Reservation, author: &Author) -> bool {
-    author.sees(row.source.channel.as_deref()) || author.serves(row.pickup_location())
+/// Refuses the claim of another order with the reference of a call, as its hold would be refused.
+fn check_order(state: &State, request: &ChannelOrder, claim: &Claim) -> Result<(), Rejection> {
+    let own = &state.source().channel;
+    if own.is_some() && *own != claim.channel {
+        return Err(Rejection::OtherChannel(()));
+    }
+    match claim.created_ms.zip(request.created_ms).is_some_and(|(one, other)| one != other) {
+        true => Err(Rejection::ReferenceReused(())),
+        false => Ok(()),
+    }
 }
 
 /// The bound reservation that a call names, or that the hold of a report has claimed.
@@ -26,36 +33,43 @@ pub(super) fn find(
     state: &mut State,
     (request, author): (&ChannelOrder, &Author),
     has_hold: bool,
-) -> Option<Arc<Reservation>> {
+) -> Result<Option<Arc<Reservation>>, Rejection> {
+    let (all, now_ms) = (state.holds.all(), state.log_time_ms());
     let is_report = matches!(request.call, ChannelCall::Report { .. });
-    let claimed = || state.holds.claimed_by(&request.reference).filter(|_| is_report);
-    let row = state.holds.all().get(&request.reservation.or_else(claimed)?)?;
-    let is_free = match row.claimant(state.log_time_ms()) {
-        Some(claimant) => **claimant == request.reference || is_report && !has_hold,
-        None => request.reservation.is_some(),
+    let claimed = state.holds.claimed_by(&request.reference);
+    let own = match claimed.and_then(|id| all.get(&id)?.claim_at(now_ms)) {
+        Some(claim) if is_report => claimed.filter(|_| check_order(state, request, claim).is_ok()),
+        Some(claim) => check_order(state, request, claim).map(|()| claimed)?,
+        None => None,
     };
-    let is_aside = row.pickup.is_some() && !row.is_stock_only;
-    still_held(state, Some(row.id).filter(|_| is_free && is_aside && is_seen(row, author))?)
+    let wanted = request.reservation.or(own.filter(|_| is_report));
+    let found = wanted.and_then(|id| all.get(&id)).filter(|row| {
+        let is_free =
+            own == Some(row.id) || row.claim_at(now_ms).is_none() || is_report && !has_hold;
+        let is_seen =
+            author.sees(row.source.channel.as_deref()) || author.serves(row.pickup_location());
+        is_free && is_seen && row.pickup.is_some() && !row.is_stock_only
+    });
+    Ok(found.map(|row| row.id).and_then(|id| still_held(state, id)))
 }
 
 /// Ends the earlier claim of a hold, and makes its new one.
 pub(super) fn claim(
     state: &mut State,
-    (request, author): (&ChannelOrder, &Author),
+    request: &ChannelOrder,
     aside: Option<ReservationId>,
     ttl_ms: u64,
 ) {
     if let Some(earlier) = state.holds.claimed_by(&request.reference) {
-        // All channels share the references, so this may be the claim of another one.
-        if aside.is_some() || state.holds.all().get(&earlier).is_some_and(|it| is_seen(it, author))
-        {
-            state.holds.set_claim(earlier, None);
-        }
+        state.holds.set_claim(earlier, None);
     }
     if let Some((id, ends_ms)) = aside.and_then(|id| Some((id, expiry(state, ttl_ms).ok()?))) {
         // What is put aside must outlast the payment, too.
         extend(state, id, ttl_ms).ok();
-        state.holds.set_claim(id, Some((request.reference.as_str().into(), ends_ms)));
+        let (reference, channel) =
+            (request.reference.as_str().into(), state.source().channel.clone());
+        let claim = Claim { reference, ends_ms, channel, created_ms: request.created_ms };
+        state.holds.set_claim(id, Some(Arc::new(claim)));
     }
 }
 

@@ -26,8 +26,9 @@ pub(super) fn hold(
     let location = pickup.as_ref().map(|pickup| &pickup.location);
     let aside = known.aside.as_deref().filter(|row| {
         let held = tracked_units(&row.lines);
-        let mut items = wanted.iter().filter_map(|(sku, _)| state.item_with_code(sku));
-        row.pickup_location() == location && items.any(|item| held.contains_key(&item.id))
+        let unsold = lacking(state, (known, None), wanted).unwrap_or_default();
+        row.pickup_location() == location
+            && unsold.iter().any(|(_, it)| held.contains_key(&it.item))
     });
     let lacking = lacking(state, (known, aside), wanted)?;
     if !lacking.is_empty() || aside.is_some() {
@@ -40,7 +41,7 @@ pub(super) fn hold(
         }
         false => reserve(state, (request, known), lacking, (ttl_ms, pickup))?,
     };
-    aside::claim(state, (request, author), aside.map(|row| row.id), ttl_ms);
+    aside::claim(state, request, aside.map(|row| row.id), ttl_ms);
     Ok(outcome)
 }
 

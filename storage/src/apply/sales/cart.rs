@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{
     orders::plan,
-    reservations::{check_version, find_held},
+    reservations::{check_version, find_held, find_unclaimed},
 };
 use crate::{
     apply::{
@@ -27,7 +27,7 @@ pub(crate) fn replace_lines(
     if let Some(version) = request.version {
         check_version(state, request.id, version)?;
     }
-    let held = find_held(state, request.id)?;
+    let held = find_unclaimed(state, request.id)?;
     replace(state, Reservation::clone(&held), (&request.lines, request.separate_lines))
 }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     orders::{self, Shortfall, push_order, sale_terms},
-    reservations::{check_ordinary, find_held, finish},
+    reservations::{check_ordinary, find_unclaimed, finish},
 };
 use crate::{
     apply::checks::{
@@ -167,7 +167,7 @@ fn find_sellable(
 ) -> Result<Arc<Reservation>, Rejection> {
     let late = request.after_expiry.then(|| state.holds.all().get(&id)).flatten();
     let Some(expired) = late.filter(|row| row.status == ReservationStatus::Expired) else {
-        return find_held(state, id).and_then(|held| check_reference(fetched).map(|()| held));
+        return find_unclaimed(state, id).and_then(|held| check_reference(fetched).map(|()| held));
     };
     // A sale that is booked must not be refunded.
     check_reference(fetched)?;

@@ -9,8 +9,8 @@ use crate::{
         stock::{self, free_units, hold_units, plan_missing},
     },
     model::{
-        Event, Item, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS, Pickup, Rejection,
-        Reservation, ReservationId, ReservationStatus, Reserve, Source, WrongState,
+        Event, Item, LocationRefusal, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS, Pickup,
+        Rejection, Reservation, ReservationId, ReservationStatus, Reserve, Source, WrongState,
     },
     state::{Owner, State},
 };
@@ -127,7 +127,7 @@ pub(crate) fn set_expiry(
 
 /// Releases the reserved units.
 pub(crate) fn release(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
-    let held = find_held(state, id)?;
+    let held = find_unclaimed(state, id)?;
     free_lines(state, &held, Event::Released);
     Ok(Outcome::Reservation(finish(state, &held, ReservationStatus::Released)))
 }
@@ -166,6 +166,21 @@ pub(crate) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
         | ReservationStatus::Expired) => {
             Err(WrongState::ReservationEnded { reservation: id, status }.into())
         }
+    }
+}
+
+/// The same for a command that gives its units away. A till may be taking the payment for them.
+pub(crate) fn find_unclaimed(
+    state: &State,
+    id: ReservationId,
+) -> Result<Arc<Reservation>, Rejection> {
+    let held = find_held(state, id)?;
+    match held.claim_at(state.log_time_ms()) {
+        Some(claim) => {
+            let seconds = (claim.ends_ms - state.log_time_ms()).div_ceil(1000);
+            Err(LocationRefusal::BeingSold { reservation: id, seconds }.into())
+        }
+        None => Ok(held),
     }
 }
 
