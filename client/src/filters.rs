@@ -106,6 +106,8 @@ pub struct OrderFilter {
     pub source: SourceFilter,
     /// Only open orders that are bound to this location.
     pub pickup_location: Option<String>,
+    /// Only channel orders whose sales wait for an item with this SKU; `*` for any.
+    pub unknown_sku: Option<String>,
 }
 
 impl OrderFilter {

@@ -151,6 +151,38 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "A receiver refuses the stock of some items"}
+      - alert: PygmyChannelRefused
+        # A single refusal leaves the first window before the alert fires. The second window is for
+        # a till that sells rarely.
+        expr: >-
+          max by (channel, token) (increase(pygmy_channel_refusals_total[10m])) > 0
+          or (max by (channel, token) (increase(pygmy_channel_refusals_total[2h])) > 2.5
+            unless on (token) changes(pygmy_channel_last_report_timestamp_seconds[2h]) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "The store keeps refusing the requests of a shop or a till"}
+      - record: token:silence_seconds
+        # The reports without a token have none that an operator could revoke.
+        expr: >-
+          time() - max by (channel, token) (pygmy_channel_last_report_timestamp_seconds{token!=""})
+      - alert: PygmyChannelSilent
+        # A rule of your own can give a channel its channel:silence_limit_seconds.
+        expr: >-
+          token:silence_seconds > on (channel) group_left channel:silence_limit_seconds
+          or (token:silence_seconds > 3 * 86400 unless on (channel) channel:silence_limit_seconds)
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A shop or a till has not reported for too long"}
+      - alert: PygmyUnknownSkus
+        expr: max by (channel, token) (pygmy_channel_unknown_orders) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Sales have moved no stock, because no item has their SKU"}
+      - alert: PygmyShelvesBelowZero
+        expr: max(pygmy_items_below_zero) > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations: {summary: "Some shelf has been below zero for 6 hours"}
       - alert: PygmyWarning
         expr: pygmy_warnings > 0
         for: 5m

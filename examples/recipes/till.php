@@ -67,7 +67,7 @@ function report(array $rows, string $advice): ?string {
             return "Pygmy has a report of $reference that till.jsonl lacks.";
         }
     }
-    foreach ($reply['unknown_skus'] ?? [] as $sku) echo "$sku is not booked; create it in Pygmy.\n";
+    foreach ($reply['unknown_skus'] ?? [] as $sku) echo "$sku waits for an item in Pygmy.\n";
     return null;
 }
 

@@ -252,6 +252,12 @@ impl ReadViews {
         self.tokens.load().get(hash).cloned()
     }
 
+    /// The same, even if it was revoked.
+    #[doc(hidden)]
+    pub fn token_or_revoked(&self, hash: &TokenHash) -> Option<Arc<Token>> {
+        self.tokens.load().get_or_revoked(hash).cloned()
+    }
+
     /// The log time of the newest entry.
     pub(crate) fn log_time_ms(&self) -> u64 {
         self.log_time_ms.load(Ordering::Acquire)

@@ -15,7 +15,7 @@ use http::{
 };
 use pygmy_client::api::Identity;
 use pygmy_http::{
-    access::{authorize, bearer, has_expired, unauthenticated},
+    access::{authorize_request, bearer, has_expired, unauthenticated},
     audit::AuditRecord,
     endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
@@ -77,7 +77,8 @@ pub(super) async fn check(
     };
     let client =
         identify(core, &request.headers).await.inspect_err(|error| refused(None, error))?;
-    authorize(&client, endpoint).inspect_err(|error| refused(client.name.as_deref(), error))
+    authorize_request(&client, endpoint, &request.uri)
+        .inspect_err(|error| refused(client.name.as_deref(), error))
 }
 
 /// The client of a request.

@@ -1,16 +1,19 @@
 //! Authorization: the scope that each request needs. Nodes and facades share these rules.
 
-use http::{HeaderMap, header::AUTHORIZATION};
+use http::{HeaderMap, Uri, header::AUTHORIZATION};
 use jiff::Timestamp;
 use pygmy_client::api::{Identity, Scope};
 
 use crate::{
-    endpoints::Endpoint,
+    endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
 };
 
 /// With this prefix, a bearer token is a proof of the cluster secret. It creates the first token.
 pub const SECRET_PREFIX: &str = "cluster_";
+
+/// The parameter that limits the feed to what the scope `catalog` may see.
+const ITEM_CHANGES: &str = "kinds=item";
 
 /// The bearer token of a request (RFC 6750).
 pub fn bearer(headers: &HeaderMap) -> Option<&str> {
@@ -49,5 +52,32 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
     }
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());
     let detail = format!("The token {name} lacks the scope {scope}. Use a token that has it.");
+    Err(ApiError::new(Code::Forbidden, detail))
+}
+
+/// Like [`authorize`], and checks the parameters, on which the feed's scope depends.
+pub fn authorize_request(
+    client: &Identity,
+    endpoint: &Endpoint,
+    uri: &Uri,
+) -> Result<(), ApiError> {
+    authorize(client, endpoint)?;
+    if !endpoint.is(Mark::Feed) || client.scopes.contains(&Scope::Read) {
+        return Ok(());
+    }
+    // The texts are compared as they are sent, so no other spelling can pass.
+    let mut pairs = uri.query().unwrap_or_default().split('&');
+    let is_allowed = |pair: &str| {
+        let name = pair.split('=').next().unwrap_or_default();
+        pair == ITEM_CHANGES || ["after", "limit", "wait_ms", "ids"].contains(&name)
+    };
+    if pairs.clone().all(is_allowed) && pairs.any(|pair| pair == ITEM_CHANGES) {
+        return Ok(());
+    }
+    let name = client.name.as_deref().unwrap_or_default();
+    let detail = format!(
+        "The token {name} lacks the scope read, so it gets only the changes of items. Send \
+         {ITEM_CHANGES} without another filter, or use a token that has the scope."
+    );
     Err(ApiError::new(Code::Forbidden, detail))
 }

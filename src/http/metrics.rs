@@ -158,6 +158,21 @@ impl Scrape {
         self.add(counter);
     }
 
+    /// A counter with a value for each combination of labels.
+    pub fn counters<'a, const N: usize>(
+        &self,
+        name: &str,
+        help: &str,
+        labels: [&str; N],
+        values: impl IntoIterator<Item = ([&'a str; N], f64)>,
+    ) {
+        let counters = prometheus::CounterVec::new(Opts::new(name, help), &labels).expect(VALID);
+        for (labels, value) in values {
+            counters.with_label_values(&labels).inc_by(value);
+        }
+        self.add(counters);
+    }
+
     pub fn gauge(&self, name: &str, help: &str, value: f64) {
         self.gauges(name, help, [], [([], value)]);
     }

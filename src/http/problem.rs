@@ -316,9 +316,11 @@ impl IntoResponse for ApiError {
         if self.0.code == Code::Unauthenticated {
             headers.insert(http::header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
         }
-        if let Some(allow) = self.0.allow {
-            headers.insert(http::header::ALLOW, allow);
+        if let Some(allow) = &self.0.allow {
+            headers.insert(http::header::ALLOW, allow.clone());
         }
+        // For the view of the channels.
+        response.extensions_mut().insert(self);
         response
     }
 }

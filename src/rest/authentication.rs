@@ -11,23 +11,25 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::{StreamExt, future::BoxFuture};
-use http::HeaderMap;
+use http::{HeaderMap, header::AUTHORIZATION};
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
-    access::{authorize, bearer, unauthenticated},
+    access::{authorize_request, bearer, unauthenticated},
     audit::{AuditRecord, is_audited},
     endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
     refuse,
 };
 use pygmy_raft::{node::Freshness, proposal::WriteError};
-use pygmy_storage::model::TokenHash;
+use pygmy_storage::model::{Token, TokenHash};
 
 use crate::{
     errors::{check_divergence, write_error},
     node_api::{
         Api,
-        clients::{ADMITTED, Client, SECRET_NAME, find, valid_token},
+        clients::{
+            ADMITTED, Client, SECRET_NAME, find, known_token, needs_valid_token, valid_token,
+        },
     },
 };
 
@@ -46,6 +48,7 @@ pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, headers: &HeaderMap) ->
     endpoint.scope().is_some()
         && (!api.node.has_recovered()
             || api.requires_token()
+            || headers.contains_key(AUTHORIZATION)
             || is_audited(endpoint, headers)
             || endpoint.is(Mark::Feed))
 }
@@ -67,22 +70,25 @@ pub(super) async fn guard(
     let found = match is_required {
         true => authenticate(api, &parts.headers).await,
         // The audit log names the token in either case.
-        false => Ok(find(api, &parts.headers).unwrap_or_else(anonymous)),
+        false => or_anonymous(api, &parts.headers, find(api, &parts.headers)),
     };
     let (client, hash) = match found {
         Ok(found) => found,
         Err(error) => {
             AuditRecord::refusal(&endpoint, None, &parts, error.code().status());
-            return refuse(error, &Request::from_parts(parts, body));
+            let token = known_token(api, &parts.headers);
+            let response = refuse(error, &Request::from_parts(parts, body));
+            note_refusal(api, || token, &endpoint, &response);
+            return response;
         }
     };
     // A read waits for the recovery in its handler. The requirement can arrive meanwhile.
     let unchecked =
-        (is_recovering && !is_required && !endpoint.writes()).then(|| parts.headers.clone());
+        (is_recovering && !is_required && !endpoint.writes()).then(|| Box::new(parts.clone()));
     let record = AuditRecord::begin(&endpoint, client.name.as_deref(), &mut parts).map(Box::new);
     // The handlers of these clients can refuse them, too.
     let limited = (record.is_none() && is_checkout(&client)).then(|| Box::new(parts.clone()));
-    let mut response = match authorize(&client, &endpoint) {
+    let mut response = match authorize_request(&client, &endpoint, &parts.uri) {
         Err(error) if is_required => {
             if record.is_none() && limited.is_none() {
                 AuditRecord::refusal(
@@ -100,13 +106,15 @@ pub(super) async fn guard(
                 .await
         }
     };
-    if let Some(headers) = unchecked
+    if let Some(parts) = unchecked
         && api.requires_token()
-        && let Err(error) =
-            authenticate(api, &headers).await.and_then(|(client, _)| authorize(&client, &endpoint))
+        && let Err(error) = authenticate(api, &parts.headers)
+            .await
+            .and_then(|(client, _)| authorize_request(&client, &endpoint, &parts.uri))
     {
         response = error.into_response();
     }
+    note_refusal(api, || api.node.read_views().token_or_revoked(&hash?), &endpoint, &response);
     if let Some(record) = record {
         record.end(&response);
     } else if let Some(parts) = limited {
@@ -118,6 +126,19 @@ pub(super) async fn guard(
         return response;
     }
     response.map(|body| while_allowed(api.clone(), hash, body))
+}
+
+fn note_refusal(
+    api: &Api,
+    token: impl FnOnce() -> Option<Arc<Token>>,
+    endpoint: &Endpoint,
+    response: &Response,
+) {
+    if response.status().is_client_error()
+        && let Some(token) = token()
+    {
+        api.refusals.note(&api.node, &token, endpoint, response);
+    }
 }
 
 /// Waits until this replica knows whether the cluster requires tokens. A new or restarted member
@@ -155,7 +176,11 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
         })?;
         found = find(api, headers);
     }
-    let found = found.or_else(|| (!api.requires_token()).then(anonymous));
+    or_anonymous(api, headers, found)
+}
+
+fn or_anonymous(api: &Api, headers: &HeaderMap, found: Option<Client>) -> Result<Client, ApiError> {
+    let found = found.or_else(|| (!needs_valid_token(api, headers)).then(anonymous));
     found.ok_or_else(|| unauthenticated(headers))
 }
 
@@ -176,6 +201,11 @@ pub(super) fn has_scope(api: &Api, headers: &HeaderMap, scope: Scope) -> bool {
 pub(super) fn is_limited_to_checkout(api: &Api, headers: &HeaderMap) -> bool {
     bearer(headers).is_some_and(|secret| secret.starts_with(TOKEN_PREFIX))
         && find(api, headers).is_none_or(|(client, _)| is_checkout(&client))
+}
+
+/// Whether a request has a token with narrow scopes only.
+pub(super) fn is_narrow(api: &Api, headers: &HeaderMap) -> bool {
+    find(api, headers).is_some_and(|(client, _)| !client.scopes.contains(&Scope::Read))
 }
 
 fn is_checkout(client: &Identity) -> bool {

@@ -30,6 +30,7 @@ pub mod machines;
 mod node_api;
 mod openapi;
 mod pause;
+mod refusal_log;
 pub mod registry;
 mod render;
 mod settings;

@@ -47,6 +47,7 @@ use crate::{
     facts::confine,
     feed::Feeds,
     pause::watch_pauses,
+    refusal_log::RefusalLog,
     render::json_reply,
 };
 
@@ -85,6 +86,7 @@ pub(super) struct Shared {
     pub(super) name: HeaderValue,
     pub(super) metrics: RequestMetrics,
     pub(super) order_history: History<1>,
+    pub(super) refusals: RefusalLog,
     pub(super) feeds: Arc<Feeds>,
     pub(super) in_flight: Semaphore,
     /// Bytes of request bodies.
@@ -131,6 +133,7 @@ impl Api {
             name,
             metrics,
             order_history: sample_orders(&node),
+            refusals: RefusalLog::default(),
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body_budget(settings.body_limit_bytes),

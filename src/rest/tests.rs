@@ -8,6 +8,7 @@ mod cancel;
 mod carts;
 mod catalog;
 mod channel_orders;
+mod channel_status;
 mod channel_tokens;
 mod channels;
 mod charges;

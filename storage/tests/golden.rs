@@ -107,6 +107,13 @@ fn stockroom_has_golden_bytes() {
 }
 
 #[test]
+fn senders_have_golden_bytes() {
+    check_sealed(&Command::BookUnknownSkus(7), "102b07");
+    let noted = codec::decode(b"\x01t\x01\x01c\x01x\x01d\x02", "a refusal").unwrap();
+    check_sealed(&Command::NoteRefusals(vec![noted]), "102c0101740101630178016402");
+}
+
+#[test]
 fn times_of_channel_orders_have_golden_bytes() {
     let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
     call.created_ms = Some(7);
@@ -126,7 +133,8 @@ fn bound_promises_have_golden_bytes() {
     (call.pickup_location, call.is_in_hand) = (Some(Some("t".into())), true);
     call.reservation = Some(9);
     check_sealed(&call, "1001720000000001000000000000000001010174010109");
-    let pickup = Some(codec::decode(b"\x01t\x01\x01\x01r\x09\x00\x00", "in hand at t, claimed").unwrap());
+    let pickup =
+        Some(codec::decode(b"\x01t\x01\x01\x01r\x09\x00\x00", "in hand at t, claimed").unwrap());
     check_sealed(
         &Reservation { pickup, ..reservation(ReservationStatus::Held, None) },
         "10010102015403040000000c0001016300050607000000000000000000000001017401010172090000",

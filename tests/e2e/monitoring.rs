@@ -82,6 +82,11 @@ async fn metrics_count_requests_and_match_their_files() {
     await_value(&cluster, &node, series, |count| count >= 3.0).await;
     await_value(&cluster, &node, "pygmy_orders", |count| count == 1.0).await;
     await_value(&cluster, &node, "pygmy_log_sync_seconds_total", |time| time > 0.0).await;
+    let report = json!({ "revision": 1, "lines": [{ "sku": "TYPO", "quantity": 1 }] });
+    let url = cluster.facade("/v1/channel-orders/till:1");
+    cluster.http.send(http::Method::PUT, &url, Some(&report), None).await.unwrap();
+    let series = r#"pygmy_channel_unknown_orders{channel="",token=""}"#;
+    await_value(&cluster, &node, series, |count| count == 1.0).await;
     let token = json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 30 * 86_400 });
     assert_eq!(cluster.http.post(&cluster.facade("/v1/tokens"), &token, None).await.status, 201);
     let targets =

@@ -39,7 +39,8 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
          GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
-         GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, GET /v1/transfers",
+         GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, \
+         GET /v1/transfers, GET /v1/channels",
     ),
     (
         "order",

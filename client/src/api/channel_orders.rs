@@ -43,7 +43,7 @@ pub struct ChannelHold {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_hand: bool,
     /// A bound reservation that has put units aside for this order. They are sold first. It is
-    /// passed over if it has ended.
+    /// passed over if it has ended, or if the hold of another order counts on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<u64>,
 }
@@ -129,7 +129,7 @@ pub struct ChannelReport {
     )]
     pub pickup_location: Option<Option<String>>,
     /// A bound reservation that has put units aside for this order. They are sold first. It is
-    /// passed over if it has ended.
+    /// passed over if it has ended, or if the hold of another order counts on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<u64>,
 }

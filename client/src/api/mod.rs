@@ -7,6 +7,7 @@ mod amendments;
 mod batches;
 mod changes;
 mod channel_orders;
+mod channels;
 mod closed;
 mod cluster;
 mod cluster_settings;
@@ -48,6 +49,7 @@ pub use channel_orders::{
     ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine, ChannelReport,
     ChannelReportLine,
 };
+pub use channels::{ChannelRefusal, ChannelStatus, Channels, UnknownSku};
 pub use cluster::{
     ArchiveStatus, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction,
     MemberChange, MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,

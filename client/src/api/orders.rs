@@ -130,6 +130,10 @@ pub struct OrderDetails {
     /// The location to which its units are bound. Missing for the pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_location: Option<String>,
+    /// For a channel order: the reported SKUs that no item has. Nothing is booked for them. Missing
+    /// if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown_skus: Vec<String>,
 }
 
 /// One line of an order or a reservation.

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::is_zero;
+
 /// `GET /v1/sales`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -66,4 +68,11 @@ pub struct SalesRow {
     /// By `location`: where it was sold or refunded. Missing for sales from the pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Those of the sold units that are in channel orders, so that no amount includes them. Missing
+    /// if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unpriced_sold: u64,
+    /// The same for the returned units.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unpriced_returned: u64,
 }

@@ -18,7 +18,7 @@ pub enum Scope {
     Stock,
     /// Manage members, tokens, policy and backups, and erase customers.
     Admin,
-    /// Read items and their prices.
+    /// Read items and their prices, and follow their changes.
     Catalog,
     /// Read items, reserve, confirm and place orders at the prices of the catalog.
     Checkout,

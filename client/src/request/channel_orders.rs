@@ -3,7 +3,7 @@
 use reqwest::Method;
 
 use super::{Parts, Request};
-use crate::api::{ChannelHold, ChannelHoldResult, ChannelOrder, ChannelReport};
+use crate::api::{ChannelHold, ChannelHoldResult, ChannelOrder, ChannelReport, Channels};
 
 requests! {
     /// Reserves the units that an order lacks, before the customer pays.
@@ -20,4 +20,7 @@ requests! {
     GetChannelOrder<'a>(reference: &'a str) -> ChannelOrder {
         Parts::new(Method::GET, &["channel-orders", reference])
     }
+
+    /// Reads the last report, the refusals and the unknown SKUs of each token that sells.
+    ListChannels() -> Channels { Parts::new(Method::GET, &["channels"]) }
 }

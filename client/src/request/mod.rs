@@ -28,7 +28,7 @@ use serde::de::DeserializeOwned;
 pub(crate) use self::parts::Parts;
 pub use self::{
     changes::ListChanges,
-    channel_orders::{GetChannelOrder, HoldChannelOrder, ReportChannelOrder},
+    channel_orders::{GetChannelOrder, HoldChannelOrder, ListChannels, ReportChannelOrder},
     cluster::{
         ChangeMember, GetCluster, GetClusterSettings, GetPurge, PatchClusterSettings, RaiseLevel,
         SetMaintenance, StartPurge, Verify,

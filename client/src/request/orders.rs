@@ -64,6 +64,7 @@ requests! {
             time_zone,
             source,
             pickup_location,
+            unknown_sku,
         } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
@@ -81,6 +82,7 @@ requests! {
             .query("time_zone", time_zone.as_ref())
             .query("sort", newest_first.then_some("-id"))
             .query("pickup_location", pickup_location.as_ref())
+            .query("unknown_sku", unknown_sku.as_ref())
             .source(source)
     }
 }

@@ -189,6 +189,11 @@ export class Client {
     return this.#rows("/v1/transfers", "papers", query, options);
   }
 
+  /** Iterates over the tokens that sell, with their last report and their faults. */
+  listChannels(options?: ReadOptions): Rows<t.ChannelStatus> {
+    return this.#rows("/v1/channels", "channels", {}, options);
+  }
+
   /** Iterates over `main`, and then over the other locations by name. */
   listLocations(options?: ReadOptions): Rows<t.Location> {
     return this.#rows("/v1/locations", "locations", {}, options);

@@ -74,6 +74,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/channels": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Shows the last report, the refusals and the unknown SKUs of each token that sells */
+        get: operations["list_channels"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster": {
         parameters: {
             query?: never;
@@ -1239,7 +1256,7 @@ export interface components {
             pickup_location?: string | null;
             /**
              * Format: int64
-             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended.
+             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it.
              */
             reservation?: number | null;
             /**
@@ -1320,6 +1337,28 @@ export interface components {
              */
             waiting: number;
         };
+        /** @description The requests of a token that were refused with one code. */
+        ChannelRefusal: {
+            /** @description The `code` of the problem. */
+            code: string;
+            /**
+             * Format: int64
+             * @description The number of requests since `first_at`.
+             */
+            count: number;
+            /** @description The beginning of the newest one's `detail`. */
+            detail: string;
+            /**
+             * Format: date-time
+             * @description The time of the first one after a day without any, RFC 3339 UTC.
+             */
+            first_at: string;
+            /**
+             * Format: date-time
+             * @description The time of the newest one, RFC 3339 UTC.
+             */
+            last_at: string;
+        };
         /** @description `PUT /v1/channel-orders/{reference}`: the present state of an order. */
         ChannelReport: {
             /** @description `true`: if this is the first report, its shipped and restocked units move no stock. */
@@ -1344,7 +1383,7 @@ export interface components {
             pickup_location?: string | null;
             /**
              * Format: int64
-             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended.
+             * @description A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it.
              */
             reservation?: number | null;
             /**
@@ -1379,6 +1418,38 @@ export interface components {
             shipped?: number;
             /** @description The SKU. At most 200 bytes in UTF-8. */
             sku: string;
+        };
+        /** @description What the store has heard from one token. */
+        ChannelStatus: {
+            /** @description The token's channel. Missing if it has none. */
+            channel?: string | null;
+            /**
+             * Format: date-time
+             * @description The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none.
+             */
+            last_report_at?: string | null;
+            /** @description The token's location. */
+            location?: string | null;
+            /** @description Its refused requests of the last 7 days by their code, the newest first. */
+            refusals: components["schemas"]["ChannelRefusal"][];
+            /** @description The token's name. Missing for the reports without a token. */
+            token?: string | null;
+            /** @description `true` if the token is revoked or has expired. */
+            token_ended?: boolean;
+            /**
+             * Format: int64
+             * @description The number of its orders whose sales wait for an item with their SKU.
+             */
+            unknown_orders: number;
+            /** @description The first 100 of these SKUs, those with the most orders first. */
+            unknown_skus: components["schemas"]["UnknownSku"][];
+        };
+        /** @description `GET /v1/channels`. */
+        Channels: {
+            /** @description A row for each token that has a channel or has reported channel orders, sorted by channel. */
+            channels: components["schemas"]["ChannelStatus"][];
+            /** @description `true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again. */
+            unknown_skus_full?: boolean;
         };
         /** @description One check of a `Verification`. */
         Check: {
@@ -2819,6 +2890,8 @@ export interface components {
              * @description The total that the customer pays, in cents.
              */
             total_cents: number;
+            /** @description For a channel order: the reported SKUs that no item has. Nothing is booked for them. Missing if there are none. */
+            unknown_skus?: string[];
             /**
              * Format: int64
              * @description Log index of the last change; the order's ETag. Missing from an earlier version.
@@ -3142,6 +3215,8 @@ export interface components {
             label?: string | null;
             /** @description The lines. They stay apart. */
             lines: components["schemas"]["PastOrderLine"][];
+            /** @description The name of the location at which it was sold. */
+            location?: string | null;
             /** @description The shop's own strings by key. */
             metadata?: {
                 [key: string]: string;
@@ -3962,6 +4037,16 @@ export interface components {
             tax_cents: number;
             /** @description The item's title. */
             title?: string | null;
+            /**
+             * Format: int64
+             * @description The same for the returned units.
+             */
+            unpriced_returned?: number;
+            /**
+             * Format: int64
+             * @description Those of the sold units that are in channel orders, so that no amount includes them. Missing if there are none.
+             */
+            unpriced_sold?: number;
         };
         /**
          * @description A permission. Each one includes `read`, and `admin` includes all.
@@ -4309,6 +4394,26 @@ export interface components {
             /** @description Unless it is `false`, each item moves once between these locations for the reference. */
             unique_reference?: boolean | null;
         };
+        /** @description A reported SKU that no item has. */
+        UnknownSku: {
+            /**
+             * Format: date-time
+             * @description The time of the oldest of these orders, RFC 3339 UTC.
+             */
+            first_at: string;
+            /**
+             * Format: int64
+             * @description The number of its orders.
+             */
+            orders: number;
+            /** @description The text in the reports. */
+            sku: string;
+            /**
+             * Format: int64
+             * @description Their sold units.
+             */
+            units: number;
+        };
         /** @description `POST /v1/orders/{id}/unship`. */
         UnshipOrder: {
             /**
@@ -4360,8 +4465,11 @@ export type ChannelHoldLine = components['schemas']['ChannelHoldLine'];
 export type ChannelHoldResult = components['schemas']['ChannelHoldResult'];
 export type ChannelOrder = components['schemas']['ChannelOrder'];
 export type ChannelOrderLine = components['schemas']['ChannelOrderLine'];
+export type ChannelRefusal = components['schemas']['ChannelRefusal'];
 export type ChannelReport = components['schemas']['ChannelReport'];
 export type ChannelReportLine = components['schemas']['ChannelReportLine'];
+export type ChannelStatus = components['schemas']['ChannelStatus'];
+export type Channels = components['schemas']['Channels'];
 export type Check = components['schemas']['Check'];
 export type Cluster = components['schemas']['Cluster'];
 export type ClusterSettings = components['schemas']['ClusterSettings'];
@@ -4485,6 +4593,7 @@ export type Tokens = components['schemas']['Tokens'];
 export type Topic = components['schemas']['Topic'];
 export type Topics = components['schemas']['Topics'];
 export type Transfer = components['schemas']['Transfer'];
+export type UnknownSku = components['schemas']['UnknownSku'];
 export type UnshipOrder = components['schemas']['UnshipOrder'];
 export type Verification = components['schemas']['Verification'];
 export type WriteOutcome = components['schemas']['WriteOutcome'];
@@ -4642,6 +4751,33 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ChannelHoldResult"];
+                };
+            };
+        };
+    };
+    list_channels: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description All such tokens */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Channels"];
                 };
             };
         };
@@ -5823,6 +5959,8 @@ export interface operations {
                 fulfillment?: "ready" | "waiting";
                 /** @description Only open orders that are bound to this location. */
                 pickup_location?: string;
+                /** @description Only channel orders whose sales wait for an item with this SKU; `*` for any. */
+                unknown_sku?: string;
                 /** @description Only orders with exactly this customer. */
                 customer?: string;
                 /** @description Only orders whose customer contains each word of this text. Case and accents are ignored. A request searches about 65,000 orders, so a page can be empty and still have a `next_cursor`. */

@@ -110,6 +110,7 @@ const STEPS = [
   stockroom.unknownScanGetsItsItem,
   stockroom.deliveryIsClosedAndUndone,
   stockroom.partsOfCountAddUp,
+  channels.unknownSkuIsGivenToItem,
   serving.facadeServesPagesWithoutNodes,
 ];
 

@@ -142,8 +142,11 @@ table! {
     CHANNEL_ORDER_HOLD = "/v1/channel-orders/{reference}/hold":
         write("PUT", &[Order, Channel], All, WithKey, &[]);
 
+    CHANNELS = "/v1/channels": read(&[Read], ORDER, NO, &[]);
+
+    // A narrow token gets only the changes of items.
     CHANGES = "/v1/changes":
-        read(&[Read], CATALOG, NO, &[Feed, Polled, Observes]);
+        read(&[Read, Catalog], CATALOG, NO, &[Feed, Polled, Observes]);
     IMPORT = "/v1/import":
         write("POST", &[Stock], All, Never, &[Upload]);
     EXPORT = "/v1/export":

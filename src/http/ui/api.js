@@ -118,6 +118,7 @@ const CHANNELS_LEVEL = 14;
 const FACTS_LEVEL = 15;
 const WITHHELD_LEVEL = 16;
 const STOCKROOM_LEVEL = 16;
+const SENDERS_LEVEL = 16;
 let level = 0;
 
 async function hasLevel(wanted, signal) {
@@ -136,6 +137,8 @@ export const hasFacts = (signal) => hasLevel(FACTS_LEVEL, signal);
 export const hasWithheld = (signal) => hasLevel(WITHHELD_LEVEL, signal);
 /** Whether items have codes, and deliveries can be expected and corrected. */
 export const hasStockroom = (signal) => hasLevel(STOCKROOM_LEVEL, signal);
+/** Whether it records the reports, refusals and unknown SKUs of each token. */
+export const hasSenders = (signal) => hasLevel(SENDERS_LEVEL, signal);
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {

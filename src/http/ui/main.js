@@ -14,6 +14,7 @@ const ROUTES = [
   [/^\/orders\/new$/, "./new-order.js", "Orders"],
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
   [/^\/reservations$/, "./reservation-list.js", "Orders"],
+  [/^\/channels$/, "./channels.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
   [/^\/(receive|count|move)$/, "./sheet.js", "Stock"],
   [/^\/(deliveries|counts|transfers)$/, "./papers.js", "Stock"],
@@ -24,7 +25,7 @@ const ROUTES = [
 ];
 const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
 /** The pages that show more than one channel. */
-const STORE_WIDE = ["/files", "/sales", "/cluster", "/numbers"];
+const STORE_WIDE = ["/channels", "/files", "/sales", "/cluster", "/numbers"];
 const isClosed = (path) =>
   (isConfined() && STORE_WIDE.includes(path)) || (isClerk() && path.startsWith("/orders"));
 

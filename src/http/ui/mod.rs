@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 58] = files![
+static FILES: [File; 59] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -98,6 +98,7 @@ static FILES: [File; 58] = files![
     "sheet-steps.js",
     "papers.js",
     "codes.js",
+    "channels.js",
     "file-choice.js",
     "files.js",
     "import.js",

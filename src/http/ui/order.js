@@ -9,9 +9,11 @@ import { orderActions, paid, returnButton, takeBackButton } from "./order-action
 import { timeline } from "./order-timeline.js";
 import { kept, uncancelled } from "./order-units.js";
 import { moveButton } from "./pickup.js";
+import { isConfined } from "./token.js";
 
 function state(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
+  if (order.unknown_skus) return badge("Unknown SKU", "warn");
   if (!order.lines.some(uncancelled)) return badge("All units cancelled", "bad");
   const at = order.pickup_location ? ` at ${titleOf(order.pickup_location)}` : "";
   if (order.fulfillment === "waiting") return badge(`Waiting for stock${at}`, "warn");
@@ -32,6 +34,16 @@ export const status = (order) => [
   order.stock_only && [" ", badge("Stock only")],
 ];
 
+/** The system of a channel order keeps its money. */
+export const amountOf = (order, cents) => (order.stock_only ? "Unpriced" : money(cents, order));
+
+const unknownNote = (skus) =>
+  h(
+    "p.note.warn",
+    `No item has the SKU ${skus.join(" or ")}, so these units are not booked. `,
+    !isConfined() && link("/channels", "Give it to an item"),
+  );
+
 /** An imported line has the item 0 if the catalog lacks its item. */
 const name = ({ item, title, sku }) => [
   item === 0 ? title : link(`/items/${item}`, title),
@@ -40,7 +52,7 @@ const name = ({ item, title, sku }) => [
 
 function render(order, hasShipments, hasChannels, canGrow) {
   const actions = orderActions(order, hasShipments, hasChannels, canGrow);
-  const amount = (cents) => money(cents, order);
+  const amount = (cents) => amountOf(order, cents);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
   const ifUsed = (name, key) =>
@@ -48,6 +60,7 @@ function render(order, hasShipments, hasChannels, canGrow) {
   return [
     heading(`Order ${order.id}`, status(order), moveButton(order), actions),
     order.stock_only && h("p.note.plain", "Change this order in the system that has sold it."),
+    order.unknown_skus && unknownNote(order.unknown_skus),
     card(
       "Lines",
       table("Lines", order.lines, [

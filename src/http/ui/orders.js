@@ -15,15 +15,15 @@ import {
   table,
   valuesOf,
 } from "./dom.js";
-import { count, money, time, withSku } from "./format.js";
+import { count, time, withSku } from "./format.js";
 import { listing } from "./listing.js";
 import { shipButton } from "./order-actions.js";
 import { PAGE_ORDERS, orderSearch } from "./order-search.js";
 import { uncancelled } from "./order-units.js";
-import { status } from "./order.js";
+import { amountOf, status } from "./order.js";
 import { pickupFilter } from "./pickup.js";
 import { sourceFilter, sourceOf, usedColumns } from "./source.js";
-import { can } from "./token.js";
+import { can, isConfined } from "./token.js";
 
 const STATES = {
   "": "Any",
@@ -40,13 +40,14 @@ const NO_SHIPMENTS =
   "pygmy policy set commit_until_shipped=true";
 
 /** The parameters of the listing. Open orders are a queue, so the oldest comes first. */
-function parametersOf({ state, label, from, to, pickup_location }) {
+function parametersOf({ state, label, from, to, pickup_location, unknown_sku }) {
   const isOpen = ["ready", "waiting"].includes(state);
   return {
     [isOpen ? "fulfillment" : "status"]: state,
     sort: isOpen ? "id" : "-id",
     label: label.trim(),
     pickup_location,
+    unknown_sku,
     from: from && startOf(from).toISOString(),
     to: to && startOf(to, 1).toISOString(),
   };
@@ -74,7 +75,7 @@ const COLUMNS = [
   ["Reference", (order) => order.reference],
   ["Label", (order) => order.label],
   ["Status", status, "wraps"],
-  ["Total", (order) => money(order.total_cents, order), "right"],
+  ["Total", (order) => amountOf(order, order.total_cents), "right"],
   ["Actions", (order) => (order.fulfillment === "ready" ? shipButton(order) : null), "actions"],
 ];
 
@@ -88,6 +89,7 @@ export function page(context) {
     input("Find", "q", { type: "search", placeholder: "Part of a name, number, reference, SKU" }),
     select("State", "state", STATES, query.get("state")),
     pickupFilter(query),
+    query.has("unknown_sku") && input("Unknown SKU", "unknown_sku"),
     input("Label", "label"),
     input("From", "from", { type: "date", max: "9998-12-31" }),
     input("To", "to", { type: "date", max: "9998-12-31" }),
@@ -122,6 +124,7 @@ export function page(context) {
       "Orders",
       "Live, with their shipments and refunds.",
       linkButton("/reservations", "Reservations"),
+      !isConfined() && linkButton("/channels", "Channels"),
       linkButton("/orders?state=ready", "Ready to ship"),
       can("order") && h("a.button.primary", { href: "#/orders/new" }, "New order"),
     ),

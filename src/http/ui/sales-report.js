@@ -5,6 +5,15 @@ import { money, number } from "./format.js";
 import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
 
+/** The units of a row that its amounts are for. Channel orders have no money. */
+const priced = (row, name) => row[name] - (row[`unpriced_${name}`] ?? 0);
+export const hasUnpriced = (row) => Boolean(row.unpriced_sold || row.unpriced_returned);
+const hasMoney = (row) =>
+  !hasUnpriced(row) ||
+  priced(row, "sold") + priced(row, "returned") > 0 ||
+  Boolean(row.sales_cents || row.refunds_cents);
+const amount = (name) => (row) => (hasMoney(row) ? money(row[name], row) : null);
+
 /** The sums of each row, with a bar for its sold units. */
 function report(title, rows, name, ...further) {
   const most = Math.max(1, ...rows.map((row) => row.sold));
@@ -13,10 +22,11 @@ function report(title, rows, name, ...further) {
   const columns = [
     [title, name, "wide"],
     ["Sold", (row) => [bar(row), number(row.sold)]],
+    ["Of them unpriced", (row) => (row.unpriced_sold ? number(row.unpriced_sold) : null), "right"],
     ["Returned", (row) => (row.returned ? number(row.returned) : null), "right"],
-    ["Sales", (row) => money(row.sales_cents, row), "right"],
+    ["Sales", amount("sales_cents"), "right"],
     ["Refunds", (row) => (row.refunds_cents ? money(row.refunds_cents, row) : null), "right"],
-    ["Total", (row) => money(row.amount_cents, row), "right"],
+    ["Total", amount("amount_cents"), "right"],
     ...further,
   ];
   return table(`${title}s`, rows, usedColumns(rows, columns));

@@ -31,7 +31,7 @@ import { day, money, number } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
 import { hasLocations } from "./locations.js";
-import { byChannel, byItem, byLocation } from "./sales-report.js";
+import { byChannel, byItem, byLocation, hasUnpriced } from "./sales-report.js";
 import { sourceFilter } from "./source.js";
 
 /** The store adds up the whole period for each request, so this page does not follow changes. */
@@ -47,6 +47,10 @@ const EXPORTS = [
   { what: "journal" },
   { what: "ledger" },
 ];
+
+const UNPRICED =
+  "Channel orders are unpriced, because their own systems keep their money. " +
+  "Their units are in the tables, but no amount and no number of orders includes them.";
 
 /** The sums and the days of one currency. */
 function render(period, days) {
@@ -135,6 +139,7 @@ export function page({ query, signal }) {
     const booked = [...currencies.values()].map((days) => render(valuesOf(form), days));
     patch(
       view,
+      channels.rows.some(hasUnpriced) && h("p.note.plain", UNPRICED),
       booked.map(([sums]) => sums),
       byChannel(channels.rows),
       byLocation(places.rows),

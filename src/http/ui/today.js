@@ -1,14 +1,15 @@
 // Today's work at a glance: how many orders and items need a clerk, with links to their lists.
 
-import { hasFacts, hasWithheld, list } from "./api.js";
+import { get, hasFacts, hasSenders, hasWithheld, list, storeTime } from "./api.js";
 import { h, patch, stats } from "./dom.js";
 import { count } from "./format.js";
 import { poll } from "./live.js";
-import { isClerk, token } from "./token.js";
+import { isClerk, isConfined, token } from "./token.js";
 
 const POLL_MS = 5000;
 /** The API has no totals, so the page counts rows. */
 const COUNTED_MAX = 100;
+const REFUSED_MS = 86_400_000;
 const WORK = [
   ["To ship", "order", { fulfillment: "ready" }, "#/orders?state=ready"],
   ["Waiting for stock", "order", { fulfillment: "waiting" }, "#/orders?state=waiting"],
@@ -22,6 +23,22 @@ const workAt = (name) => [
   ["Put aside", "reservation", { pickup_location: name }, `#/reservations?pickup_location=${name}`],
 ];
 
+/** The tiles of the channels, which appear only while there is work. */
+async function ofChannels(signal) {
+  if (isConfined() || !(await hasSenders(signal))) return [];
+  const { channels } = await get("/v1/channels", {}, signal);
+  const isRefused = ({ refusals: [newest] }) =>
+    newest && storeTime() - Date.parse(newest.last_at) < REFUSED_MS;
+  const unknown = channels.reduce((sum, row) => sum + row.unknown_orders, 0);
+  return [
+    ["Unknown SKUs", unknown, "order"],
+    ["Refused", channels.filter(isRefused).length, "token"],
+  ].map(([name, number, noun]) => [name, number ? linked(name, count(number, noun)) : null]);
+}
+
+const linked = (name, text, href = "#/channels") =>
+  h("a", { href, "aria-label": `${name}: ${text}` }, text);
+
 export function today(page) {
   const all = token?.location ? [...WORK, ...workAt(token.location)] : WORK;
   const work = all.filter(([, noun]) => noun !== "order" || !isClerk());
@@ -34,9 +51,10 @@ export function today(page) {
       if (isNewer && !(await hasWithheld(signal))) return [name, null];
       const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
       const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
-      return [name, h("a", { href, "aria-label": `${name}: ${text}` }, text)];
+      return [name, linked(name, text, href)];
     }
-    patch(view, stats(Object.fromEntries(await Promise.all(work.map(tile)))));
+    const tiles = await Promise.all([Promise.all(work.map(tile)), ofChannels(signal)]);
+    patch(view, stats(Object.fromEntries(tiles.flat())));
   });
   return view;
 }

@@ -5,6 +5,7 @@
 //! here exits the process, and no error leads to [`Exit::Ok`].
 
 mod args;
+mod channels;
 mod check;
 mod cluster;
 mod files;
@@ -284,6 +285,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Unship(args) => amend::unship(args).await,
         Command::Refund(args) => amend::refund(args).await,
         Command::Journal(args) => journal::journal(args).await,
+        Command::Channels(reading) => channels::run(reading).await,
         Command::Sales(args) => sales::sales(args).await,
         Command::Return(args) => amend::return_units(args).await,
         Command::PatchOrder(args) => amend::patch_order(args).await,

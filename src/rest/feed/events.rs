@@ -35,9 +35,19 @@ pub(crate) struct Selection {
     pub(crate) source: SourceFilter,
     /// Follows the log index in the id of an event.
     pub(crate) id_suffix: String,
+    /// Whether the client must not learn who has made a change.
+    pub(crate) hides_authors: bool,
 }
 
 impl Selection {
+    pub(crate) fn shown(&self, row: &ChangeRow) -> pygmy_client::api::ChangeDetails {
+        let mut shown = render::change(row);
+        if self.hides_authors {
+            (shown.actor, shown.channel) = (None, None);
+        }
+        shown
+    }
+
     /// Each copy of an order must learn of its erasure, which does not know the channel.
     pub(crate) fn has(&self, row: &ChangeRow) -> bool {
         let is_of_source = self.source.matches(row.source.as_deref().unwrap_or(&Source::default()));
@@ -125,7 +135,7 @@ impl Renderer {
                     format!("id: {}{}\ndata: [", change.index, wanted.id_suffix).as_bytes(),
                 );
             }
-            serde_json::to_writer(&mut *bytes, &render::change(change))
+            serde_json::to_writer(&mut *bytes, &wanted.shown(change))
                 .expect("a change has string keys and plain values, and a Vec accepts every write");
         }
         if self.open.is_some_and(|index| index <= complete) {

@@ -19,12 +19,13 @@ use pygmy_http::{
 use pygmy_storage::model::{ChangeKind, LogIndex};
 
 use crate::{
+    authentication::is_narrow,
     extract::Params,
     feed::{FeedOptions, Kinds, Selection, read_changes},
     handlers::locations::Located,
     node_api::Api,
     openapi,
-    render::{self, json_reply},
+    render::json_reply,
 };
 
 /// How long a replica waits for an index that it has not applied. Shorter than a facade's timeout
@@ -55,7 +56,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
     description = "With `Accept: text/event-stream` the reply is a live feed (server-sent events). \
         The `id` of an event is a log index, its data the list of changes at this index. \
         `Last-Event-ID` resumes a feed without gaps or duplicates. A feed does not accept `limit` \
-        and `wait_ms`.",
+        and `wait_ms`. A token without the scope `read` must send `kinds=item`.",
     params(openapi::Changes, openapi::Source),
     responses(
         (status = 200, description = "A page. It may be empty although later pages are not.",
@@ -74,6 +75,7 @@ pub(super) async fn changes(
         kinds: requested_kinds(&mut params),
         source: params.located_source(),
         id_suffix: String::new(),
+        hides_authors: is_narrow(&api, &headers),
     };
     let mut response = match event_stream::is_wanted(&headers) {
         true => feed(&api, &headers, params, after, wanted).await,
@@ -115,7 +117,8 @@ async fn page(
     };
     let changes = page.changes.iter().filter(|change| wanted.has(change));
     let mut body = api::ChangeDetailsPage::default();
-    (body.changes, body.next_after) = (changes.map(render::change).collect(), page.next_after);
+    (body.changes, body.next_after) =
+        (changes.map(|row| wanted.shown(row)).collect(), page.next_after);
     Ok(with_index(json_reply(StatusCode::OK, &body), page.next_after))
 }
 

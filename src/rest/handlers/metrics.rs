@@ -26,6 +26,7 @@ pub(super) async fn metrics(State(api): State<Api>) -> Response {
         collect_replication(&node, scrape);
         collect_storage(&node, scrape);
         collect_operation(&node, scrape);
+        super::channels::collect(&node.view(), scrape);
     };
     api.metrics.scrape(collect).await
 }

@@ -16,6 +16,7 @@ mod backup;
 mod batch;
 mod changes;
 pub(crate) mod channel_orders;
+mod channels;
 mod cluster;
 mod cluster_settings;
 mod customers;
@@ -106,6 +107,7 @@ handlers! {
     amendments: patch, cancel, ship, unship, return_units, refund;
     edits: edit;
     channel_orders: get, report, hold;
+    channels: list;
     papers: deliveries, counts, transfers;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;

@@ -340,6 +340,7 @@ pub(super) async fn list(
     (listing.newest_first, listing.source) = (newest_first, params.located_source());
     listing.fulfillment = fulfillment(&mut params);
     listing.pickup_location = params.form_field("pickup_location").map(Into::into);
+    listing.unknown_sku = params.text("unknown_sku").map(|sku| (sku != "*").then_some(sku));
     listing.customer_contains = customer_contains(&mut params);
     let is_scan = listing.customer_contains.is_some();
     let sku = params.text("sku");

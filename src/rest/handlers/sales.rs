@@ -160,6 +160,10 @@ impl SalesRequest {
 }
 
 impl Group {
+    pub(super) fn has_unpriced(&self) -> bool {
+        self.sums.unpriced != [0; 2]
+    }
+
     fn rank(&self) -> impl Ord {
         let Key { date, channel, location, item, currency } = &self.key;
         (
@@ -189,6 +193,7 @@ impl Group {
             row.reorder_point = item.reorder_point;
         }
         (row.sold, row.returned) = (sums.sold, sums.returned);
+        [row.unpriced_sold, row.unpriced_returned] = sums.unpriced;
         (row.sales_cents, row.refunds_cents) = (sums.sales_cents, sums.refunds_cents);
         (row.amount_cents, row.tax_cents) = (sums.sales_cents + sums.refunds_cents, sums.tax_cents);
         row.currency = key.currency.map(|currency| currency.as_str().to_owned());

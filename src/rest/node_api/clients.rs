@@ -73,8 +73,22 @@ fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
 /// A token that has not expired. The wall clock decides, because log time stands still while the
 /// cluster is idle.
 pub(crate) fn valid_token(api: &Api, hash: &TokenHash) -> Option<Arc<Token>> {
-    let is_ahead = |ms| SystemTime::now() < UNIX_EPOCH + Duration::from_millis(ms);
-    api.node.read_views().token(hash).filter(|token| token.expires_ms.is_none_or(is_ahead))
+    api.node.read_views().token(hash).filter(|token| !has_expired(token))
+}
+
+pub(crate) fn has_expired(token: &Token) -> bool {
+    token.expires_ms.is_some_and(|ms| SystemTime::now() >= UNIX_EPOCH + Duration::from_millis(ms))
+}
+
+/// The token of a request, even if it is revoked or has expired.
+pub(crate) fn known_token(api: &Api, headers: &HeaderMap) -> Option<Arc<Token>> {
+    api.node.read_views().token_or_revoked(&TokenHash::of(bearer(headers)?))
+}
+
+/// Whether a request without a valid token is refused. An open store takes a placeholder for no
+/// token. But a token that has ended would lose its channel and its location there.
+pub(crate) fn needs_valid_token(api: &Api, headers: &HeaderMap) -> bool {
+    api.requires_token() || known_token(api, headers).is_some()
 }
 
 impl Api {
@@ -84,7 +98,7 @@ impl Api {
     pub(crate) fn author(&self, headers: &HeaderMap) -> Result<Author, ApiError> {
         let mut author = Author::default();
         match find(self, headers) {
-            None if self.requires_token() => return Err(unauthenticated(headers)),
+            None if needs_valid_token(self, headers) => return Err(unauthenticated(headers)),
             Some((client, _))
                 if self.node.level() >= FACTS
                     || client.channel.is_some()

@@ -169,6 +169,11 @@ parameters! {
             text().enum_values(Some(["ready", "waiting"])),
         ),
         query("pickup_location", "Only open orders that are bound to this location.", text()),
+        query(
+            "unknown_sku",
+            "Only channel orders whose sales wait for an item with this SKU; `*` for any.",
+            text(),
+        ),
         query("customer", "Only orders with exactly this customer.", text()),
         query(
             "customer_contains",

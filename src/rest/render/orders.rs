@@ -38,7 +38,12 @@ pub(crate) fn order_bytes(row: &FullOrder) -> usize {
     let lists = returns.chain(shipments(row).iter().map(|one| one.lines.len()));
     let lists = lists.chain(additions(row).iter().map(|_| 0));
     let amended: usize = lists.map(|lines| RETURN_BYTES + lines * RETURNED_LINE_BYTES).sum();
-    lines_bytes(&order.lines) + charged + metadata_bytes(row.metadata()) + amended
+    let unknown: usize = unknown_skus(row).map(|sku| sku.len() + 3).sum();
+    lines_bytes(&order.lines) + charged + metadata_bytes(row.metadata()) + amended + unknown
+}
+
+fn unknown_skus(row: &FullOrder) -> impl Iterator<Item = &str> {
+    row.amendment.iter().filter_map(|it| it.report()).flat_map(|report| report.unknown_skus())
 }
 
 fn shipments(row: &FullOrder) -> &[Shipment] {
@@ -85,6 +90,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
         shipments.partition(|one| one.taken_back_at.is_none());
     add_refunds(&mut details, row);
     details.stock_only = order.is_stock_only;
+    details.unknown_skus = unknown_skus(row).map(str::to_owned).collect();
     details.pickup_location = row.pickup_location().map(str::to_owned);
     let mut end = u32::try_from(order.lines.len()).unwrap_or(u32::MAX);
     for one in additions(row).iter().rev() {

@@ -8,6 +8,7 @@ mod hold;
 mod movements;
 mod pickup;
 mod route;
+pub(super) mod unknown;
 
 use std::sync::Arc;
 
@@ -28,8 +29,8 @@ use crate::{
     disk::codec,
     model::{
         Amendment, Author, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth,
-        Metadata, Order, Outcome, QueuePlace, Rejection, Report, ReportedUnits, Reservation, Sale,
-        Source,
+        Metadata, Order, OrderId, Outcome, QueuePlace, Rejection, Report, ReportedUnits,
+        Reservation, Sale, Source,
     },
     state::State,
 };
@@ -52,6 +53,11 @@ pub(super) fn call(
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
+    if let (Some(order), ChannelCall::Report { revision, .. }) = (&order, &request.call)
+        && state.unknown_sales.all().contains_key(&order.id)
+    {
+        unknown::catch_up(state, order, *revision);
+    }
     let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
     let aside = aside::find(state, (request, author), hold.is_some())?;
     // An expiry can have changed the units that the hold has on the shelf.
@@ -117,7 +123,7 @@ fn report(
     known: Known<'_>,
     (revision, lines, is_baseline): (u64, &[(&str, ReportedUnits)], bool),
 ) -> Result<Outcome, Rejection> {
-    let (last, created_ms) = (known.report, known.created_ms);
+    let last = known.report;
     // Without times, so that an upgraded adapter can send an old revision again.
     let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));
     if let Some(order) = known.order.as_ref().filter(|_| revision <= last.revision) {
@@ -125,7 +131,7 @@ fn report(
         if is_repeated && fingerprint != last.fingerprint {
             return Err(Rejection::RevisionConflict { revision });
         }
-        let is_known = |sku| state.item_of_fact(sku).or(state.item_with_code(sku)).is_some();
+        let is_known = |sku| state.item_of_reported(sku).is_some();
         if !(is_repeated && last.unknown_skus().any(is_known)) {
             return Ok(Outcome::Amended(order.id));
         }
@@ -134,6 +140,23 @@ fn report(
     // Each report repeats the old lines, so a line may have any age.
     let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
     facts::check_time(state, newest, u64::MAX)?;
+    let (order, has_unknown) =
+        book(state, request, known, (revision, fingerprint), (lines, is_baseline))?;
+    if has_unknown || !last.unknown.is_empty() {
+        unknown::keep(state, order, request);
+    }
+    Ok(Outcome::Amended(order))
+}
+
+/// Books the difference from the last report. Returns the order, and whether it has unknown SKUs.
+fn book(
+    state: &mut State,
+    request: &ChannelOrder,
+    known: Known<'_>,
+    (revision, fingerprint): (u64, u64),
+    (lines, is_baseline): (&[(&str, ReportedUnits)], bool),
+) -> Result<(OrderId, bool), Rejection> {
+    let (last, created_ms) = (known.report, known.created_ms);
     let pickup = known.place_of_order(state, request)?;
     if pickup.is_some() && request.location.is_none() {
         state.set_source(Source { location: pickup.clone(), ..state.source().clone() });
@@ -148,7 +171,7 @@ fn report(
     }
 
     // Nothing is refused from here on.
-    let is_new = order.is_none();
+    let (is_new, has_unknown) = (order.is_none(), !report.unknown.is_empty());
     let (order, place) = match order {
         Some(order) => {
             state.push_change(ChangeKind::Order, order.id, Event::Edited);
@@ -188,7 +211,7 @@ fn report(
     if let Some(sale) = sale {
         customer_limits::count_reported(state, order.id, &sale, customer.as_deref());
     }
-    Ok(Outcome::Amended(order.id))
+    Ok((order.id, has_unknown))
 }
 
 /// Adds an order without lines, so that its first report is booked like any other.

@@ -15,6 +15,7 @@ pub(crate) mod checks;
 mod entry;
 pub(crate) mod past_orders;
 mod sales;
+mod senders;
 mod stock;
 
 use std::sync::Arc;
@@ -126,6 +127,7 @@ pub fn try_apply(
                     _ => break outcome,
                 }
             };
+            senders::note_report(&mut target.state, proposal, &outcome);
             if let Some(claim) = proposal.key {
                 idempotency::store_record(target, claim, outcome.clone());
             }
@@ -204,6 +206,10 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             existing(state, *id).map(|item| Outcome::Item(stock::dismiss_withheld(state, item)))
         }
         Command::SetCountPart(part) => count_parts::set(state, part),
+        Command::BookUnknownSkus(_) => {
+            channel_order::unknown::book(state, fetched.and_then(|it| it.channel_order.as_ref()))
+        }
+        Command::NoteRefusals(refusals) => Ok(senders::note_refusals(state, refusals)),
         Command::Restock => Ok(restock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)

@@ -56,6 +56,9 @@ pub enum Key {
     /// The part of an open count on this page.
     #[doc(hidden)]
     CountPartPage(u64),
+    /// The sales of unknown SKUs in the orders on this page.
+    #[doc(hidden)]
+    UnknownSalePage(u64),
 }
 
 /// Bytes of an encoded key.
@@ -86,6 +89,7 @@ impl Key {
             Self::CustomerCountPage(page) => (b'u', page),
             Self::References(chunk) => (b'R', chunk),
             Self::CountPartPage(page) => (b'n', page),
+            Self::UnknownSalePage(page) => (b'w', page),
         }
     }
 
@@ -129,6 +133,7 @@ impl Key {
             b'u' => Self::CustomerCountPage(number),
             b'R' => Self::References(number),
             b'n' => Self::CountPartPage(number),
+            b'w' => Self::UnknownSalePage(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,
@@ -179,6 +184,7 @@ mod tests {
             Key::ReservationPage(5),
             Key::CustomerCountPage(5),
             Key::LogVote,
+            Key::UnknownSalePage(2),
             Key::Cancellations(4),
         ];
         for pair in keys.windows(2) {

@@ -114,6 +114,10 @@ pub(crate) const SUMMARIZED_KINDS: Level = Level(16);
 /// Items have codes, deliveries can be expected and corrected, and counts can have parts.
 #[doc(hidden)]
 pub const STOCKROOM: Level = Level(16);
+/// The store remembers revoked tokens, the reports and refusals of each token, and the sales of
+/// unknown SKUs.
+#[doc(hidden)]
+pub const SENDERS: Level = Level(16);
 
 // The rules of the crates above this one.
 

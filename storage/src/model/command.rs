@@ -269,6 +269,12 @@ pub enum Command {
     /// Adds or replaces a part of an open count. Without lines, it removes the part.
     #[doc(hidden)]
     SetCountPart(CountPart),
+    /// Books the sales of a channel order whose SKUs were unknown, and that items have now.
+    #[doc(hidden)]
+    BookUnknownSkus(#[serde(with = "Added::<16>")] OrderId),
+    /// Records requests that a member has refused, for the view of the channels.
+    #[doc(hidden)]
+    NoteRefusals(#[serde(with = "Added::<16>")] Vec<super::NotedRefusal>),
 }
 
 impl Command {
@@ -287,6 +293,7 @@ impl Command {
             | Self::SkipTime(_)
             | Self::Purge(())
             | Self::SetStockPolicy(_)
+            | Self::NoteRefusals(_)
             | Self::Tick => true,
             Self::PlaceOrder(_)
             | Self::PutItem(_)
@@ -313,11 +320,30 @@ impl Command {
             | Self::BookStock(_)
             | Self::DismissWithheld(_)
             | Self::SetCountPart(_)
+            | Self::BookUnknownSkus(_)
             | Self::SetLocation { .. }
             | Self::ChannelOrder(_)
             | Self::ImportOrders(_)
             | Self::ReplaceLines(_)
             | Self::Erase(_) => false,
+        }
+    }
+
+    /// Whether it tells of a sale, or of what has become of one.
+    #[inline]
+    pub(crate) fn is_report(&self) -> bool {
+        match self {
+            Self::ChannelOrder(request) => matches!(request.call, ChannelCall::Report { .. }),
+            Self::ChangeReservationIf { change, .. } => {
+                matches!(change, ReservationChange::Confirm(_))
+            }
+            Self::PlaceOrder(_)
+            | Self::PlaceOrderOfBatch(_)
+            | Self::PlaceOrders(_)
+            | Self::ConfirmReservation { .. }
+            | Self::ConfirmCharged(_)
+            | Self::ChangeOrder(_) => true,
+            _ => false,
         }
     }
 

@@ -39,18 +39,39 @@ mod registry;
 mod rejection;
 mod reports;
 mod reservations;
+mod senders;
 mod shelves;
 mod source;
 mod state_hash;
 mod stockroom_refusal;
 mod tokens;
+mod unknown_sales;
 mod used_fields;
 
 pub(crate) use self::{
-    amendments::*, bound::*, catalog::*, charges::*, command::*, filter_keys::*, fulfillment::*,
-    growth::*, idempotency::*, imported::*, item_codes::gtin_forms, lines::*, money::proportion,
-    offers::Own, order_numbers::*, refunds::*, rejection::describe_item, reports::*, shelves::*,
-    source::*, state_hash::*, stockroom_refusal::*,
+    amendments::*,
+    bound::*,
+    catalog::*,
+    charges::*,
+    command::*,
+    filter_keys::*,
+    fulfillment::*,
+    growth::*,
+    idempotency::*,
+    imported::*,
+    item_codes::gtin_forms,
+    lines::*,
+    money::proportion,
+    offers::Own,
+    order_numbers::*,
+    refunds::*,
+    rejection::describe_item,
+    reports::*,
+    shelves::*,
+    source::*,
+    state_hash::*,
+    stockroom_refusal::*,
+    unknown_sales::{UnknownLine, UnknownStep},
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
@@ -95,10 +116,12 @@ pub use self::{
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
     reports::{GoneUnits, Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},
+    senders::{NotedRefusal, RefusalRun, Sender, Senders},
     shelves::{Shelf, Shelves},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,
     stockroom_refusal::StockroomRefusal,
     tokens::{Token, TokenChange, TokenHash, Tokens},
+    unknown_sales::UnknownSale,
     used_fields::UsedFields,
 };

@@ -113,6 +113,22 @@ pub struct ReportedLine {
     /// Those of the last report, so the limit of its lines bounds them.
     #[serde(with = "Since::<16>")]
     pub(crate) dated: Vec<(Spot, DatedUnits)>,
+    /// The further codes under which units were booked into it. The next report repeats them, even
+    /// if the item has lost them.
+    #[serde(with = "Since::<16>")]
+    pub(crate) other_codes: Vec<Arc<str>>,
+}
+
+impl ReportedLine {
+    /// An item has about as many codes and former SKUs.
+    const OTHER_CODES_MAX: usize = 20;
+
+    pub(crate) fn remember_code(&mut self, code: &str) {
+        if !self.other_codes.iter().any(|own| **own == *code) {
+            self.other_codes.push(code.into());
+            self.other_codes.drain(..self.other_codes.len().saturating_sub(Self::OTHER_CODES_MAX));
+        }
+    }
 }
 
 /// The units of a SKU that no item has.
@@ -121,4 +137,11 @@ pub(crate) struct UnknownUnits {
     pub(crate) units: ReportedUnits,
     /// Those that were in the order's baseline.
     pub(crate) baseline: ReportedUnits,
+}
+
+impl UnknownUnits {
+    /// Whether an item with this SKU would get any units.
+    pub(crate) fn is_due(&self) -> bool {
+        self.units != self.baseline.finished()
+    }
 }

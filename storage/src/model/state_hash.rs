@@ -48,7 +48,8 @@ impl StateHash {
             RecordKind::Item
             | RecordKind::ItemCounters
             | RecordKind::DeletedItem
-            | RecordKind::CountPart => &mut self.items,
+            | RecordKind::CountPart
+            | RecordKind::UnknownSale => &mut self.items,
             RecordKind::Order => &mut self.orders,
             RecordKind::Ledger => &mut self.ledger,
             RecordKind::Key => &mut self.keys,
@@ -100,6 +101,7 @@ pub(crate) enum RecordKind {
     CustomerCount = 14,
     ItemCounters = 15,
     CountPart = 16,
+    UnknownSale = 17,
 }
 
 /// The hash of one record.
@@ -176,6 +178,10 @@ impl Item {
 
 impl Hashed for CountPart {
     const KIND: RecordKind = RecordKind::CountPart;
+}
+
+impl Hashed for super::UnknownSale {
+    const KIND: RecordKind = RecordKind::UnknownSale;
 }
 
 impl Hashed for LedgerRow {

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{LogTimeMs, Rejection, TOKENS_MAX, TokenRefusal};
-use crate::disk::Since;
+use crate::disk::{Level, Since, level::SENDERS};
 
 /// The hash of a token's secret. A fast hash is enough, because a secret has 256 random bits. For
 /// the same reason, the time of a comparison reveals nothing useful.
@@ -70,12 +70,23 @@ pub enum TokenChange {
 
 /// All tokens of a store.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tokens(BTreeMap<TokenHash, Arc<Token>>);
+pub struct Tokens(
+    BTreeMap<TokenHash, Arc<Token>>,
+    /// The last [`TOKENS_MAX`] revoked ones, oldest first. Their clients may still send them.
+    #[serde(with = "Since::<16>")]
+    Vec<(TokenHash, Arc<Token>)>,
+);
 
 impl Tokens {
     /// The token with a secret.
     pub fn get(&self, hash: &TokenHash) -> Option<&Arc<Token>> {
         self.0.get(hash)
+    }
+
+    /// The same, even if it was revoked.
+    #[doc(hidden)]
+    pub fn get_or_revoked(&self, hash: &TokenHash) -> Option<&Arc<Token>> {
+        self.get(hash).or_else(|| Some(&self.1.iter().find(|(own, _)| own == hash)?.1))
     }
 
     /// All tokens, by name.
@@ -91,13 +102,22 @@ impl Tokens {
         missing.map(|(_, token)| token.name.as_str())
     }
 
-    pub(crate) fn apply(&mut self, change: &TokenChange, now: LogTimeMs) -> Result<(), Rejection> {
+    pub(crate) fn apply(
+        &mut self,
+        change: &TokenChange,
+        now: LogTimeMs,
+        level: Level,
+    ) -> Result<(), Rejection> {
         let (TokenChange::Create { name, .. } | TokenChange::Revoke(name)) = change;
         let found = self.0.iter().find(|(_, token)| token.name == *name).map(|(hash, _)| *hash);
         let refuse = |refusal| Err(Rejection::Token(refusal));
         match (change, found) {
             (TokenChange::Revoke(_), None) => return refuse(TokenRefusal::Missing(name.clone())),
-            (TokenChange::Revoke(_), Some(hash)) => self.0.remove(&hash),
+            (TokenChange::Revoke(_), Some(hash)) => {
+                let token = self.0.remove(&hash).filter(|_| level >= SENDERS);
+                self.1.extend(token.map(|token| (hash, token)));
+                self.1.drain(..self.1.len().saturating_sub(TOKENS_MAX));
+            }
             (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
             _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
             (TokenChange::Create { scopes, hash, ttl_ms, channel, location, .. }, None) => {
@@ -110,9 +130,9 @@ impl Tokens {
                     location: location.clone(),
                     expires_ms,
                 };
-                self.0.insert(*hash, Arc::new(token))
+                self.0.insert(*hash, Arc::new(token));
             }
-        };
+        }
         Ok(())
     }
 }
@@ -135,15 +155,29 @@ mod tests {
     #[test]
     fn tokens_have_unique_names_and_a_limit() {
         let mut tokens = Tokens::default();
-        (0..TOKENS_MAX).for_each(|n| tokens.apply(&create(&n.to_string()), 0).unwrap());
+        (0..TOKENS_MAX).for_each(|n| tokens.apply(&create(&n.to_string()), 0, SENDERS).unwrap());
         let revoke = TokenChange::Revoke("7".into());
         let refused = |refusal| Err(Rejection::Token(refusal));
-        assert_eq!(tokens.apply(&create("7"), 0), refused(TokenRefusal::Exists("7".into())));
-        assert_eq!(tokens.apply(&create("new"), 0), refused(TokenRefusal::TooMany));
-        tokens.apply(&revoke, 0).unwrap();
+        assert_eq!(
+            tokens.apply(&create("7"), 0, SENDERS),
+            refused(TokenRefusal::Exists("7".into()))
+        );
+        assert_eq!(tokens.apply(&create("new"), 0, SENDERS), refused(TokenRefusal::TooMany));
+        tokens.apply(&revoke, 0, SENDERS).unwrap();
         assert_eq!(tokens.get(&TokenHash::of("7")), None);
-        assert_eq!(tokens.apply(&revoke, 0), refused(TokenRefusal::Missing("7".into())));
-        tokens.apply(&create("new"), 5).unwrap();
+        assert_eq!(tokens.apply(&revoke, 0, SENDERS), refused(TokenRefusal::Missing("7".into())));
+        tokens.apply(&create("new"), 5, SENDERS).unwrap();
         assert_eq!(tokens.get(&TokenHash::of("new")).unwrap().created_ms, 5);
+    }
+
+    #[test]
+    fn last_revoked_tokens_are_remembered() {
+        let mut tokens = Tokens::default();
+        for name in (0..=TOKENS_MAX).map(|n| n.to_string()) {
+            tokens.apply(&create(&name), 0, SENDERS).unwrap();
+            tokens.apply(&TokenChange::Revoke(name), 0, SENDERS).unwrap();
+        }
+        let is_known = |name| tokens.get_or_revoked(&TokenHash::of(name)).is_some();
+        assert_eq!(["0", "1"].map(is_known), [false, true]);
     }
 }

@@ -71,6 +71,7 @@ pub fn write(
         &amendments,
         &dirty.customer_counts,
         &dirty.count_parts,
+        &dirty.unknown_sales,
     ];
     for (kind, pages) in PAGE_KINDS.into_iter().zip(pages) {
         for &page in pages {

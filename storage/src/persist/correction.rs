@@ -118,12 +118,13 @@ impl Correction {
             Key::Keys(_) => self.chunk::<KeyRecord>(key, record, packer),
             Key::OrderSummary(_) | Key::LedgerSummary(_) => self.summary(key, record),
             // Some have no times, and snapshots contain neither the log nor erased data. The times
-            // of a count's part are limited when it is booked.
+            // of a count's part and of an unknown sale are limited when they are booked.
             Key::Meta
             | Key::Changes(_)
             | Key::ArchiveSummary(_)
             | Key::CustomerCountPage(_)
             | Key::CountPartPage(_)
+            | Key::UnknownSalePage(_)
             | Key::References(_)
             | Key::ErasedData(_)
             | Key::LogEntries(_)

@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::{
     Error, Result,
     disk::{Key, Level, Packer, Record, level::NUMBERED},
-    model::{Amendment, CountPart, OrderId, Reservation},
+    model::{Amendment, CountPart, OrderId, Reservation, UnknownSale},
     state::{Count, ItemPage, PAGE_IDS, State},
 };
 
@@ -22,12 +22,13 @@ pub(crate) fn ids_of(page: u64) -> RangeInclusive<u64> {
 }
 
 /// The kinds of pages, in the order of a snapshot.
-pub(crate) const PAGE_KINDS: [fn(u64) -> Key; 5] = [
+pub(crate) const PAGE_KINDS: [fn(u64) -> Key; 6] = [
     Key::ItemPage,
     Key::ReservationPage,
     Key::AmendmentPage,
     Key::CustomerCountPage,
     Key::CountPartPage,
+    Key::UnknownSalePage,
 ];
 
 /// The first page of the same kind from this one on that is not empty.
@@ -42,6 +43,7 @@ pub(crate) fn first_page(state: &State, key: Key) -> Option<u64> {
         Key::AmendmentPage(_) => state.orders.amendments().range(from..).next()?.order,
         Key::CustomerCountPage(_) => state.customer_counts.from(from).next()?.owner.0,
         Key::CountPartPage(_) => *state.open_counts.all().range(from..).next()?.0,
+        Key::UnknownSalePage(_) => *state.unknown_sales.all().range(from..).next()?.0,
         _ => unreachable!("{key:?} is no page"),
     };
     Some(page_of(id))
@@ -82,6 +84,10 @@ pub(crate) fn encode_page(
         }
         Key::CountPartPage(_) => {
             state.open_counts.all().get(ids().start()).map(|part| Record::of(&**part))
+        }
+        Key::UnknownSalePage(_) => {
+            let rows: Vec<_> = state.unknown_sales.all().range(ids()).map(|(_, row)| row).collect();
+            (!rows.is_empty()).then(|| Record::of(&rows))
         }
         _ => unreachable!("{key:?} is no page"),
     })
@@ -126,6 +132,12 @@ pub(crate) fn load_page(state: &mut State, key: Key, record: &Record) -> Result<
         }
         Key::CountPartPage(page) if page <= u64::MAX / PAGE_IDS => {
             state.open_counts.load(page * PAGE_IDS, record.decode::<CountPart>(&what)?);
+        }
+        Key::UnknownSalePage(_) => {
+            for row in record.decode::<Vec<UnknownSale>>(&what)? {
+                state.unknown_sales.take(row.order);
+                state.unknown_sales.add(row);
+            }
         }
         _ => return Err(Error::corrupt(what, "it is no page")),
     }

@@ -202,6 +202,9 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
     for part in view.state.open_counts.all().values() {
         derived.hash.items = derived.hash.items.wrapping_add(part.hash());
     }
+    for sale in view.state.unknown_sales() {
+        derived.hash.items = derived.hash.items.wrapping_add(sale.hash());
+    }
     derived.shelves.finish(&mut findings);
     bound::check_bound(&view.state, &mut findings);
     for (id, tally) in &derived.tallies {

@@ -125,6 +125,12 @@ impl View {
         page(rows, limit, |item| item.id)
     }
 
+    /// The number of items with a shelf below zero. It reads all items.
+    #[doc(hidden)]
+    pub fn items_below_zero(&self) -> usize {
+        self.state.catalog.items().values().filter(|item| item.below_zero() > 0).count()
+    }
+
     /// The topics, sorted, with the number of their items.
     pub fn topics(&self) -> impl Iterator<Item = (&str, usize)> {
         self.state.catalog.topics().iter().map(|(topic, ids)| (&**topic, ids.len()))

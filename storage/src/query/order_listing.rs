@@ -7,7 +7,7 @@ use crate::{
     Result,
     model::{
         Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
-        SourceFilter, customer_key, label_key, reference_key, reference_keys,
+        SourceFilter, UnknownSale, customer_key, label_key, reference_key, reference_keys,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
@@ -52,6 +52,9 @@ pub struct OrderListing {
     /// Open orders that are bound to this location.
     #[doc(hidden)]
     pub pickup_location: Option<Arc<str>>,
+    /// Channel orders whose sales wait for an item with this SKU, or with `Some(None)` for any.
+    #[doc(hidden)]
+    pub unknown_sku: Option<Option<String>>,
 }
 
 impl From<OrderFilter> for OrderListing {
@@ -88,6 +91,11 @@ impl OrderListing {
                 Some(name) => row.open_at() == Some(name),
                 None => is_packed || self.fulfillment != Some(Fulfillment::Ready),
             }
+    }
+
+    fn has_unknown(&self, sale: &UnknownSale) -> bool {
+        let wanted = self.unknown_sku.as_ref().and_then(Option::as_deref);
+        wanted.is_none_or(|wanted| sale.skus().any(|(sku, _)| **sku == *wanted))
     }
 
     /// Whether the texts of an order match.
@@ -190,14 +198,22 @@ impl View {
         };
         let is_open = |row: &Arc<Amendment>| listing.has_open(row);
         let lists_open = listing.fulfillment.is_some() || listing.pickup_location.is_some();
-        let has_list =
-            reference.is_some() || lists_open || filter.status == Some(OrderStatus::Cancelled);
+        let (unknown, lists_unknown) = (state.unknown_sales.all(), listing.unknown_sku.is_some());
+        let has_list = reference.is_some()
+            || lists_open
+            || lists_unknown
+            || filter.status == Some(OrderStatus::Cancelled);
         let first_row = |rows: Range<u64>| {
             if let Some(reference) = &filter.reference {
                 let (first, last) = state.orders.bounds_of(reference, rows)?;
                 return Some(if listing.newest_first { last } else { first });
             }
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
+            if lists_unknown {
+                let mut all = unknown.range(ids).filter(|(_, sale)| listing.has_unknown(sale));
+                let found = if listing.newest_first { all.next_back() } else { all.next() };
+                return found.map(|(order, _)| rows_below(*order));
+            }
             if !lists_open {
                 let mut all = state.orders.cancelled().range(ids);
                 let found = if listing.newest_first { all.next_back() } else { all.next() };
@@ -227,6 +243,8 @@ impl View {
             ];
             filter.status.is_none_or(|status| state.status_of(order) == status)
                 && (!lists_open || state.amendment(order.id).is_some_and(is_open))
+                && (!lists_unknown
+                    || unknown.get(&order.id).is_some_and(|it| listing.has_unknown(it)))
                 && listing.source.matches(&order.source)
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)

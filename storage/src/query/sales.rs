@@ -49,6 +49,8 @@ pub struct SalesSums {
     pub sales_cents: i128,
     pub refunds_cents: i128,
     pub tax_cents: i128,
+    /// Of the sold and of the returned units, those of channel orders, which have no money.
+    pub unpriced: [u64; 2],
 }
 
 impl std::ops::AddAssign for SalesSums {
@@ -58,6 +60,7 @@ impl std::ops::AddAssign for SalesSums {
         self.sales_cents += other.sales_cents;
         self.refunds_cents += other.refunds_cents;
         self.tax_cents += other.tax_cents;
+        self.unpriced = [0, 1].map(|at| self.unpriced[at].saturating_add(other.unpriced[at]));
     }
 }
 
@@ -203,9 +206,10 @@ fn visit_moved(order: &Order, moved: &[Moved], visit: Visit<'_>) {
         let dropped = OrderLine { item, ..OrderLine::default() };
         let line = order.lines.iter().find(|line| line.item == item).or(Some(&dropped));
         let [sold, returned] = [delta.min(0), delta.max(0)].map(i64::unsigned_abs);
+        let unpriced = if order.is_stock_only { [sold, returned] } else { [0; 2] };
         visit(
             SalesGroup { line, order, index, time_ms, location: location.as_ref() },
-            SalesSums { sold, returned, ..SalesSums::default() },
+            SalesSums { sold, returned, unpriced, ..SalesSums::default() },
         );
     }
 }

@@ -135,6 +135,11 @@ impl State {
         self.item_with_sku(sku).or_else(|| self.item(*self.catalog.former_skus.get(sku)?))
     }
 
+    /// The item that a SKU in a report means, unless its order has booked that SKU before.
+    pub(crate) fn item_of_reported(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.item_with_code(sku).or_else(|| self.item_of_fact(sku))
+    }
+
     /// Makes an item that is about to be stored remember the SKU that it loses. Its new SKU no
     /// longer leads to an earlier owner, whose version stays, because no reader sees a change.
     pub(crate) fn hand_over_skus(&mut self, item: &mut Item, lost: Option<&str>) {

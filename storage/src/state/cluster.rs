@@ -1,4 +1,4 @@
-//! The settings that all members share: policies, locations, tokens, registry and feature level.
+//! The settings that all members share: policies, locations, tokens, senders, registry and level.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use crate::{
     disk::Level,
     model::{
         Currency, ItemId, Locations, LogIndex, LogTimeMs, Policy, Registry, RegistryChange,
-        Rejection, StockPolicy, TokenChange, Tokens,
+        Rejection, Senders, StockPolicy, TokenChange, Tokens,
     },
 };
 
@@ -27,6 +27,7 @@ pub(crate) struct Cluster {
     /// The log times before and after the newest skip.
     skipped: Option<(LogTimeMs, LogTimeMs)>,
     locations: Arc<Locations>,
+    senders: Arc<Senders>,
 }
 
 impl State {
@@ -77,6 +78,12 @@ impl State {
         &self.cluster.tokens
     }
 
+    /// The last reports and the refusals of the tokens that sell.
+    #[doc(hidden)]
+    pub fn senders(&self) -> &Arc<Senders> {
+        &self.cluster.senders
+    }
+
     /// The feature level of the cluster.
     pub fn level(&self) -> Level {
         self.cluster.level
@@ -122,6 +129,7 @@ impl Cluster {
             purge_index: meta.purge_index,
             skipped: meta.skipped,
             locations: meta.locations.clone(),
+            senders: meta.senders.clone(),
         }
     }
 
@@ -155,6 +163,10 @@ impl Cluster {
         Arc::make_mut(&mut self.locations)
     }
 
+    pub(crate) fn senders_mut(&mut self) -> &mut Senders {
+        Arc::make_mut(&mut self.senders)
+    }
+
     pub(crate) fn set_maintenance(&mut self, is_on: bool) {
         self.maintenance = is_on;
     }
@@ -167,7 +179,7 @@ impl Cluster {
         if let TokenChange::Create { location: Some(name), .. } = change {
             self.locations.find(name)?;
         }
-        Arc::make_mut(&mut self.tokens).apply(change, now_ms)
+        Arc::make_mut(&mut self.tokens).apply(change, now_ms, self.level)
     }
 
     pub(crate) fn change_registry(

@@ -13,7 +13,7 @@ use crate::{
     },
     model::{
         ItemId, KeyCounters, Locations, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool,
-        RecordKind, Registry, ReservationId, StateHash, StockPolicy, Tokens, UsedFields,
+        RecordKind, Registry, ReservationId, Senders, StateHash, StockPolicy, Tokens, UsedFields,
         record_hash,
     },
 };
@@ -64,6 +64,8 @@ pub(crate) struct Meta {
     pub(crate) skipped: Option<(LogTimeMs, LogTimeMs)>,
     #[serde(with = "Since::<15>")]
     pub(crate) locations: Arc<Locations>,
+    #[serde(with = "Since::<16>")]
+    pub(crate) senders: Arc<Senders>,
 }
 
 impl Meta {
@@ -126,6 +128,7 @@ impl Meta {
             order_numbers: state.orders.numbers().clone(),
             skipped: state.cluster.skipped(),
             locations: state.locations().clone(),
+            senders: state.senders().clone(),
         }
     }
 }
@@ -166,6 +169,8 @@ struct AddedFields {
     skipped: Option<(LogTimeMs, LogTimeMs)>,
     #[serde(with = "Since::<15>")]
     locations: Arc<Locations>,
+    #[serde(with = "Since::<16>")]
+    senders: Arc<Senders>,
 }
 
 impl Meta {
@@ -190,6 +195,7 @@ impl Meta {
                 order_numbers: self.order_numbers,
                 skipped: self.skipped,
                 locations: self.locations,
+                senders: self.senders,
             },
         );
         record_hash(RecordKind::Fields, &fields)

@@ -25,6 +25,7 @@ mod source;
 mod stocked;
 mod table;
 mod text_map;
+mod unknown_sales;
 mod walk;
 
 use std::sync::{Arc, Weak};
@@ -32,7 +33,7 @@ use std::sync::{Arc, Weak};
 pub(crate) use self::{
     amendment_set::*, catalog::*, changed_items::*, changes::*, check::*, cluster::*,
     customer_counts::*, holds::*, id_runs::*, keys::*, meta::*, open_counts::*, orders::*,
-    table::*,
+    table::*, unknown_sales::*,
 };
 pub use self::{
     catalog::{ItemPage, RECENT_LEDGER},
@@ -66,6 +67,7 @@ pub struct State {
     pub(crate) orders: Orders,
     pub(crate) customer_counts: CustomerCounts,
     pub(crate) open_counts: OpenCounts,
+    pub(crate) unknown_sales: UnknownSales,
     pub(crate) keys: KeyRecords,
     pub(crate) changes: ChangeLog,
     pub(crate) cluster: Cluster,
@@ -101,6 +103,9 @@ pub struct Effects {
     /// The added or removed parts of open counts.
     #[doc(hidden)]
     pub count_parts: Vec<u64>,
+    /// The orders whose sales of unknown SKUs have changed.
+    #[doc(hidden)]
+    pub unknown_sales: Vec<OrderId>,
 }
 
 impl State {
@@ -170,6 +175,7 @@ impl State {
         };
         self.catalog.set_sums(&mut hash);
         hash.items = hash.items.wrapping_add(self.open_counts.sum());
+        hash.items = hash.items.wrapping_add(self.unknown_sales.sum());
         self.orders.set_sums(&mut hash);
         hash
     }
@@ -210,6 +216,7 @@ impl State {
         self.orders.take_dirty(effects);
         self.customer_counts.take_dirty(effects);
         self.open_counts.take_dirty(effects);
+        self.unknown_sales.take_dirty(effects);
         self.keys.take_dirty(effects);
     }
 

@@ -43,6 +43,7 @@ mod shop_model;
 mod skipped_time;
 mod stockroom;
 mod titles;
+mod unknown_skus;
 
 use std::sync::Arc;
 

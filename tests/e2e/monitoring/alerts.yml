@@ -327,3 +327,55 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: []
+  # One till is refused each minute, and the other one once.
+  - interval: 1m
+    input_series:
+      - {series: 'pygmy_channel_refusals_total{channel="a",token="bad"}', values: 0+1x30}
+      - {series: 'pygmy_channel_refusals_total{channel="a",token="good"}', values: 0+0x14 1+0x15}
+      - {series: 'pygmy_channel_unknown_orders{channel="a",token="bad"}', values: 1+0x30}
+      - {series: 'pygmy_channel_unknown_orders{channel="a",token="good"}', values: 1+0x9 0+0x20}
+    promql_expr_test:
+      - expr: count by (alertname, token) (ALERTS{alertstate="firing",token!=""})
+        eval_time: 24m
+        exp_samples:
+          - {labels: '{alertname="PygmyChannelRefused",token="bad"}', value: 1}
+          - {labels: '{alertname="PygmyUnknownSkus",token="bad"}', value: 1}
+  # Two tills are refused every 20 minutes, and only one of them has other reports accepted.
+  - interval: 1m
+    input_series:
+      - series: 'pygmy_channel_refusals_total{channel="a",token="bad"}'
+        values: 0+0x19 1+0x19 2+0x19 3+0x19
+      - series: 'pygmy_channel_refusals_total{channel="a",token="good"}'
+        values: 0+0x19 1+0x19 2+0x19 3+0x19
+      - series: 'pygmy_channel_last_report_timestamp_seconds{channel="a",token="good"}'
+        values: 0+60x79
+    promql_expr_test:
+      - expr: count by (alertname, token) (ALERTS{alertstate="firing",token!=""})
+        eval_time: 78m
+        exp_samples: [{labels: '{alertname="PygmyChannelRefused",token="bad"}', value: 1}]
+  # Only the web shop has a limit of its own. A till is silent for 4 days, and the others for 2.
+  - interval: 1m
+    input_series:
+      - {series: 'channel:silence_limit_seconds{channel="web"}', values: 3600+0x30}
+      - series: 'pygmy_channel_last_report_timestamp_seconds{channel="web",token="shop"}'
+        values: -172800+0x30
+      - series: 'pygmy_channel_last_report_timestamp_seconds{channel="town",token="closed"}'
+        values: -172800+0x30
+      - series: 'pygmy_channel_last_report_timestamp_seconds{channel="town",token="broken"}'
+        values: -345600+0x30
+    promql_expr_test:
+      - expr: count by (alertname, token) (ALERTS{alertstate="firing",token!=""})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="PygmyChannelSilent",token="shop"}', value: 1}
+          - {labels: '{alertname="PygmyChannelSilent",token="broken"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: pygmy_items_below_zero, values: 1+0x370}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing",alertname="PygmyShelvesBelowZero"})
+        eval_time: 5h
+        exp_samples: []
+      - expr: count(ALERTS{alertstate="firing",alertname="PygmyShelvesBelowZero"})
+        eval_time: 365m
+        exp_samples: [{labels: "{}", value: 1}]

@@ -228,6 +228,11 @@ class Operations:
         return self._pages("/v1/transfers", "papers", query)
 
     @Listing
+    def list_channels(self) -> Pages[t.ChannelStatus]:
+        """Iterates over the tokens that sell, with their last report and their faults."""
+        return self._pages("/v1/channels", "channels", {})
+
+    @Listing
     def list_locations(self) -> Pages[t.Location]:
         """Iterates over `main`, and then over the other locations by name."""
         return self._pages("/v1/locations", "locations", {})

@@ -108,6 +108,21 @@ class ChannelOrderLine(TypedDict):
     """Unshipped units that wait for stock."""
 
 
+class ChannelRefusal(TypedDict):
+    """The requests of a token that were refused with one code."""
+
+    code: str
+    """The `code` of the problem."""
+    count: int
+    """The number of requests since `first_at`."""
+    detail: str
+    """The beginning of the newest one's `detail`."""
+    first_at: str
+    """The time of the first one after a day without any, RFC 3339 UTC."""
+    last_at: str
+    """The time of the newest one, RFC 3339 UTC."""
+
+
 class ChannelReportLine(TypedDict):
     """The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`."""
 
@@ -1209,6 +1224,10 @@ class SalesRow(TypedDict):
     """The tax in it, in cents."""
     title: NotRequired[str | None]
     """The item's title."""
+    unpriced_returned: NotRequired[int]
+    """The same for the returned units."""
+    unpriced_sold: NotRequired[int]
+    """Those of the sold units that are in channel orders, so that no amount includes them. Missing if there are none."""
 
 
 Scope: TypeAlias = Literal['read', 'order', 'stock', 'admin']
@@ -1394,6 +1413,19 @@ Transfer = TypedDict(
 )
 
 
+class UnknownSku(TypedDict):
+    """A reported SKU that no item has."""
+
+    first_at: str
+    """The time of the oldest of these orders, RFC 3339 UTC."""
+    orders: int
+    """The number of its orders."""
+    sku: str
+    """The text in the reports."""
+    units: int
+    """Their sold units."""
+
+
 class UnshipOrder(TypedDict):
     """`POST /v1/orders/{id}/unship`."""
 
@@ -1441,6 +1473,12 @@ class ListChangesParametersQuery(TypedDict):
 
 
 class GetChannelOrderParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class ListChannelsParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
@@ -1649,6 +1687,7 @@ ListOrdersParametersQuery = TypedDict(
         'sku': NotRequired[str],
         'fulfillment': NotRequired[Literal['ready', 'waiting']],
         'pickup_location': NotRequired[str],
+        'unknown_sku': NotRequired[str],
         'customer': NotRequired[str],
         'customer_contains': NotRequired[str],
         'reference': NotRequired[str],
@@ -1836,7 +1875,7 @@ class ChannelHold(TypedDict):
     pickup_location: NotRequired[str | None]
     """Binds the units to this location, or with null to the pool. Without it, they are bound like the reported order."""
     reservation: NotRequired[int | None]
-    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended."""
+    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; 900 if left out. The policy sets the maximum."""
 
@@ -1886,9 +1925,39 @@ class ChannelReport(TypedDict):
     pickup_location: NotRequired[str | None]
     """Binds the unshipped units to this location, or with null to the pool. Without it, an open order stays where it is, and another one is bound like its hold."""
     reservation: NotRequired[int | None]
-    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended."""
+    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it."""
     revision: int
     """A number that rises with each change of the order. An older report changes nothing."""
+
+
+class ChannelStatus(TypedDict):
+    """What the store has heard from one token."""
+
+    channel: NotRequired[str | None]
+    """The token's channel. Missing if it has none."""
+    last_report_at: NotRequired[str | None]
+    """The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none."""
+    location: NotRequired[str | None]
+    """The token's location."""
+    refusals: list[ChannelRefusal]
+    """Its refused requests of the last 7 days by their code, the newest first."""
+    token: NotRequired[str | None]
+    """The token's name. Missing for the reports without a token."""
+    token_ended: NotRequired[bool]
+    """`true` if the token is revoked or has expired."""
+    unknown_orders: int
+    """The number of its orders whose sales wait for an item with their SKU."""
+    unknown_skus: list[UnknownSku]
+    """The first 100 of these SKUs, those with the most orders first."""
+
+
+class Channels(TypedDict):
+    """`GET /v1/channels`."""
+
+    channels: list[ChannelStatus]
+    """A row for each token that has a channel or has reported channel orders, sorted by channel."""
+    unknown_skus_full: NotRequired[bool]
+    """`true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again."""
 
 
 class Cluster(TypedDict):
@@ -2626,6 +2695,8 @@ class Order(TypedDict):
     """Whether the prices include the tax."""
     total_cents: int
     """The total that the customer pays, in cents."""
+    unknown_skus: NotRequired[list[str]]
+    """For a channel order: the reported SKUs that no item has. Nothing is booked for them. Missing if there are none."""
     version: NotRequired[int]
     """Log index of the last change; the order's ETag. Missing from an earlier version."""
 
@@ -2664,6 +2735,8 @@ class PastOrder(TypedDict):
     """The shop's own label."""
     lines: list[PastOrderLine]
     """The lines. They stay apart."""
+    location: NotRequired[str | None]
+    """The name of the location at which it was sold."""
     metadata: NotRequired[dict[str, str]]
     """The shop's own strings by key."""
     misread_at: NotRequired[str | None]

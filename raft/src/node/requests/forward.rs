@@ -172,6 +172,7 @@ fn wire_bytes(command: &Command) -> usize {
             };
             items.rows.iter().map(lines).sum()
         }
+        Command::NoteRefusals(refusals) => refusals.len(),
         // Their writers limit their bytes. Each takes a call of its own.
         Command::ImportOrders(_)
         | Command::BookStock(_)

@@ -8,6 +8,7 @@ mod purge;
 pub(super) mod purge_status;
 mod scrub;
 mod search_index;
+mod unknown_skus;
 
 use std::sync::{Arc, atomic::AtomicBool};
 
@@ -49,4 +50,5 @@ pub(super) fn start<E: Environment, T: Transport>(node: &Arc<Node<E, T>>) {
     spawn::<E>(background::run(Arc::downgrade(node)));
     spawn::<E>(scrub::run(Arc::downgrade(node)));
     spawn::<E>(log_scrub::run(Arc::downgrade(node)));
+    spawn::<E>(unknown_skus::run(Arc::downgrade(node)));
 }

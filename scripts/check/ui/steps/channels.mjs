@@ -162,3 +162,25 @@ export async function channelOrderHasNoActions() {
   await see(page, ".heading", /Shipped.*Stock only/);
   assert.equal(await countButtons(/Return|Cancel|swap/), 0);
 }
+
+export async function unknownSkuIsGivenToItem() {
+  const item = "/v1/items/40009";
+  await api("PUT", item, { title: "Tin cup", topic: "Home", price_cents: 300, stock: 9 });
+  const lines = [{ sku: "CUP1", quantity: 2, shipped: 2 }];
+  await api("PUT", "/v1/channel-orders/north:2", { revision: 1, lines });
+  await open(page, "/shop");
+  await page.getByRole("link", { name: "Unknown SKUs: 1 order" }).click();
+  await page.locator("[data-title=Orders] a").click();
+  await see(page, "tr", /CUP1.*Unknown SKU.*Unpriced/);
+  await page.getByRole("link", { name: "Channels" }).click();
+  await see(page, "h2", "Unknown SKUs");
+  await audit(page);
+  await press(page, "Give it to an item");
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Find by").fill("tin cup");
+  await dialog.getByRole("radio", { name: /Tin cup/ }).check();
+  await press(dialog, "Add code");
+  await until("the sale is booked", async () => (await api("GET", item)).stock === 7);
+  await open(page, "/sales");
+  await see(page, ".note", "Channel orders are unpriced");
+}

@@ -200,6 +200,11 @@ Exits with 1 if one of them does not exist.")]
   pygmy orders --from 2025-01-01 --to 2025-02-01
   pygmy orders --from 2025-01-31T09:30:00Z")]
     Orders(Orders),
+    /// Show the last report, the refusals and the unknown SKUs of each shop and till
+    #[command(after_help = "Example:
+  pygmy channels
+It has a row for each token that has a channel or has reported channel orders.")]
+    Channels(Reading),
     /// List the stock changes of an item, including sales, newest first
     #[command(after_help = "Example:
   pygmy ledger 5 --limit 20")]

@@ -371,6 +371,9 @@ pub(in crate::cli) struct Orders {
     /// Only orders that wait to be collected at this location
     #[arg(long, value_name = "NAME")]
     pub(in crate::cli) pickup_location: Option<String>,
+    /// Only channel orders whose sales wait for an item with this SKU, or with any unknown one
+    #[arg(long, value_name = "SKU", num_args = 0..=1, default_missing_value = "*")]
+    pub(in crate::cli) unknown_sku: Option<String>,
     /// Only orders of this customer
     #[arg(long)]
     pub(in crate::cli) customer: Option<String>,

@@ -15,6 +15,9 @@ use crate::{
     client::request::{JournalFilter, ListJournal, ListJournalDays},
 };
 
+const LACKS: &str =
+    "The journal has no channel orders, because their own systems keep their money.";
+
 pub(in crate::cli) async fn journal(args: Journal) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let filter = JournalFilter::from(args.rows);
@@ -31,7 +34,16 @@ pub(in crate::cli) async fn journal(args: Journal) -> Result<CommandOutput, Comm
         }
         (rows(&page.rows), page.next_cursor)
     };
-    Ok(CommandOutput { text, note: more(cursor.as_deref()), exit: Exit::Ok })
+    Ok(CommandOutput { text, note: with_remark(Some(LACKS), cursor.as_deref()), exit: Exit::Ok })
+}
+
+/// A note that also says how to get the next page.
+pub(super) fn with_remark(remark: Option<&str>, cursor: Option<&str>) -> Option<String> {
+    remark
+        .map(str::to_owned)
+        .into_iter()
+        .chain(more(cursor))
+        .reduce(|one, other| one + "\n" + &other)
 }
 
 pub(super) fn money(cents: i128, decimals: Option<u8>) -> String {

@@ -77,6 +77,7 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     filter.fulfillment = fulfillment.map(str::to_owned);
     (filter.customer_contains, filter.time_zone) = (args.customer_contains, args.time_zone);
     (filter.source, filter.pickup_location) = (args.source.into(), args.pickup_location);
+    filter.unknown_sku = args.unknown_sku;
     let client = args.reading.remote.client()?;
     let mut page = client.execute(ListOrders::new(&filter)).await?;
     // An empty page would look as if the customer or the channel had no orders.

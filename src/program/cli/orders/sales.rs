@@ -1,18 +1,21 @@
 //! `pygmy sales`: sold units and their money, by item, channel, location and day.
 
-use super::journal::money;
+use super::journal::{money, with_remark};
 use crate::{
     api::SalesRow,
     cli::{
         CommandError, CommandOutput, Exit,
         args::Sales,
-        text::show::{self, cell, more},
+        text::show::{self, cell},
     },
     client::request::GetSales,
 };
 
+const UNPRICED: &str = "The unpriced units are those of channel orders. They are not in the other \
+                        columns, because their own systems keep their money.";
+
 /// Those without any value are left out.
-const COLUMNS: [&str; 15] = [
+const COLUMNS: [&str; 17] = [
     "date",
     "channel",
     "location",
@@ -21,6 +24,8 @@ const COLUMNS: [&str; 15] = [
     "title",
     "#sold",
     "#returned",
+    "#sold unpriced",
+    "#returned unpriced",
     "#sales",
     "#refunds",
     "#amount",
@@ -62,13 +67,19 @@ pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandE
         };
         *label = Some("Total".to_owned());
     }
+    let has_unpriced = report.totals.iter().any(|it| it.unpriced_sold + it.unpriced_returned > 0);
     let rows = report.rows.into_iter().chain(report.totals).map(cells);
     let text = show::sparse_table(&[], &COLUMNS, rows);
-    Ok(CommandOutput { text, note: more(report.next_cursor.as_deref()), exit: Exit::Ok })
+    let note = with_remark(has_unpriced.then_some(UNPRICED), report.next_cursor.as_deref());
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
 }
 
 fn cells(row: SalesRow) -> Vec<String> {
-    let money = |cents| money(cents, row.currency_decimals);
+    let [sold, returned] = [row.sold - row.unpriced_sold, row.returned - row.unpriced_returned];
+    let has_unpriced = row.unpriced_sold + row.unpriced_returned > 0;
+    let has_money = (sold, returned, row.sales_cents, row.refunds_cents) != (0, 0, 0, 0);
+    let priced = |text: String| if has_money || !has_unpriced { text } else { String::new() };
+    let money = |cents| priced(money(cents, row.currency_decimals));
     vec![
         cell(row.date),
         cell(row.channel),
@@ -76,8 +87,10 @@ fn cells(row: SalesRow) -> Vec<String> {
         cell(row.item),
         cell(row.sku),
         cell(row.title),
-        row.sold.to_string(),
-        row.returned.to_string(),
+        priced(sold.to_string()),
+        priced(returned.to_string()),
+        cell(has_unpriced.then_some(row.unpriced_sold)),
+        cell(has_unpriced.then_some(row.unpriced_returned)),
         money(row.sales_cents),
         money(row.refunds_cents),
         money(row.amount_cents),

@@ -322,12 +322,17 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
     order.lines.iter().enumerate().map(move |(place, line)| {
         // Fields of the order appear only in its first row.
         let first = |text: String| if place == 0 { text } else { String::new() };
-        let cents = |cents| money(cents, order.currency_decimals);
+        let is_unknown = line.sku.as_ref().is_some_and(|sku| order.unknown_skus.contains(sku));
+        // The system of a channel order keeps its money.
+        let cents = |cents| match order.stock_only {
+            true => "unpriced".to_owned(),
+            false => money(cents, order.currency_decimals),
+        };
         let amount = |amount: Option<u64>| amount.map(cents).unwrap_or_default();
         vec![
             first(order.id.to_string()),
             line.item.to_string(),
-            line.title.clone(),
+            if is_unknown { "UNKNOWN SKU, not booked".to_owned() } else { line.title.clone() },
             line.quantity.to_string(),
             cents(line.unit_price_cents),
             first(cents(order.total_cents)),

@@ -24,22 +24,29 @@ const COLUMNS: [&str; 15] = [
     "reorder_point",
 ];
 
-pub(super) struct Sales(std::vec::IntoIter<Group>);
+/// The last columns of a report that has units of channel orders.
+const UNPRICED: [&str; 2] = ["unpriced_sold", "unpriced_returned"];
+
+pub(super) struct Sales {
+    groups: std::vec::IntoIter<Group>,
+    has_unpriced: bool,
+}
 
 impl Sales {
     pub(super) fn new(groups: Vec<Group>) -> Self {
-        Self(groups.into_iter())
+        Self { has_unpriced: groups.iter().any(Group::has_unpriced), groups: groups.into_iter() }
     }
 }
 
 impl Source for Sales {
     fn begin(&mut self, view: &View, out: &mut RowWriter) {
         let location = view.state.locations().were_several().then_some("location");
-        out.cells(COLUMNS.into_iter().chain(location));
+        let unpriced = UNPRICED.into_iter().filter(|_| self.has_unpriced);
+        out.cells(COLUMNS.into_iter().chain(location).chain(unpriced));
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
-        for row in self.0.by_ref().take(PAGE_LIMIT_MAX).map(|group| group.row(view)) {
+        for row in self.groups.by_ref().take(PAGE_LIMIT_MAX).map(|group| group.row(view)) {
             if !out.is_csv() {
                 out.row(&row);
                 continue;
@@ -50,8 +57,11 @@ impl Source for Sales {
                 (row.currency, row.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT)),
                 (row.available, row.reorder_point),
                 Vec::from_iter(view.state.locations().were_several().then_some(row.location)),
+                Vec::from_iter(
+                    self.has_unpriced.then_some([row.unpriced_sold, row.unpriced_returned]),
+                ),
             ));
         }
-        Ok(self.0.len() > 0)
+        Ok(self.groups.len() > 0)
     }
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{dated, route::Route};
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
-    disk::level::OLD_LINES,
+    disk::level::{OLD_LINES, STOCKROOM},
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
         Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
@@ -37,10 +37,13 @@ pub(super) struct Items<'a> {
 impl<'a> Items<'a> {
     pub(super) fn of(state: &'a State, lines: &'a [ReportedLine], held: &'a [OrderLine]) -> Self {
         let held = held.iter().filter_map(|line| line.sku().zip(state.item(line.item)));
-        let booked = lines
-            .iter()
-            .filter_map(|line| line.sold.sku().zip(state.item_since(line.sold.item, line.index)));
-        let mut booked = Vec::from_iter(held.chain(booked));
+        let item_of = |line: &ReportedLine| state.item_since(line.sold.item, line.index);
+        let mut booked = Vec::from_iter(held);
+        for line in lines.iter().filter(|line| !line.other_codes.is_empty()) {
+            booked
+                .extend(line.other_codes.iter().filter_map(|code| Some((&**code, item_of(line)?))));
+        }
+        booked.extend(lines.iter().filter_map(|line| line.sold.sku().zip(item_of(line))));
         booked.sort_by_key(|(sku, _)| *sku);
         Self { state, booked }
     }
@@ -140,9 +143,11 @@ impl Difference {
             if !line.sold.is_untracked {
                 let item = state.item(line.sold.item).expect("other lines were dropped");
                 one.check(item)?;
-                // An old order may name a location that was removed since.
+                // An old order may name a location that was removed since. So may a SKU that was
+                // unknown.
                 for name in gone.keys().filter(|name| !line.gone.contains_key(*name)) {
                     let is_old = line.baseline > 0
+                        || !last.unknown.is_empty()
                         || line.dated.iter().any(|(at, _)| at.location.as_ref() == Some(name));
                     if !(is_old
                         && state.level() >= OLD_LINES
@@ -193,9 +198,17 @@ fn resolve(
             wanted.len() - 1
         });
         let line = &mut report.lines[at];
-        if !line.sold.sku().is_some_and(|own| own == sku || is_reported(own)) {
-            let shared = item.sku.clone().filter(|own| **own == *sku);
-            line.sold.sku = Some(shared.unwrap_or_else(|| sku.into()).into());
+        match line.sold.sku() {
+            Some(own) if own == sku => {}
+            Some(own) if is_reported(own) => {
+                if state.level() >= STOCKROOM {
+                    line.remember_code(sku);
+                }
+            }
+            _ => {
+                let shared = item.sku.clone().filter(|own| **own == *sku);
+                line.sold.sku = Some(shared.unwrap_or_else(|| sku.into()).into());
+            }
         }
         // The first stock of a new item does not have the units that had left before.
         let before = if item.created_index > last.index { earlier.units } else { earlier.baseline };

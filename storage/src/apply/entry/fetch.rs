@@ -24,6 +24,10 @@ pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
             let imported = find(state, state.history().as_deref(), orders, None)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
+        Command::BookUnknownSkus(order) => {
+            let channel_order = fetch_channel_order(state, *order)?;
+            return Ok(Some(Fetched { channel_order, ..Fetched::default() }));
+        }
         _ if command.stock_fact().is_some() => {
             return Ok(Some(Fetched {
                 stock: stock_search::finish(state, command)?,

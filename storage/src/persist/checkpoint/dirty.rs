@@ -18,6 +18,7 @@ pub struct DirtyPages {
     pub(super) amendments: BTreeSet<u64>,
     pub(super) customer_counts: BTreeSet<u64>,
     pub(super) count_parts: BTreeSet<u64>,
+    pub(super) unknown_sales: BTreeSet<u64>,
     /// The orders with newly erased data.
     pub(super) erased: BTreeSet<OrderId>,
     /// The chunks of idempotency records that changed in place.
@@ -32,6 +33,7 @@ impl DirtyPages {
         self.amendments.extend(effects.amendments.drain(..).map(page_of));
         self.customer_counts.extend(effects.customer_counts.drain(..).map(page_of));
         self.count_parts.extend(effects.count_parts.drain(..).map(page_of));
+        self.unknown_sales.extend(effects.unknown_sales.drain(..).map(page_of));
         self.erased.extend(effects.erased.drain(..));
         self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
@@ -52,6 +54,7 @@ impl DirtyPages {
         self.amendments.extend(other.amendments);
         self.customer_counts.extend(other.customer_counts);
         self.count_parts.extend(other.count_parts);
+        self.unknown_sales.extend(other.unknown_sales);
         self.erased.extend(other.erased);
         self.keys.extend(other.keys);
     }

@@ -218,6 +218,8 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             accepted("none withheld", C::DismissWithheld(OPEN)),
             refused("unknown item", C::DismissWithheld(UNKNOWN)),
         ],
+        BookUnknownSkus => [accepted("none due", C::BookUnknownSkus(OPEN))],
+        NoteRefusals => [accepted("one", C::NoteRefusals(vec![Default::default()]))],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],

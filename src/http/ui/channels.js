@@ -1,0 +1,90 @@
+// The shops and tills: when each has last reported, what was refused, and which SKUs are unknown.
+
+import { get, url } from "./api.js";
+import { giveCode } from "./codes.js";
+import { badge, button, card, empty, h, heading, link, patch, table } from "./dom.js";
+import { count, number, time } from "./format.js";
+import { poll } from "./live.js";
+import { titleOf } from "./locations.js";
+import { usedColumns } from "./source.js";
+import { can } from "./token.js";
+
+const POLL_MS = 3000;
+const NONE = "No token has a channel, and no channel order was reported.";
+const UNKNOWN =
+  "These sales have moved no stock. Giving the SKU to an item books them at once, so check the " +
+  "item. A new item does not lose the units that have left, so count its shelf.";
+const FULL =
+  "The store keeps no further sales of unknown SKUs. " +
+  "Once the items exist, let the shops send their reports again.";
+
+const tokenOf = (row) => row.token ?? "No token";
+const refusalsOf = (row) => row.refusals.reduce((sum, run) => sum + run.count, 0);
+
+const OVERVIEW = [
+  ["Channel", (row) => row.channel ?? "No channel", "wide"],
+  ["Token", (row) => [tokenOf(row), row.token_ended && [" ", badge("Revoked or expired", "bad")]]],
+  ["Location", (row) => titleOf(row.location)],
+  ["Last report", (row) => (row.last_report_at ? time(row.last_report_at) : "Never")],
+  ["Refused", (row) => (refusalsOf(row) ? badge(number(refusalsOf(row)), "bad") : null), "right"],
+  [
+    "Unknown SKUs",
+    (row) => (row.unknown_orders ? badge(count(row.unknown_orders, "order"), "warn") : null),
+    "right",
+  ],
+];
+
+const REFUSALS = [
+  ["Token", tokenOf],
+  ["Reason", (run) => [run.detail, h("p.muted", run.code)], "wide"],
+  ["Requests", (run) => number(run.count), "right"],
+  ["First", (run) => time(run.first_at)],
+  ["Last", (run) => time(run.last_at)],
+];
+
+const SKUS = [
+  ["SKU", ({ sku }) => sku, "wide"],
+  ["Token", tokenOf],
+  ["Orders", ({ sku, orders }) => link(url("/orders", { unknown_sku: sku }), number(orders))],
+  ["Units", ({ units }) => number(units), "right"],
+  ["Since", ({ first_at }) => time(first_at)],
+  [
+    "Actions",
+    ({ sku }) =>
+      can("stock") && button("Give it to an item", () => giveCode(sku, () => {}), { about: sku }),
+    "actions",
+  ],
+];
+
+/** The entries of one list in all rows, each with the token of its row. */
+const entries = (rows, list, key) =>
+  rows.flatMap(({ token, [list]: own }) =>
+    own.map((entry) => ({ ...entry, token, id: `${token} ${entry[key]}` })),
+  );
+
+export function page({ signal }) {
+  const view = h("div.stack");
+  poll(signal, POLL_MS, async (signal) => {
+    const { channels, unknown_skus_full } = await get("/v1/channels", {}, signal);
+    const rows = channels.map((row) => ({ ...row, id: tokenOf(row) }));
+    const refusals = entries(rows, "refusals", "code");
+    const skus = entries(rows, "unknown_skus", "sku");
+    const overview = rows.length
+      ? table("Channels", rows, usedColumns(rows, OVERVIEW))
+      : empty(NONE);
+    patch(
+      view,
+      h("div.card", overview),
+      refusals.length > 0 &&
+        card("Refused in the last 7 days", table("Refusals", refusals, REFUSALS)),
+      skus.length > 0 &&
+        card(
+          "Unknown SKUs",
+          h("p.note.plain", UNKNOWN),
+          unknown_skus_full && h("p.note.warn", FULL),
+          table("Unknown SKUs", skus, usedColumns(skus, SKUS)),
+        ),
+    );
+  });
+  return [heading("Channels", "What the store has heard from each shop and till."), view];
+}

@@ -1,0 +1,75 @@
+//! `pygmy channels`: the last report, the refusals and the unknown SKUs of each token that sells.
+
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::Reading,
+    text::show::{self, cell, time},
+};
+use crate::{
+    api::{ChannelStatus, Channels},
+    client::request::ListChannels,
+};
+
+const NONE: &str = "No token has a channel, and no channel order was reported. Connect a shop or a \
+                    till with: pygmy token create NAME --scope channel --channel NAME";
+const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-sku` lists them.\n\
+                       To book them on an item: pygmy patch-item ITEM --add-code SKU\n\
+                       A new item does not lose the units that have left, so count its shelf.";
+const FULL: &str = "The store keeps no further sales of unknown SKUs. Once the items exist, let \
+                    the shops send their reports again.";
+
+pub(super) async fn run(reading: Reading) -> Result<CommandOutput, CommandError> {
+    let all = reading.remote.client()?.execute(ListChannels::new()).await?;
+    Ok(if reading.json {
+        CommandOutput::json(&all, Exit::Ok)
+    } else {
+        CommandOutput::ok(text(&all))
+    })
+}
+
+fn text(Channels { channels, unknown_skus_full, .. }: &Channels) -> String {
+    if channels.is_empty() {
+        return NONE.to_owned();
+    }
+    let mut texts = vec![overview(channels)];
+    let refusals = channels.iter().flat_map(|row| row.refusals.iter().map(move |one| (row, one)));
+    texts.extend(refusals.map(|(row, one)| {
+        let (name, first, last) = (name(row), time(&one.first_at), time(&one.last_at));
+        format!("{name}: {} refused from {first} to {last}. {}", one.count, one.detail)
+    }));
+    if channels.iter().any(|row| row.unknown_orders > 0) {
+        texts.extend([unknown_skus(channels), UNKNOWN.to_owned()]);
+    }
+    texts.extend(unknown_skus_full.then(|| FULL.to_owned()));
+    texts.join("\n")
+}
+
+fn name(row: &ChannelStatus) -> String {
+    row.token.clone().unwrap_or_else(|| "(no token)".to_owned())
+}
+
+fn overview(channels: &[ChannelStatus]) -> String {
+    let if_any = |number: u64| cell((number > 0).then_some(number));
+    let rows = channels.iter().map(|row| {
+        vec![
+            row.channel.clone().unwrap_or_else(|| "(none)".to_owned()),
+            name(row) + if row.token_ended { " (revoked or expired)" } else { "" },
+            row.last_report_at.as_deref().map_or_else(|| "never".to_owned(), time),
+            cell(row.location.as_ref()),
+            if_any(row.refusals.iter().map(|one| one.count).sum()),
+            if_any(row.unknown_orders),
+        ]
+    });
+    let optional = ["location", "#refused", "#orders with unknown SKUs"];
+    show::sparse_table(&["channel", "token", "last report"], &optional, rows)
+}
+
+fn unknown_skus(channels: &[ChannelStatus]) -> String {
+    let rows = channels.iter().flat_map(|row| {
+        row.unknown_skus.iter().map(move |one| {
+            let [orders, units] = [one.orders, one.units].map(|number| number.to_string());
+            vec![one.sku.clone(), name(row), orders, units, time(&one.first_at)]
+        })
+    });
+    show::table(&["unknown sku", "token", "#orders", "#units", "since"], rows)
+}

@@ -1,0 +1,119 @@
+//! What the store shows of each token that sells, and what narrow and ended tokens get.
+
+use pygmy_http::problem::Code;
+use serde_json::{Value, json};
+
+use super::{
+    facts::{minutes_ago, table, token},
+    locations::lamps,
+    shipping::{ids, ok, units},
+};
+use crate::{
+    Settings,
+    fixtures::store::{Store, TIMEOUT, TestRequest, buy, get, post, put, request, settings},
+};
+
+fn sale(number: u64, sku: &str, minutes: i64) -> TestRequest {
+    let lines = json!([{ "sku": sku, "quantity": 1, "shipped": 1 }]);
+    let body = json!({ "revision": 1, "lines": lines, "happened_at": minutes_ago(minutes) });
+    put(&format!("/v1/channel-orders/till:{number}"), &body)
+}
+
+/// Waits until the rows of the view fit.
+async fn channels(store: &Store, fits: impl Fn(&Value) -> bool) -> Value {
+    let fitting = async {
+        loop {
+            let reply = store.get("/v1/channels").await;
+            if fits(&reply.json()["channels"]) {
+                return reply.json()["channels"].take();
+            }
+            let _ = store.node.read_views().wait_past(reply.index()).await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, fitting).await.expect("the view fits")
+}
+
+#[tokio::test]
+async fn faults_are_shown_and_answers_are_not() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    let _idle = token(&store, "idle", "channel", Some("web")).await;
+    let office = token(&store, "office", "stock", None).await;
+    ok(&store, till(sale(1, "L", 1))).await;
+    for request in [
+        till(buy(1, 999)),
+        office(post("/v1/items", &json!({}))),
+        till(sale(2, "L", -60)),
+        till(sale(3, "L", -60)),
+    ] {
+        assert!(store.send(request).await.status.is_client_error());
+    }
+    let rows = channels(&store, |rows| rows[0]["refusals"][0]["count"] == 2).await;
+    assert_eq!(table(&rows, "channel token"), ["town till", "web idle"]);
+    assert_eq!(table(&rows[0]["refusals"], "code"), ["invalid"]);
+    assert!(rows[0]["last_report_at"].is_string() && rows[1]["last_report_at"].is_null());
+    let metrics = store.get("/metrics").await;
+    assert!(metrics.text().contains(r#"refusals_total{channel="town",token="till"} 2"#));
+}
+
+#[tokio::test]
+async fn open_store_refuses_only_ended_tokens() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    assert_eq!(store.send(request("DELETE", "/v1/tokens/till")).await.status, 204);
+    assert_eq!(store.get("/v1/channels").await.json()["channels"], json!([]));
+    assert_eq!(store.send(till(sale(1, "L", 1))).await.json()["code"], "unauthenticated");
+    let rows = channels(&store, |rows| rows[0].is_object()).await;
+    assert_eq!(table(&rows, "channel token token_ended"), ["town till true"]);
+    for (number, secret) in [(2, "none".to_owned()), (3, format!("pygmy_{:064}", 0))] {
+        ok(&store, sale(number, "L", 1).header("authorization", format!("Bearer {secret}"))).await;
+    }
+}
+
+#[tokio::test]
+async fn code_books_the_waiting_sales() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    for (number, sku) in [(1, "L1"), (2, "L"), (3, "L1"), (4, "X")] {
+        ok(&store, till(sale(number, sku, 1))).await;
+    }
+    let rows = channels(&store, |_| true).await;
+    assert_eq!(table(&rows[0]["unknown_skus"], "sku orders units"), ["L1 2 2", "X 1 1"]);
+    assert_eq!(ids(&store, "/v1/orders?unknown_sku=L1&sort=-id").await, [3, 1]);
+    assert_eq!(ids(&store, "/v1/orders?unknown_sku=*").await, [1, 3, 4]);
+    assert_eq!(store.get("/v1/orders/4").await.json()["unknown_skus"], json!(["X"]));
+    ok(&store, post("/v1/items/1/codes", &json!({ "codes": ["L1"] }))).await;
+    channels(&store, |rows| rows[0]["unknown_orders"] == 1).await;
+    ok(&store, till(sale(1, "L1", 1))).await;
+    assert_eq!(units(&store, 1).await[0], 9);
+}
+
+#[tokio::test]
+async fn sales_have_unpriced_units_apart() {
+    let store = lamps().await;
+    ok(&store, buy(1, 2)).await;
+    let export = async || store.get("/v1/export?what=sales").await.text().to_owned();
+    assert!(!export().await.contains("unpriced"));
+    ok(&store, sale(1, "L", 1)).await;
+    let report = store.get("/v1/sales").await.json();
+    assert_eq!(table(&report["totals"], "sold unpriced_sold unpriced_returned"), ["3 1 null"]);
+    let lines: Vec<_> = export().await.lines().map(str::to_owned).collect();
+    assert!(lines[0].ends_with(",unpriced_sold,unpriced_returned") && lines[1].ends_with(",1,0"));
+}
+
+#[tokio::test]
+async fn catalog_token_follows_items_without_authors() {
+    let store = lamps().await;
+    let shop = token(&store, "hidden", "channel", Some("hidden")).await;
+    let relay = token(&store, "relay", "catalog", None).await;
+    let after = store.position().0;
+    ok(&store, shop(buy(1, 1))).await;
+    let store = store.with_settings(Settings { require_token: true, ..settings() });
+    let feed = |query: &str| store.send(relay(get(&format!("/v1/changes?after={after}{query}"))));
+    let page = feed("&kinds=item").await;
+    assert_eq!(table(&page.json()["changes"], "kind id"), ["item 1"]);
+    assert!(!page.text().contains("hidden"));
+    for query in ["", "&kinds=item,order", "&kinds=item&kind%73=order", "&kinds=item&channel=a"] {
+        feed(query).await.problem(Code::Forbidden, None);
+    }
+}
