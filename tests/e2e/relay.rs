@@ -1,6 +1,7 @@
 //! `pygmy relay` between a store and receivers of webhooks.
 
 mod fixture;
+mod own_sales;
 mod stock;
 
 use std::{fs, io, slice, time::Duration};

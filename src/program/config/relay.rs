@@ -63,7 +63,16 @@ pub(crate) struct ReceiverConfig {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     Changes,
-    Stock { batch_items: usize, locations: bool },
+    Stock(StockTerms),
+}
+
+/// The keys of a receiver in the stock mode.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct StockTerms {
+    pub(crate) batch_items: usize,
+    pub(crate) locations: bool,
+    /// The units of each item that the receiver is not offered.
+    pub(crate) keep_back: u64,
 }
 
 impl Mode {
@@ -71,8 +80,12 @@ impl Mode {
         let Setting { value, origin } = reader.text("mode", Some("changes"));
         let batch_items = reader.size("batch_items", BATCH_ITEMS, 1..=1_000);
         let locations = reader.switch("locations", false).value;
+        let keep_back = reader.size("keep_back", 0, 0..=1_000_000) as u64;
         if value == "stock" {
-            return Self::Stock { batch_items, locations };
+            return Self::Stock(StockTerms { batch_items, locations, keep_back });
+        }
+        if keep_back > 0 {
+            reader.refuse(&origin, "keep_back", "has an effect only with mode = \"stock\"");
         }
         if value != "changes" {
             reader.refuse(&origin, "mode", format!("must be changes or stock, not {value:?}"));

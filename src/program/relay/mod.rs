@@ -57,9 +57,7 @@ impl Relay {
         let mut receivers = Vec::new();
         for each in config.receivers {
             let stock = match each.mode {
-                Mode::Stock { batch_items, locations } => {
-                    Some(StockDelivery::new(&config.data_dir, batch_items, locations))
-                }
+                Mode::Stock(terms) => Some(StockDelivery::new(&config.data_dir, terms)),
                 Mode::Changes => {
                     // The changes replace any stock that it has confirmed in the other mode.
                     ConfirmedFile::new(&config.data_dir, &each.name).reset()?;

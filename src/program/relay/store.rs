@@ -86,9 +86,10 @@ impl Store {
         })
     }
 
-    /// The newest log index, from a linearizable read that no facade caches.
+    /// The newest log index, from a linearizable read that no facade caches, and that the scope
+    /// `catalog` allows.
     pub(super) async fn head(&self) -> Result<u64, StoreError> {
-        Ok(self.get::<IgnoredAny>("policy", &[], None).await?.index)
+        Ok(self.get::<IgnoredAny>("policy/currency", &[], None).await?.index)
     }
 
     /// The position of a place in the present cluster, if its history can continue from there.
@@ -99,7 +100,8 @@ impl Store {
             Place::Now => self.head().await?,
         };
         loop {
-            let query = [("after", after.to_string()), ("limit", 1.to_string())];
+            let [limit, kinds] = ["1", "item"].map(str::to_owned);
+            let query = [("after", after.to_string()), ("limit", limit), ("kinds", kinds)];
             match (self.get::<IgnoredAny>("changes", &query, None).await, place) {
                 (Err(StoreError::Gone { oldest }), Place::Oldest) if oldest > after => {
                     after = oldest;

@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 
 use super::fixture::{Receiver, Relay};
 
-struct Scene {
-    store: Single,
-    relay: Relay,
-    shop: Receiver,
+pub(super) struct Scene {
+    pub(super) store: Single,
+    pub(super) relay: Relay,
+    pub(super) shop: Receiver,
 }
 
 impl Scene {
@@ -25,7 +25,7 @@ impl Scene {
         Self::with(items, "").await
     }
 
-    async fn with(items: u64, keys: &str) -> (Self, Process) {
+    pub(super) async fn with(items: u64, keys: &str) -> (Self, Process) {
         let (store, shop) = (Single::prepare(), Receiver::start().await);
         let node = store.start().await;
         let keys = format!("mode = 'stock'\ntimeout_ms = 600000\n{keys}");
@@ -43,7 +43,7 @@ impl Scene {
         assert_eq!(reply.status(), 200);
     }
 
-    async fn write(&self, method: Method, path: &str, body: Option<Value>) {
+    pub(super) async fn write(&self, method: Method, path: &str, body: Option<Value>) {
         let url = format!("{}/v1/{path}", self.store.url);
         let reply = Http::new().send(method, &url, body.as_ref(), None).await.unwrap();
         assert!((200..300).contains(&reply.status), "{reply:?}");
@@ -59,9 +59,16 @@ impl Scene {
     }
 
     /// The lines of all calls that were not refused for their content.
-    fn lines(&self) -> Vec<Value> {
+    pub(super) fn whole_lines(&self) -> Vec<Value> {
         let calls = self.shop.attempts().into_iter().filter(|call| !call.is_refused);
         calls.flat_map(|call| call.body["items"].as_array().unwrap().clone()).collect()
+    }
+
+    /// The same without their indexes.
+    fn lines(&self) -> Vec<Value> {
+        let mut lines = self.whole_lines();
+        lines.iter_mut().for_each(|line| drop(line.as_object_mut().unwrap().remove("index")));
+        lines
     }
 
     /// Waits until this is the last line with its SKU.
@@ -77,7 +84,7 @@ impl Scene {
     }
 
     /// Waits until all is sent, and checks the number of lines since the start of the test.
-    async fn await_total(&self, count: usize) {
+    pub(super) async fn await_total(&self, count: usize) {
         until("all lines have arrived", async || (self.lines().len() >= count).then_some(())).await;
         self.await_items("waiting_items", 0).await;
         assert_eq!(self.lines().len(), count);

@@ -1,4 +1,7 @@
 //! Compares the offers of the store with those that a receiver has, and queues the differences.
+//!
+//! Many shops subtract their own sales from the number that they were sent. The report of a sale
+//! that was held leaves `available` as it is, so an item is also sent after each other movement.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +14,7 @@ use super::{
 };
 use crate::{
     api::ItemDetails,
+    config::relay::StockTerms,
     relay::retry::{PAUSE_MAX, back_off},
 };
 
@@ -24,7 +28,19 @@ struct Entry {
     /// `None` until the current pass has read it. A queued entry has one.
     present: Option<Offer>,
     confirmed: Option<Offer>,
+    /// The index of the newest change that may have been a movement.
+    moved_at: u64,
     refusals: u32,
+}
+
+impl Entry {
+    /// A confirmed index above the present one is from before a restore.
+    fn is_confirmed(&self, offer: &Offer) -> bool {
+        self.confirmed.as_ref().is_some_and(|confirmed| {
+            let is_recent = (self.moved_at..=offer.index).contains(&confirmed.index);
+            confirmed.has_stock_of(offer) && (is_recent || *offer == Offer::DELETED)
+        })
+    }
 }
 
 pub(super) struct Backlog {
@@ -32,13 +48,13 @@ pub(super) struct Backlog {
     pub(super) queues: Queues,
     keys: BTreeMap<u64, Key>,
     entries: BTreeMap<Key, Entry>,
-    with_locations: bool,
+    terms: StockTerms,
 }
 
 impl Backlog {
-    pub(super) fn new(batch_items: usize, with_locations: bool) -> Self {
+    pub(super) fn new(terms: StockTerms) -> Self {
         let (cluster_id, keys, entries) = Default::default();
-        Self { cluster_id, queues: Queues::new(batch_items), keys, entries, with_locations }
+        Self { cluster_id, queues: Queues::new(terms.batch_items), keys, entries, terms }
     }
 
     pub(super) fn load(&mut self, offers: Offers) {
@@ -72,8 +88,13 @@ impl Backlog {
             self.set(&former, Offer::DELETED, true);
         }
         if let Some((key, item)) = key.zip(item) {
-            self.entries.entry(key.clone()).or_default().owner = id;
-            self.set(&key, Offer::of(item, self.with_locations), has_moved);
+            let entry = self.entries.entry(key.clone()).or_default();
+            // The feed does not tell what has happened before the pass.
+            if has_moved || entry.present.is_none() || entry.owner != id {
+                entry.moved_at = item.version;
+            }
+            entry.owner = id;
+            self.set(&key, Offer::of(item, self.terms), has_moved);
             self.keys.insert(id, key);
         }
     }
@@ -81,16 +102,18 @@ impl Backlog {
     fn set(&mut self, key: &Key, offer: Offer, has_moved: bool) {
         let (entry, now) = (self.entries.entry(key.clone()).or_default(), Instant::now());
         let before = entry.present.replace(offer.clone()).or_else(|| entry.confirmed.clone());
-        if entry.confirmed.as_ref() == Some(&offer) {
+        if entry.is_confirmed(&offer) {
             // The two offers share their locations.
-            entry.confirmed = Some(offer.clone());
+            let index = entry.confirmed.as_ref().map_or(0, |confirmed| confirmed.index);
+            entry.confirmed = Some(offer.with_index(index));
             self.queues.remove(key);
             if offer == Offer::DELETED {
                 self.entries.remove(key);
             }
             return;
         }
-        let has_changed = has_moved || before.as_ref().is_some_and(|before| *before != offer);
+        let is_same = before.as_ref().map(|before| before.has_stock_of(&offer));
+        let has_changed = has_moved || is_same == Some(false);
         let reason = match (has_changed, offer.orderable) {
             (true, false) => Reason::SoldOut,
             (true, true) => Reason::Changed,
@@ -101,7 +124,7 @@ impl Backlog {
             None => self.queues.put(key, reason, now),
             // Among the other items, it could have their batch refused.
             Some((retry @ (Reason::Suspect | Reason::Refused), _)) => {
-                if !offer.orderable && before != Some(offer) {
+                if !offer.orderable && is_same != Some(true) {
                     self.queues.put_first(key, retry, now);
                 }
             }

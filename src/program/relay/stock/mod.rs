@@ -28,6 +28,7 @@ use super::{
     retry::{PAUSE_MIN, SHORT_PAUSE_MAX, back_off},
     store::{PAGE_INTERVAL, Store},
 };
+use crate::config::relay::StockTerms;
 
 pub(super) struct StockDelivery {
     directory: PathBuf,
@@ -37,8 +38,8 @@ pub(super) struct StockDelivery {
 }
 
 impl StockDelivery {
-    pub(super) fn new(directory: &Path, batch_items: usize, with_locations: bool) -> Self {
-        let backlog = Mutex::new(Backlog::new(batch_items, with_locations));
+    pub(super) fn new(directory: &Path, terms: StockTerms) -> Self {
+        let backlog = Mutex::new(Backlog::new(terms));
         Self { directory: directory.to_owned(), backlog, failures: AtomicU32::new(0) }
     }
 

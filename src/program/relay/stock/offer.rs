@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::api::{ItemDetails, ItemLocation};
+use crate::{
+    api::{ItemDetails, ItemLocation},
+    config::relay::StockTerms,
+};
 
 /// How a receiver finds an item. A SKU can move to another item, so it comes without a number.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -28,28 +31,48 @@ pub(super) struct Offer {
     deleted: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) locations: Option<Arc<[ItemLocation]>>,
+    /// The log index of the item's last change; 0 for a key that no item has.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(super) index: u64,
+}
+
+fn is_zero(index: &u64) -> bool {
+    *index == 0
 }
 
 impl Offer {
     /// The offer for a key that no item has any more.
     pub(super) const DELETED: Self =
-        Self { available: 0, orderable: false, deleted: true, locations: None };
+        Self { available: 0, orderable: false, deleted: true, locations: None, index: 0 };
 
-    pub(super) fn of(item: &ItemDetails, with_locations: bool) -> Self {
+    pub(super) fn of(item: &ItemDetails, terms: StockTerms) -> Self {
         let is_active = item.active != Some(false);
+        let offered =
+            |units: u64| if is_active { units.saturating_sub(terms.keep_back) } else { 0 };
         let needs_no_units =
             item.track_stock == Some(false) || item.backordered < item.backorder_limit;
         Self {
-            available: if is_active { item.available } else { 0 },
-            orderable: is_active && (item.available > 0 || needs_no_units),
+            available: offered(item.available),
+            orderable: is_active && (offered(item.available) > 0 || needs_no_units),
             deleted: false,
-            locations: with_locations.then(|| locations(item)),
+            locations: terms.locations.then(|| locations(item, offered)),
+            index: item.version,
         }
+    }
+
+    pub(super) fn with_index(&self, index: u64) -> Self {
+        Self { index, ..self.clone() }
+    }
+
+    /// Whether the two are equal but for their indexes.
+    pub(super) fn has_stock_of(&self, other: &Self) -> bool {
+        (self.available, self.orderable, self.deleted, &self.locations)
+            == (other.available, other.orderable, other.deleted, &other.locations)
     }
 }
 
 /// The store lists no locations if all units are at `main`. A receiver gets one form for all items.
-fn locations(item: &ItemDetails) -> Arc<[ItemLocation]> {
+fn locations(item: &ItemDetails, offered: impl Fn(u64) -> u64) -> Arc<[ItemLocation]> {
     let mut all = item.locations.clone();
     if all.is_empty() {
         let mut main = ItemLocation::default();
@@ -57,9 +80,7 @@ fn locations(item: &ItemDetails) -> Arc<[ItemLocation]> {
         main.available = Some(item.available);
         all.push(main);
     }
-    if item.active == Some(false) {
-        all.iter_mut().for_each(|one| one.available = Some(0));
-    }
+    all.iter_mut().for_each(|one| one.available = one.available.map(&offered));
     all.into()
 }
 
