@@ -70,7 +70,7 @@ pub(super) fn call(
     let last = amendment.as_ref().and_then(|row| row.report()).unwrap_or(&none);
     let own_ms = request.created_ms.or(last.created_ms);
     let mut known = Known { order, report: last, created_ms: own_ms, hold, aside };
-    let is_other = |ms: Option<u64>| ms.zip(own_ms).is_some_and(|(stored, own)| stored != own);
+    let is_other = |ms| is_other_order(ms, own_ms);
     // The hold of another order keeps its units, but cannot refuse a fact. Its owner can end it.
     let other_hold = known.hold.take_if(|hold| is_other(hold.order_created_ms));
     let releases = matches!(&request.call, ChannelCall::Hold { lines, .. } if lines.is_empty())
@@ -90,6 +90,11 @@ pub(super) fn call(
             report(state, request, known, (*revision, &lines, is_baseline))
         }
     }
+}
+
+/// Compares the times at which two orders with one reference were created, if both are known.
+fn is_other_order(stored_ms: Option<u64>, own_ms: Option<u64>) -> bool {
+    stored_ms.zip(own_ms).is_some_and(|(stored, own)| stored != own)
 }
 
 /// All channels share the references. If each had its own, a shop whose token gets another channel

@@ -6,8 +6,9 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::Known;
+use super::{Known, is_other_order};
 use crate::{
+    apply::sales::reservations::still_held,
     disk::level::SENDERS,
     model::{
         ChannelCall, ChannelOrder, LogIndex, Order, OrderId, Outcome, Rejection, Report,
@@ -157,9 +158,13 @@ fn report_again(
         request.gone.insert(sku.to_string(), line.gone.clone());
         request.dated.insert(sku.to_string(), line.dated.clone());
     }
+    // The hold of the order can have these units already, and they must not count twice.
+    let hold = order.reference.as_deref().and_then(|it| state.holds.of_channel_order(it));
+    let hold = hold.and_then(|id| still_held(state, id));
+    let hold = hold.filter(|hold| !is_other_order(hold.order_created_ms, last.created_ms));
     state.set_source(Source { happened_ms, location, ..source.clone() });
     let (order, created_ms) = (Some(Arc::clone(order)), last.created_ms);
-    let known = Known { order, report: last, created_ms, hold: None, aside: None };
+    let known = Known { order, report: last, created_ms, hold, aside: None };
     let units = Vec::from_iter(lines.iter().map(|(sku, line)| (&**sku, line.units)));
     super::book(state, &request, known, (last.revision, last.fingerprint), (&units, false))?;
     Ok(())
