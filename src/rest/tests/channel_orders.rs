@@ -124,7 +124,7 @@ async fn line_follows_renamed_new_and_deleted_item() {
     let item = json!({ "title": "XL", "topic": "A", "sku": "XL", "price_cents": 5, "stock": 4 });
     ok(&store, put("/v1/items/99", &item)).await;
     ok(&store, hold(&some("XL", 3))).await;
-    assert_eq!(units(&store, 99).await, [4, 0, 2, 2]);
+    assert_eq!(units(&store, 99).await, [4, 2, 0, 2]);
     ok(&store, send(1, "XL", [3, 1, 0])).await;
     assert_eq!(units(&store, 99).await, [4, 2, 0, 2]);
     ok(&store, patch("/v1/items/99", &json!({ "sku": "XXL" }))).await;

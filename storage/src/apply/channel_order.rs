@@ -53,10 +53,10 @@ pub(super) fn call(
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
-    if let (Some(order), ChannelCall::Report { revision, .. }) = (&order, &request.call)
+    if let Some(order) = &order
         && state.unknown_sales.all().contains_key(&order.id)
     {
-        unknown::catch_up(state, order, *revision);
+        unknown::catch_up(state, order, &request.call);
     }
     let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
     let aside = aside::find(state, (request, author), hold.is_some())?;

@@ -580,6 +580,13 @@ fn assert_backorders_keep_limit(before: &View, after: &View) {
     }
 }
 
+/// Whether a call first books its order's sales of a SKU that was unknown. Those are facts.
+pub(super) fn books_kept_sales(m: &Machine, command: &Command) -> bool {
+    let Command::ChannelOrder(request) = command else { return false };
+    let own = m.view().channel_order(&request.reference).unwrap();
+    own.is_some_and(|row| m.state().bookable_orders().any(|order| order == row.order.id))
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 48,
@@ -594,9 +601,9 @@ proptest! {
         let mut entries = Vec::new();
         for step in &steps {
             let proposal = propose(&plain, *step);
-            let before = plain.view();
+            let (before, is_late) = (plain.view(), books_kept_sales(&plain, &proposal.command));
             let applied = plain.apply(&proposal);
-            if !is_recorded(&proposal.command) {
+            if !is_recorded(&proposal.command) && !is_late {
                 assert_backorders_keep_limit(&before, &plain.view());
             }
             let expected = plain.state().maintenance()
@@ -687,9 +694,9 @@ fn growing_orders_keep_invariants() {
                     ..Step::plain(kind, item, units, other)
                 },
             );
-            let before = m.view();
+            let (before, is_late) = (m.view(), books_kept_sales(&m, &proposal.command));
             m.apply(&proposal);
-            if !is_recorded(&proposal.command) {
+            if !is_recorded(&proposal.command) && !is_late {
                 assert_backorders_keep_limit(&before, &m.view());
             }
         }

@@ -57,15 +57,15 @@ fn each_report_keeps_its_place_and_time() {
 }
 
 #[test]
-fn booking_takes_units_from_hold_of_order() {
+fn hold_does_not_overtake_the_kept_reports() {
     let mut lamps = Lamps::new();
     lamps.run(report(1, (1, "main"), &[("TYPO", [3, 1, 0])]));
     lamps.run(give_code());
-    let hold = ChannelCall::Hold { lines: vec![("TYPO".into(), 3)], ttl_ms: 200 };
+    let hold = ChannelCall::Hold { lines: vec![("TYPO".into(), 4)], ttl_ms: 200 };
     lamps.run(Command::ChannelOrder(ChannelOrder::new("till:1".into(), hold)));
     lamps.book_unknown();
     let item = lamps.0.state().item(1).unwrap();
-    assert_eq!((item.on_hand(), item.committed(), item.reserved), (11, 2, 0));
+    assert_eq!((item.on_hand(), item.committed(), item.reserved), (11, 2, 1));
 }
 
 #[test]

@@ -36,12 +36,16 @@ pub(super) fn keep(state: &mut State, order: OrderId, request: &ChannelOrder) {
     state.unknown_sales.add(sale);
 }
 
-/// Precedes a new report, which would book the kept ones at its own time. It meets any refusal
-/// again itself.
+/// Precedes a new report, which would book the kept ones at its own time, and a hold, whose units
+/// they would take. The call meets any refusal again itself.
 #[cold]
-pub(super) fn catch_up(state: &mut State, order: &Arc<Order>, revision: u64) {
+pub(super) fn catch_up(state: &mut State, order: &Arc<Order>, call: &ChannelCall) {
     let last = state.amendment(order.id).and_then(|row| row.report());
-    if last.is_some_and(|last| last.revision <= revision) {
+    let is_old = |last: &Report| match call {
+        ChannelCall::Report { revision, .. } => *revision < last.revision,
+        ChannelCall::Hold { .. } => false,
+    };
+    if last.is_some_and(|last| !is_old(last)) {
         let source = state.source().clone();
         book(state, Some(order)).ok();
         state.set_source(source);

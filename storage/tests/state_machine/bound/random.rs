@@ -9,7 +9,7 @@ use super::patch_place;
 use crate::state_machine::{
     Machine, channel_orders,
     locations::{NAMES, with_branches},
-    random_commands::{KINDS, SETS_POLICY, Step, of_branches, propose},
+    random_commands::{KINDS, SETS_POLICY, Step, books_kept_sales, of_branches, propose},
 };
 
 /// Binds the promises that a command makes. Returns whether it is a promise, and no fact.
@@ -73,7 +73,7 @@ fn no_promise_takes_from_another() {
             if random.random_bool(0.2) {
                 command = of_branches(item, units, &mut random);
             }
-            let is_promise = bind(&m, &mut command, &mut random);
+            let is_promise = bind(&m, &mut command, &mut random) && !books_kept_sales(&m, &command);
             let (before, story) = (missing(&m), format!("seed {seed}: {command:?}"));
             let moved = match &command {
                 Command::ChangeOrder(request) => Some((true, request.order)),
