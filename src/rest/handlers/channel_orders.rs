@@ -35,6 +35,9 @@ use crate::{
     validation::Validator,
 };
 
+/// A higher revision is a negative number that has wrapped around, and no report could follow it.
+const REVISION_MAX: u64 = i64::MAX.unsigned_abs();
+
 /// `PUT /v1/channel-orders/{reference}/hold`
 #[utoipa::path(
     put,
@@ -253,7 +256,11 @@ fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, 
     let given =
         body.lines.iter().map(|one| (&*one.sku, [one.quantity, one.shipped, one.restocked]));
     let mut validator = check(reference, body.customer.as_deref(), given.clone())?;
-    validator.check(body.revision >= 1, "/revision", "must be at least 1");
+    validator.check(
+        (1..=REVISION_MAX).contains(&body.revision),
+        "/revision",
+        format_args!("must be from 1 to {REVISION_MAX}"),
+    );
     let mut lines: BTreeMap<String, ReportedUnits> = BTreeMap::new();
     for (sku, [quantity, shipped, restocked]) in given.clone().take(LINES_MAX) {
         lines

@@ -53,6 +53,13 @@ async fn hold_reserves_what_the_order_lacks() {
 }
 
 #[tokio::test]
+async fn revision_that_has_wrapped_is_refused() {
+    let store = clothes().await;
+    store.send(report(u64::MAX, [1, 0, 0])).await.problem(Code::Invalid, NOT_APPLIED);
+    ok(&store, report(u64::MAX / 2, [1, 0, 0])).await;
+}
+
+#[tokio::test]
 async fn hold_names_its_old_and_new_items() {
     let store = clothes().await;
     let none = json!([]);
