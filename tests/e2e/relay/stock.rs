@@ -36,8 +36,13 @@ impl Scene {
     }
 
     async fn import(&self, numbers: Range<u64>, cents: u64, stock: u64) {
+        self.import_with("", numbers, cents, stock).await;
+    }
+
+    async fn import_with(&self, query: &str, numbers: Range<u64>, cents: u64, stock: u64) {
         let rows: Vec<_> = numbers.map(|n| format!("S{n},Lamp,Lamps,{cents},{stock}\n")).collect();
-        let request = Http::new().request(Method::POST, &format!("{}/v1/import", self.store.url));
+        let url = format!("{}/v1/import{query}", self.store.url);
+        let request = Http::new().request(Method::POST, &url);
         let file = format!("sku,title,topic,price_cents,stock\n{}", rows.concat());
         let reply = request.header("content-type", "text/csv").body(file).send().await.unwrap();
         assert_eq!(reply.status(), 200);
@@ -135,6 +140,21 @@ async fn refused_item_is_retried_and_stops_no_other() {
     scene.shop.refuse(None);
     scene.await_line(offer("S3", 4)).await;
     scene.await_items("refused_items", 0).await;
+}
+
+#[tokio::test]
+async fn sell_out_overtakes_imported_zeros() {
+    let (scene, _node) = Scene::with(20, "batch_items = 2").await;
+    let _process = scene.relay.spawn();
+    scene.await_total(20).await;
+    let held = scene.shop.hold().await;
+    scene.import_with("?stock=set", 1..20, 100, 0).await;
+    scene.await_items("waiting_items", 19).await;
+    scene.sell(20, 5).await;
+    scene.await_items("waiting_items", 20).await;
+    drop(held);
+    scene.await_total(40).await;
+    assert_eq!(scene.lines()[22], offer("S20", 0));
 }
 
 #[tokio::test]

@@ -21,6 +21,17 @@ use crate::{
 /// The most locations of all items in one call. They take less than 400 kB.
 const BATCH_LOCATIONS_MAX: usize = 2_000;
 
+/// What the feed says of an item.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum News {
+    /// Units were sold or reserved.
+    Sold,
+    /// Its stock has changed in another way.
+    Moved,
+    /// It is new or edited, or the feed has not named it.
+    None,
+}
+
 #[derive(Default)]
 struct Entry {
     /// The number of the item that had the key last.
@@ -74,32 +85,32 @@ impl Backlog {
     pub(super) fn end_pass(&mut self) {
         let missing = self.entries.iter().filter(|(_, entry)| entry.present.is_none());
         for key in missing.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            self.set(&key, Offer::DELETED, true);
+            self.set(&key, Offer::DELETED, News::Moved);
         }
     }
 
-    /// Notes an item, or that it is deleted. `has_moved` if the feed names a change of its stock.
-    pub(super) fn observe(&mut self, id: u64, item: Option<&ItemDetails>, has_moved: bool) {
+    /// Notes an item, or that it is deleted.
+    pub(super) fn observe(&mut self, id: u64, item: Option<&ItemDetails>, news: News) {
         let key = item.map(Key::of);
         if let Some(former) = self.keys.remove(&id)
             && Some(&former) != key.as_ref()
             && self.entries.get(&former).is_some_and(|entry| entry.owner == id)
         {
-            self.set(&former, Offer::DELETED, true);
+            self.set(&former, Offer::DELETED, News::Moved);
         }
         if let Some((key, item)) = key.zip(item) {
             let entry = self.entries.entry(key.clone()).or_default();
             // The feed does not tell what has happened before the pass.
-            if has_moved || entry.present.is_none() || entry.owner != id {
+            if news != News::None || entry.present.is_none() || entry.owner != id {
                 entry.moved_at = item.version;
             }
             entry.owner = id;
-            self.set(&key, Offer::of(item, self.terms), has_moved);
+            self.set(&key, Offer::of(item, self.terms), news);
             self.keys.insert(id, key);
         }
     }
 
-    fn set(&mut self, key: &Key, offer: Offer, has_moved: bool) {
+    fn set(&mut self, key: &Key, offer: Offer, news: News) {
         let (entry, now) = (self.entries.entry(key.clone()).or_default(), Instant::now());
         let before = entry.present.replace(offer.clone()).or_else(|| entry.confirmed.clone());
         if entry.is_confirmed(&offer) {
@@ -113,9 +124,10 @@ impl Backlog {
             return;
         }
         let is_same = before.as_ref().map(|before| before.has_stock_of(&offer));
-        let has_changed = has_moved || is_same == Some(false);
+        let has_changed = news != News::None || is_same == Some(false);
         let reason = match (has_changed, offer.orderable) {
-            (true, false) => Reason::SoldOut,
+            (true, false) if news == News::Sold => Reason::SoldOut,
+            (true, false) => Reason::Emptied,
             (true, true) => Reason::Changed,
             (false, false) => Reason::UnknownSoldOut,
             (false, true) => Reason::Unknown,
@@ -156,7 +168,7 @@ impl Backlog {
             (entry.confirmed, entry.refusals) = (Some(offer.clone()), 0);
             // The item may have changed during the call.
             if let Some(present) = entry.present.clone() {
-                self.set(key, present, true);
+                self.set(key, present, News::Sold);
             }
         }
     }
@@ -172,7 +184,9 @@ impl Backlog {
                     self.queues.put(key, Reason::Refused, due);
                 }
                 None | Some(((Reason::Suspect | Reason::Refused, _), _)) => {}
-                Some(((Reason::SoldOut, _), _)) => self.queues.put_first(key, Reason::Suspect, now),
+                Some(((Reason::SoldOut | Reason::Emptied, _), _)) => {
+                    self.queues.put_first(key, Reason::Suspect, now)
+                }
                 Some(_) => self.queues.put(key, Reason::Suspect, Instant::now()),
             }
         }

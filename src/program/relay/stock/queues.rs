@@ -14,6 +14,8 @@ use super::offer::Key;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reason {
     SoldOut,
+    /// Like `SoldOut`, but not by a sale. A file can empty thousands of items at once.
+    Emptied,
     Changed,
     /// Like `Unknown`, and the item cannot be ordered.
     UnknownSoldOut,
@@ -85,11 +87,15 @@ impl Queues {
         fresh
     }
 
-    /// Sell-outs come first. The other queues share the rest, so that sales starve no first pass.
+    /// Sell-outs come first, and emptied items get half of the rest. All queues share the other
+    /// half, so that neither sales nor a file starve a first pass.
     fn fresh(&self, now: Instant) -> Vec<Key> {
         let mut keys: Vec<_> = self.due(Reason::SoldOut, now).take(self.batch_items).collect();
-        let mut others = [Reason::Changed, Reason::UnknownSoldOut, Reason::Unknown]
-            .map(|reason| self.due(reason, now));
+        let mut others =
+            [Reason::Emptied, Reason::Changed, Reason::UnknownSoldOut, Reason::Unknown]
+                .map(|reason| self.due(reason, now));
+        let half = (self.batch_items - keys.len()) / 2;
+        keys.extend(others[0].by_ref().take(half));
         for _ in keys.len()..self.batch_items {
             keys.extend(others.iter_mut().filter_map(Iterator::next));
         }

@@ -11,7 +11,7 @@ use std::{
 use parking_lot::Mutex;
 use tokio::time::sleep;
 
-use super::backlog::Backlog;
+use super::backlog::{Backlog, News};
 use crate::{
     api::{ItemDetails, PAGE_LIMIT_MAX},
     relay::{
@@ -77,15 +77,19 @@ impl Reading<'_> {
     async fn step(&self, unread: &mut Unread) -> Result<(), StoreError> {
         let (pace, cluster_id) = (sleep(PAGE_INTERVAL), unread.position.cluster_id.clone());
         let page = self.store.item_changes(&unread.position, unread.is_empty()).await?;
-        let mut moved = BTreeSet::new();
+        let [mut sold, mut moved] = [BTreeSet::new(), BTreeSet::new()];
         for change in &page.changes {
             match change.event.as_deref() {
                 Some("created" | "edited") => unread.edited.insert(change.id),
+                Some("sold" | "reserved") => sold.insert(change.id),
                 _ => moved.insert(change.id),
             };
         }
-        while !moved.is_empty() {
-            self.read_some(&cluster_id, &mut moved, true).await?;
+        moved.retain(|id| !sold.contains(id));
+        for (mut ids, news) in [(sold, News::Sold), (moved, News::Moved)] {
+            while !ids.is_empty() {
+                self.read_some(&cluster_id, &mut ids, news).await?;
+            }
         }
         unread.position.after = page.next_after;
         // The next page may have a sell-out.
@@ -93,12 +97,12 @@ impl Reading<'_> {
             return Ok(());
         }
         if !unread.edited.is_empty() {
-            self.read_some(&cluster_id, &mut unread.edited, false).await?;
+            self.read_some(&cluster_id, &mut unread.edited, News::None).await?;
         }
         if unread.is_in_pass {
             let page = self.store.catalog(&cluster_id, unread.cursor.clone()).await?;
             let mut backlog = self.backlog.lock();
-            page.items.iter().for_each(|item| backlog.observe(item.id, Some(item), false));
+            page.items.iter().for_each(|item| backlog.observe(item.id, Some(item), News::None));
             (unread.is_in_pass, unread.cursor) = (page.next_cursor.is_some(), page.next_cursor);
             if !unread.is_in_pass {
                 backlog.end_pass();
@@ -116,14 +120,14 @@ impl Reading<'_> {
         &self,
         cluster_id: &str,
         ids: &mut BTreeSet<u64>,
-        has_moved: bool,
+        news: News,
     ) -> Result<(), StoreError> {
         let items: Vec<ItemDetails> =
             self.store.items(cluster_id, ids.iter().take(READ_ITEMS)).await?;
         let items: BTreeMap<_, _> = items.iter().map(|item| (item.id, item)).collect();
         let mut backlog = self.backlog.lock();
         for id in iter::from_fn(|| ids.pop_first()).take(READ_ITEMS) {
-            backlog.observe(id, items.get(&id).copied(), has_moved);
+            backlog.observe(id, items.get(&id).copied(), news);
         }
         Ok(())
     }
