@@ -118,7 +118,7 @@ fn times_of_channel_orders_have_golden_bytes() {
     let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
     call.created_ms = Some(7);
     call.add_dated("S", Some("t"), 9, ReportedUnits::new(3, 2, 1));
-    check_sealed(&call, "1001720000000001000000000000010701015301010901017402010000000000");
+    check_sealed(&call, "100172000000000100000000000001070101530101090101740201000000000000");
     check_sealed(&Rejection::ReferenceReused(()), "1031");
     let hold = reservation(ReservationStatus::Held, None);
     check_sealed(
@@ -132,7 +132,8 @@ fn bound_promises_have_golden_bytes() {
     let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
     (call.pickup_location, call.is_in_hand) = (Some(Some("t".into())), true);
     call.reservation = Some(9);
-    check_sealed(&call, "1001720000000001000000000000000001010174010109");
+    call.backorders.insert("S".into(), true);
+    check_sealed(&call, "100172000000000100000000000000000101017401010901015301");
     let pickup =
         Some(codec::decode(b"\x01t\x01\x01\x01r\x09\x00\x00", "in hand at t, claimed").unwrap());
     check_sealed(

@@ -51,9 +51,11 @@ pub struct ChannelHold {
 impl ChannelHold {
     /// A hold for an order that is to have these units of each SKU.
     pub fn new<'a>(lines: impl IntoIterator<Item = (&'a str, u64)>) -> Self {
-        let lines = lines
-            .into_iter()
-            .map(|(sku, quantity)| ChannelHoldLine { sku: sku.to_owned(), quantity });
+        let lines = lines.into_iter().map(|(sku, quantity)| ChannelHoldLine {
+            sku: sku.to_owned(),
+            quantity,
+            backorder: None,
+        });
         Self { lines: lines.collect(), ..Self::default() }
     }
 }
@@ -70,6 +72,10 @@ pub struct ChannelHoldLine {
     /// Units.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
     pub quantity: u64,
+    /// `false`: only units that exist are held. `true`: missing units are back-ordered, up to the
+    /// item's `backorder_limit` if it has one. Without it, only that limit allows a back-order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder: Option<bool>,
 }
 
 /// The reply to a hold.

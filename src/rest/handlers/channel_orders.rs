@@ -244,11 +244,15 @@ fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiE
     validator.check_pickup(body.pickup_location.as_ref().and_then(Option::as_deref), "");
     let created_ms = validator.time_ms(body.created_at.as_deref(), "", "created_at");
     validator.finish()?;
+    let mut backorders = BTreeMap::new();
+    for (line, is_accepted) in body.lines.iter().filter_map(|it| Some((it, it.backorder?))) {
+        *backorders.entry(line.sku.clone()).or_insert(true) &= is_accepted;
+    }
     let lines = body.lines.into_iter().map(|line| (line.sku, line.quantity)).collect();
     let mut request = ChannelOrder::new(reference.to_owned(), ChannelCall::Hold { lines, ttl_ms });
     (request.customer, request.created_ms) = (body.customer, created_ms);
     (request.pickup_location, request.reservation) = (body.pickup_location, body.reservation);
-    request.is_in_hand = body.in_hand;
+    (request.is_in_hand, request.backorders) = (body.in_hand, backorders);
     Ok(request)
 }
 

@@ -52,6 +52,40 @@ async fn hold_reserves_what_the_order_lacks() {
     assert_consistent(&store);
 }
 
+fn wait_for(reference: &str, quantity: u64, backorder: Option<bool>) -> TestRequest {
+    let line = json!({ "sku": "M", "quantity": quantity, "backorder": backorder });
+    put(&format!("/v1/channel-orders/{reference}/hold"), &json!({ "lines": [line] }))
+}
+
+#[tokio::test]
+async fn back_order_of_one_hold_opens_no_other() {
+    let store = clothes().await;
+    ok(&store, wait_for("first", 9, Some(true))).await;
+    for quantity in [3, 4] {
+        let held = ok(&store, wait_for("north:7", quantity, Some(true))).await;
+        assert_eq!(held["reservation"]["lines"][0]["backordered"], quantity - 1);
+    }
+    for backorder in [None, Some(false)] {
+        store.send(wait_for("other", 1, backorder)).await.problem(Code::OutOfStock, NOT_APPLIED);
+    }
+    ok(&store, wait_for("first", 9, Some(false))).await;
+    store.send(wait_for("north:7", 4, Some(false))).await.problem(Code::OutOfStock, NOT_APPLIED);
+    assert_eq!(ok(&store, report(1, [4, 0, 0])).await["lines"][0]["waiting"], 3);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn limit_of_item_binds_an_accepting_line() {
+    let store = clothes().await;
+    ok(&store, patch("/v1/items/1", &json!({ "backorder_limit": 2 }))).await;
+    for (quantity, backorder) in [(11, false), (13, true)] {
+        let refused = store.send(wait_for("a", quantity, Some(backorder))).await;
+        refused.problem(Code::OutOfStock, NOT_APPLIED);
+        ok(&store, wait_for("a", quantity - 1, Some(backorder))).await;
+    }
+    assert_consistent(&store);
+}
+
 #[tokio::test]
 async fn revision_that_has_wrapped_is_refused() {
     let store = clothes().await;

@@ -387,15 +387,6 @@ impl Item {
         self.sold.saturating_sub(unshipped).saturating_sub(self.of_shelves(|all| all.in_orders))
     }
 
-    /// Reserves units. `None` if fewer are sellable.
-    pub(crate) fn reserve(&mut self, units: u64) -> Option<()> {
-        if units > self.sellable() {
-            return None;
-        }
-        self.reserved += units;
-        Some(())
-    }
-
     /// Sets the reserved units aside, for a count.
     pub(crate) fn take_reserved(&mut self) -> u64 {
         std::mem::take(&mut self.reserved)

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{Known, aside, difference::Items};
 use crate::{
     apply::sales::{
+        backorders::Backorders,
         cart::replace,
         reservations::{check_ttl, expiry, release, reserve_as},
     },
@@ -39,7 +40,7 @@ pub(super) fn hold(
             known.hold.as_ref().map(|hold| release(state, hold.id)).transpose()?;
             Outcome::NothingHeld(())
         }
-        false => reserve(state, (request, known), lacking, (ttl_ms, pickup))?,
+        false => reserve(state, (request, known), wanted, lacking, (ttl_ms, pickup))?,
     };
     aside::claim(state, request, aside.map(|row| row.id), ttl_ms);
     Ok(outcome)
@@ -48,9 +49,16 @@ pub(super) fn hold(
 fn reserve(
     state: &mut State,
     (request, known): (&ChannelOrder, &Known<'_>),
+    wanted: &[(String, u64)],
     lacking: Vec<(u32, PlaceOrderLine)>,
     (ttl_ms, pickup): (u64, Option<Pickup>),
 ) -> Result<Outcome, Rejection> {
+    let mut backorders = Backorders::default();
+    for (place, line) in &lacking {
+        if let Some(&is_accepted) = request.backorders.get(&wanted[*place as usize].0) {
+            backorders.add(line.item, is_accepted);
+        }
+    }
     let (places, lines): (Vec<_>, Vec<_>) = lacking.into_iter().unzip();
     let customer = request.customer.as_deref().map(Arc::from).or_else(|| match &known.order {
         Some(order) => {
@@ -71,13 +79,13 @@ fn reserve(
             let order_created_ms = hold.order_created_ms.or(order_created_ms);
             let renewed =
                 Reservation { customer, expires_ms, order_created_ms, pickup, ..hold.clone() };
-            replace(state, renewed, (&lines, false))
+            replace(state, renewed, (&lines, false), &backorders)
         }
         None => {
             let customer = customer.as_deref().map(str::to_owned);
             let reference = Some(request.reference.clone());
             let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
-            reserve_as(state, (&new, pickup), (true, order_created_ms))
+            reserve_as(state, (&new, pickup), (true, order_created_ms), &backorders)
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))

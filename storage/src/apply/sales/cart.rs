@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{
+    backorders::Backorders,
     orders::plan,
     reservations::{check_version, find_held, find_unclaimed},
 };
@@ -28,7 +29,12 @@ pub(crate) fn replace_lines(
         check_version(state, request.id, version)?;
     }
     let held = find_unclaimed(state, request.id)?;
-    replace(state, Reservation::clone(&held), (&request.lines, request.separate_lines))
+    replace(
+        state,
+        Reservation::clone(&held),
+        (&request.lines, request.separate_lines),
+        &Backorders::default(),
+    )
 }
 
 /// Gives lines to a copy of a held reservation, which may have another customer, expiry and place.
@@ -36,11 +42,13 @@ pub(crate) fn replace(
     state: &mut State,
     held: Reservation,
     lines: (&[PlaceOrderLine], bool),
+    backorders: &Backorders,
 ) -> Result<Outcome, Rejection> {
     let stored = find_held(state, held.id)?;
     let (owner, before) = (Owner::reservation(held.id), tracked_units(&held.lines));
     let (pickup, moves) = (held.pickup.as_ref(), held.pickup != stored.pickup);
     let sellable = |item: &Item| {
+        let item = &*backorders.limited(item);
         if pickup.is_some() || moves {
             let units = units(&before, item.id);
             let waiting = if held.is_stock_only { held.missing_of(item.id).waiting } else { 0 };
@@ -51,7 +59,11 @@ pub(crate) fn replace(
         let own = match held.is_stock_only {
             true => {
                 let gone = doubted_units(&state.holds, item, &held);
-                held.promised_units(item.id).saturating_sub(gone)
+                let promised = match backorders.refuses(item.id) {
+                    true => units(&before, item.id) - held.missing_of(item.id).waiting,
+                    false => held.promised_units(item.id),
+                };
+                promised.saturating_sub(gone)
             }
             false => units(&before, item.id),
         };
@@ -72,6 +84,7 @@ pub(crate) fn replace(
         }
     }
     // Nothing is refused from here on.
+    backorders.admit(state, &plan.lines);
     let missing = match moves {
         true => move_hold(state, &stored, (&plan.lines, pickup)),
         false => resize(state, (&held, &before), &plan.lines),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::backorders::Backorders;
 use super::orders::plan;
 use crate::{
     apply::{
@@ -17,13 +18,14 @@ use crate::{
 
 pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
     let pickup = state.locations().find_any(request.pickup_location.as_deref())?.map(Pickup::at);
-    reserve_as(state, (request, pickup), (false, None))
+    reserve_as(state, (request, pickup), (false, None), &Backorders::default())
 }
 
 pub(crate) fn reserve_as(
     state: &mut State,
     (request, pickup): (&Reserve, Option<Pickup>),
     (is_stock_only, order_created_ms): (bool, Option<u64>),
+    backorders: &Backorders,
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms, pickup.is_some())?;
     let limit = state.policy().reservation_limit;
@@ -33,10 +35,11 @@ pub(crate) fn reserve_as(
     let expires_ms = expiry(state, request.ttl_ms)?;
     let buyer =
         Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
-    let sellable = |item: &Item| item.sellable_at(pickup.as_ref());
+    let sellable = |item: &Item| backorders.limited(item).sellable_at(pickup.as_ref());
     let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
     // Nothing is refused from here on.
-    let missing = if plan.is_in_stock {
+    backorders.admit(state, &plan.lines);
+    let missing = if plan.is_in_stock && backorders.is_empty() {
         Vec::new()
     } else {
         plan_missing(state, (&plan.lines, pickup.as_ref()), None)

@@ -19,9 +19,7 @@ pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64, pickup: Opti
             bound::change(state, item, location, |bound, _| bound.reserve(units, *is_in_hand))
         });
     }
-    update_counts(state, id, Event::Reserved, |item| {
-        item.reserve(units).expect("availability was checked in the plan");
-    });
+    update_counts(state, id, Event::Reserved, |item| item.reserved += units);
 }
 
 /// Sells units that a plan has found, and ends the reservation of some. Returns those that wait.

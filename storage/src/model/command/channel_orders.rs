@@ -40,6 +40,9 @@ pub struct ChannelOrder {
     /// A bound reservation that has put units aside for this order.
     #[serde(with = "Since::<16>")]
     pub reservation: Option<ReservationId>,
+    /// For a hold: whether the lines with these SKUs accept a back-order.
+    #[serde(with = "Since::<16>")]
+    pub backorders: BTreeMap<String, bool>,
 }
 
 /// A promise or a fact.
@@ -70,6 +73,7 @@ impl ChannelOrder {
             pickup_location: None,
             is_in_hand: false,
             reservation: None,
+            backorders: BTreeMap::new(),
         }
     }
 
