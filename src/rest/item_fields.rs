@@ -9,14 +9,14 @@ use pygmy_storage::{
         level::{SHOWN_UNBOOKED, STOCK_AND_MONEY},
     },
     model::{
-        AbsentFields, Command, CreateItem, Item, ItemFlags, MAIN, NewCodes, PatchItem,
+        AbsentFields, Command, CreateItem, Item, ItemFlags, Locations, MAIN, NewCodes, PatchItem,
         Precondition, PutItem, PutItemsRow, Shelf,
     },
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
 use serde_json::Value;
 
-use crate::{charges::check_amount, render::time, validation::Validator};
+use crate::{charges::check_amount, facts::is_name, render::time, validation::Validator};
 
 /// The name of a column, its value in an item, and the value that a row of an import sets.
 type Column = (&'static str, fn(&Item) -> Value, fn(&PutItemsRow) -> Option<Value>);
@@ -121,10 +121,18 @@ pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {
 
 pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
     let optional = body.take_optional();
-    let api::NewItemBody { title, topic, price_cents, stock, sku, .. } = body;
+    let api::NewItemBody { title, topic, price_cents, stock, sku, stock_at, .. } = body;
     let mut validator =
         validate_item(Some(&title), Some(&topic), Some(price_cents), Some(stock), sku.as_deref());
     check_optional(&optional, &mut validator);
+    let total = stock_at.values().fold(0u64, |sum, units| sum.saturating_add(*units));
+    check_amount(Some(total), format_args!("/stock_at"), &mut validator);
+    validator.check(stock == 0 || stock_at.is_empty(), "/stock_at", "cannot be used with `stock`");
+    validator.check(
+        stock_at.len() <= Locations::MAX && stock_at.keys().all(|name| is_name(name)),
+        "/stock_at",
+        format_args!("must have the names of at most {} locations as its keys", Locations::MAX),
+    );
     validator.finish()?;
     Ok(Command::CreateItem(CreateItem {
         title,
@@ -137,6 +145,7 @@ pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
         backorder_limit: optional.backorder_limit.unwrap_or(0),
         customer_limit: optional.customer_limit.unwrap_or(0),
         codes: optional.codes.map(NewCodes::Only),
+        stock_at: stock_at.into_iter().collect(),
     }))
 }
 

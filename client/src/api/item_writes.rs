@@ -1,5 +1,7 @@
 //! Requests that create, replace or change an item.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 
 use super::{Metadata, MetadataPatch, object::present};
@@ -235,6 +237,9 @@ pub struct NewItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(max_items = 16))]
     pub codes: Option<Vec<String>>,
+    /// In place of `stock`: the units on hand by location.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub stock_at: BTreeMap<String, u64>,
 }
 
 impl NewItemBody {
@@ -256,6 +261,7 @@ impl NewItemBody {
             reorder_point: None,
             customer_limit: None,
             codes: None,
+            stock_at: BTreeMap::new(),
         }
     }
 

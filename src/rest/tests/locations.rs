@@ -7,6 +7,7 @@ use pygmy_storage::disk::{Level, level::FACTS};
 use serde_json::{Value, json};
 
 use super::{
+    edits::assert_consistent,
     facts::{minutes_ago, of, table},
     shipping::{committing, count, ids, ok, patch, units},
     stock_sheets::file,
@@ -498,4 +499,26 @@ async fn imported_order_keeps_its_branch() {
     let sales = store.get("/v1/sales?by=location").await.json();
     assert_eq!(table(&sales["rows"], "location sold"), ["town 2"]);
     assert_eq!(shelves(&store).await, before);
+}
+
+#[tokio::test]
+async fn new_item_gets_its_stock_at_locations() {
+    let store = lamps().await;
+    let create = |stock_at| {
+        let item = json!({ "title": "A", "topic": "A", "price_cents": 1, "stock_at": stock_at });
+        post("/v1/items", &item)
+    };
+    let before = store.contents().await;
+    for bad in [json!({ "town": 1, "moon": 0 }), json!({ "a b": 1 }), json!({ "town": 1u64 << 60 })]
+    {
+        assert_eq!(store.send(create(bad)).await.json()["code"], "invalid");
+    }
+    assert_eq!(store.contents().await, before);
+    let item = ok(&store, create(json!({ "main": 2, "town": 3, "van": 4, "outlet": 0 }))).await;
+    assert_eq!(table(&item["locations"], "location on_hand"), ["main 2", "town 3", "van 4"]);
+    for (location, row) in [("main", "2 received"), ("town", "3 received")] {
+        let path = format!("/v1/items/{}/ledger?location={location}", item["id"]);
+        assert_eq!(table(&store.get(&path).await.json()["rows"], "delta reason"), [row]);
+    }
+    assert_consistent(&store);
 }

@@ -49,6 +49,8 @@ pub struct Locations {
 
 #[doc(hidden)]
 impl Locations {
+    pub const MAX: usize = LOCATIONS_MAX;
+
     pub fn are_several(&self) -> bool {
         !self.further.is_empty()
     }

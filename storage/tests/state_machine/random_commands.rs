@@ -119,7 +119,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             backorder_limit: other % 4,
             flags,
             customer_limit: customer_limit.unwrap_or(0),
-            codes: None,
+            ..CreateItem::default()
         }),
         3 => Command::PatchItem(PatchItem {
             id: item,

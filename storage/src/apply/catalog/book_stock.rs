@@ -86,27 +86,61 @@ pub(crate) fn many(
 
     // Nothing is refused from here on.
     let (first_row, first_change) = (state.catalog.ledger().next(), state.changes.next());
+    // The lines of a correction can differ only in their times.
+    let differ_in_place = !request.replaces || state.locations().were_several();
     for (id, (_, lines)) in planned {
-        let first = lines[0].0.clone();
-        let book = |state: &mut State, item: &mut Item| {
-            // The lines of a correction can differ only in their times.
-            if lines.len() > 1 && (!request.replaces || state.locations().were_several()) {
-                stock::begin_shelves(state, item);
-            }
-            for (location, line) in lines {
-                state.label_changes(location.as_ref(), |state| {
-                    line.book(state, item, reference.as_ref())
-                });
-            }
-        };
-        state.label_changes(first.as_ref(), |state| {
-            update_copy(state, id, Event::StockChanged, book)
-        });
+        book_lines(state, id, (lines, differ_in_place), reference.as_ref());
     }
     request.finishes.into_iter().for_each(|finish| count_parts::finish(state, &name, finish));
     let [waiting, ready] =
         [Event::Waiting, Event::Ready].map(|event| orders_with(state, first_change, event));
     Ok(StockBooked { rows: first_row..state.catalog.ledger().next(), waiting, ready })
+}
+
+/// The deliveries that give a new item its stock at several locations.
+pub(super) fn plan_first(
+    state: &State,
+    item: &Item,
+    stock_at: &[(String, u64)],
+) -> Result<Vec<Movement>, Rejection> {
+    let total = stock_at.iter().fold(0u64, |sum, (_, units)| sum.saturating_add(*units));
+    let mut deliveries = Vec::new();
+    for (name, units) in stock_at {
+        let at =
+            Spot { location: Some(Arc::clone(state.locations().find(name)?)), happened_ms: None };
+        let units = i64::try_from(*units).ok().filter(|_| item.has_room_for(total));
+        if let units @ 1.. = units.ok_or(Rejection::Overflow)? {
+            deliveries.push(Movement::planned(units, StockReason::Received, at));
+        }
+    }
+    Ok(deliveries)
+}
+
+pub(super) fn book_first(state: &mut State, id: ItemId, deliveries: Vec<Movement>) {
+    let lines = deliveries.into_iter().map(|one| (one.at.location.clone(), Line::Moves(one)));
+    book_lines(state, id, (lines.collect(), true), None);
+}
+
+/// A line, and the location under which the feed lists it.
+type LabelledLine = (Option<Arc<str>>, Line);
+
+/// Books at least one line of an item.
+fn book_lines(
+    state: &mut State,
+    id: ItemId,
+    (lines, differ_in_place): (Vec<LabelledLine>, bool),
+    reference: Option<&Arc<str>>,
+) {
+    let first = lines[0].0.clone();
+    let book = |state: &mut State, item: &mut Item| {
+        if lines.len() > 1 && differ_in_place {
+            stock::begin_shelves(state, item);
+        }
+        for (location, line) in lines {
+            state.label_changes(location.as_ref(), |state| line.book(state, item, reference));
+        }
+    };
+    state.label_changes(first.as_ref(), |state| update_copy(state, id, Event::StockChanged, book));
 }
 
 /// A line that nothing refuses.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::codes;
+use super::{book_stock, codes};
 use crate::{
     apply::{
         checks::{
@@ -109,9 +109,15 @@ pub(crate) fn create(
 ) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
     let item = edited(state, create.attributes(), id, None)?;
-    let item = replace(state, item, None, (Some(create.stock), Shortage::Refused), by)?;
+    let deliveries = book_stock::plan_first(state, &item, &create.stock_at)?;
+    let stock = deliveries.is_empty().then_some(create.stock);
+    let item = replace(state, item, None, (stock, Shortage::Refused), by)?;
     state.catalog.skip_ids_below(id + 1);
-    Ok(Outcome::Item(item))
+    if deliveries.is_empty() {
+        return Ok(Outcome::Item(item));
+    }
+    book_stock::book_first(state, id, deliveries);
+    existing(state, id).map(Outcome::Item)
 }
 
 /// Passes the numbers that clients have used. Each is passed once, so that no refused command

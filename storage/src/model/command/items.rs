@@ -105,6 +105,10 @@ pub struct CreateItem {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
+    /// In place of `stock`: the units at each location.
+    #[doc(hidden)]
+    #[serde(with = "Since::<16>")]
+    pub stock_at: Vec<(String, u64)>,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
