@@ -46,6 +46,7 @@ pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError>
     if client.scopes.contains(scope)
         || client.channel_only && narrow.contains(&Scope::Channel)
         || client.clerk && narrow.contains(&Scope::Clerk)
+        || client.shop && narrow.contains(&Scope::Shop)
         || client.narrow_scopes.iter().any(|one| narrow.contains(one))
     {
         return Ok(());

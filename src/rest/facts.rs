@@ -88,8 +88,36 @@ pub(super) fn confine(
     if author.is_clerk {
         confine_clerk(author, command).map_err(not_applied)?;
     }
+    if author.is_shop {
+        confine_shop(author, command).map_err(not_applied)?;
+    }
     author.confine_keys(key, command);
     Ok(())
+}
+
+/// A token with a wrong channel would not find its shop's orders, and the shop would sell them
+/// again. So it books nothing under that shop's name.
+fn confine_shop(author: &Author, command: &Command) -> Result<(), ApiError> {
+    let check = |reference: Option<&str>| match reference {
+        Some(reference) if !author.owns(Some(reference)) => {
+            let own = author.channel.as_deref().unwrap_or_default();
+            let detail = format!(
+                "This token is for the shop {own}, so its references begin with \"{own}:\", unlike \
+                 {reference:?}. Create a token whose channel is the name of this shop."
+            );
+            Err(ApiError::new(Code::Forbidden, detail))
+        }
+        _ => Ok(()),
+    };
+    match command {
+        Command::Reserve(request) => check(request.reference.as_deref()),
+        Command::PlaceOrder(order) => check(order.reference.as_deref()),
+        Command::PlaceOrderOfBatch(one) => check(one.order.reference.as_deref()),
+        Command::PlaceOrders(batch) => {
+            batch.orders.iter().try_for_each(|one| check(one.order.reference.as_deref()))
+        }
+        _ => check(command.unique_reference().map(|(reference, _)| reference)),
+    }
 }
 
 fn confine_clerk(author: &Author, command: &Command) -> Result<(), ApiError> {
@@ -131,13 +159,13 @@ pub(super) fn check_place(author: &Author, named: Option<&str>) -> Result<(), Ap
 }
 
 /// Keeps a listing within the channel of a confined author, unless it has only the promises that
-/// are open at the author's location.
+/// are open at the author's location, or a reference of the author's shop.
 pub(super) fn confine_filter(
     author: &Author,
     filter: &mut SourceFilter,
-    pickup_location: Option<&Arc<str>>,
+    (pickup_location, reference): (Option<&Arc<str>>, Option<&str>),
 ) -> Result<(), ApiError> {
-    if author.serves(pickup_location) {
+    if author.serves(pickup_location) || author.owns(reference) {
         return Ok(());
     }
     check_own(author, filter.channel.as_deref())?;

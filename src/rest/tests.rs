@@ -58,6 +58,7 @@ mod scopes;
 mod search;
 mod shelves;
 mod shipping;
+mod shops;
 mod spreadsheets;
 mod stock_sheets;
 mod unavailable;

@@ -165,10 +165,10 @@ pub struct ShipOrder {
     /// `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened; without it, at the location of the token.
+    /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
@@ -218,7 +218,7 @@ pub struct CancelBody {
     /// `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
     /// Where it has happened; without it, at the location of the sale.
@@ -295,10 +295,10 @@ pub struct ReturnBody {
     /// `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened; without it, at the location of the token.
+    /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
@@ -367,7 +367,7 @@ pub struct RefundOrder {
     /// `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
     /// Where it has happened; without it, at the location of the sale.
@@ -423,10 +423,10 @@ pub struct NewReturn {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub channel: Option<String>,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened; without it, at the location of the token.
+    /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,

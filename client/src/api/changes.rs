@@ -19,7 +19,7 @@ pub struct ChangeDetails {
     /// Missing for changes from before feature level 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event: Option<String>,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// The sales channel.
@@ -28,7 +28,7 @@ pub struct ChangeDetails {
     /// The SKU that the item has lost, if this change has deleted it or replaced its SKU.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_sku: Option<String>,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }

@@ -72,8 +72,8 @@ pub struct ChannelHoldLine {
     /// Units.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
     pub quantity: u64,
-    /// `false`: only units that exist are held. `true`: missing units are back-ordered, up to the
-    /// item's `backorder_limit` if it has one. Without it, only that limit allows a back-order.
+    /// Whether missing units are back-ordered, up to the item's `backorder_limit` if it has one.
+    /// Without it, only that limit allows them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder: Option<bool>,
 }

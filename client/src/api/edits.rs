@@ -89,7 +89,7 @@ pub struct OrderAddition {
     /// The caller's own reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// Log index of the edit. The refund for its removed units has the same.

@@ -237,7 +237,7 @@ pub struct NewItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(max_items = 16))]
     pub codes: Option<Vec<String>>,
-    /// In place of `stock`: the units on hand by location.
+    /// In place of `stock`: units by location.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stock_at: BTreeMap<String, u64>,
 }

@@ -109,7 +109,7 @@ pub struct Topic {
 pub struct ItemDetailsPage {
     /// The rows.
     pub items: Vec<ItemDetails>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

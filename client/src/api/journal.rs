@@ -29,16 +29,16 @@ pub struct JournalRow {
     pub currency_decimals: Option<u8>,
     /// Log index: the `Pygmy-Index` of the write.
     pub index: u64,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// The sales channel.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    /// When it has happened, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }
@@ -50,7 +50,7 @@ pub struct JournalRow {
 pub struct JournalPage {
     /// The rows, oldest first.
     pub rows: Vec<JournalRow>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 
@@ -92,6 +92,6 @@ pub struct JournalDay {
 pub struct JournalDays {
     /// The days with rows, oldest first. All sums of a day are on one page.
     pub days: Vec<JournalDay>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }

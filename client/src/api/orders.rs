@@ -100,13 +100,13 @@ pub struct OrderDetails {
     /// The shipments that were taken back, oldest first. Missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipments_taken_back: Vec<OrderShipment>,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// The sales channel.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    /// When it has happened, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
     /// The name of the token that has cancelled it.
@@ -115,7 +115,7 @@ pub struct OrderDetails {
     /// The caller's own reference of the cancellation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancel_reference: Option<String>,
-    /// When it was cancelled, RFC 3339 UTC, if the request has said so.
+    /// When it was cancelled, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancel_happened_at: Option<String>,
     /// What edits have added, oldest first. Missing without any.
@@ -124,7 +124,7 @@ pub struct OrderDetails {
     /// `true`: it is a channel order, whose units only its reports change. Missing otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stock_only: bool,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// The location to which its units are bound. Missing for the pool.
@@ -199,7 +199,7 @@ pub struct OrderLineDetails {
 pub struct OrderDetailsPage {
     /// The rows.
     pub orders: Vec<OrderDetails>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 
@@ -228,13 +228,13 @@ pub struct OrderShipment {
     /// In `shipments_taken_back`: the log time of that, RFC 3339 UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_back_at: Option<String>,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
-    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    /// When it has happened, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }
@@ -289,13 +289,13 @@ pub struct OrderReturn {
     /// The reference, if the request had one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
-    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    /// When it has happened, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }

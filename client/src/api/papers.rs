@@ -11,7 +11,7 @@ use super::is_zero;
 pub struct StockPaperPage {
     /// The rows. A page can have fewer than its limit, and still have a next one.
     pub papers: Vec<StockPaper>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

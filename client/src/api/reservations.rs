@@ -143,7 +143,7 @@ pub struct ReservationDetails {
     /// Log index of the last change; the reservation's ETag. Missing from an earlier version.
     #[serde(default, skip_serializing_if = "super::is_zero")]
     pub version: u64,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// The sales channel.
@@ -164,7 +164,7 @@ pub struct ReservationDetails {
 pub struct ReservationDetailsPage {
     /// The rows.
     pub reservations: Vec<ReservationDetails>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

@@ -13,7 +13,7 @@ pub struct SalesReport {
     pub rows: Vec<SalesRow>,
     /// The sums of all pages, for each currency.
     pub totals: Vec<SalesRow>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

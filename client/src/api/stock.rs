@@ -33,10 +33,10 @@ pub struct ChangeStockBody {
     /// `reference`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unique_reference: bool,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened; without it, at the location of the token.
+    /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
@@ -61,7 +61,7 @@ impl ChangeStockBody {
 pub struct LedgerDetailsPage {
     /// The rows, newest first.
     pub rows: Vec<LedgerRowDetails>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 
@@ -88,19 +88,19 @@ pub struct LedgerRowDetails {
     pub index: u64,
     /// Log time of the change, RFC 3339 UTC.
     pub at: String,
-    /// The name of the token that has written it.
+    /// The token that has written it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// The sales channel.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// When it has happened, RFC 3339 UTC, if the request has said so.
+    /// When it has happened, RFC 3339 UTC, if the request says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
     /// For a count: the units that it has found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counted: Option<u64>,
-    /// Where it has happened, if that is known.
+    /// Where it has happened, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
     /// For a transfer: the location at its other end.

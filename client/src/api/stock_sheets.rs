@@ -23,10 +23,10 @@ pub struct StockSheet {
     /// Unless it is `false`, each item is booked once for the reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unique_reference: Option<bool>,
-    /// When it has happened, RFC 3339 with an offset; without it, now.
+    /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
-    /// Where it has happened; without it, at the location of the token.
+    /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,

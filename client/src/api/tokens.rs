@@ -30,6 +30,8 @@ pub enum Scope {
     Channel,
     /// Read items, add codes to them, and move and put aside the goods of one location.
     Clerk,
+    /// Like `Channel`, and create items, add codes to them and change their stock.
+    Shop,
 }
 
 /// Released clients that were generated from the document refuse further values of `Scope`, so the
@@ -81,6 +83,7 @@ impl Scope {
         Self::Backup,
         Self::Channel,
         Self::Clerk,
+        Self::Shop,
     ];
 
     /// The name in JSON.
@@ -96,6 +99,7 @@ impl Scope {
             Self::Backup => "backup",
             Self::Channel => "channel",
             Self::Clerk => "clerk",
+            Self::Shop => "shop",
         }
     }
 
@@ -112,10 +116,16 @@ impl Scope {
                 Self::Read | Self::Monitoring => !self.is_narrow(),
                 Self::Catalog => {
                     !self.is_narrow()
-                        || matches!(self, Self::Checkout | Self::Channel | Self::Clerk)
+                        || matches!(self, Self::Checkout | Self::Channel | Self::Clerk | Self::Shop)
                 }
-                Self::Checkout | Self::Channel => self == Self::Order,
-                Self::Order | Self::Stock | Self::Admin | Self::Backup | Self::Clerk => false,
+                Self::Checkout => self == Self::Order,
+                Self::Channel => matches!(self, Self::Order | Self::Shop),
+                Self::Order
+                | Self::Stock
+                | Self::Admin
+                | Self::Backup
+                | Self::Clerk
+                | Self::Shop => false,
             }
     }
 
@@ -127,17 +137,17 @@ impl Scope {
 
     /// Released programs refuse these names in both lists.
     fn has_own_field(self) -> bool {
-        matches!(self, Self::Channel | Self::Clerk)
+        matches!(self, Self::Channel | Self::Clerk | Self::Shop)
     }
 }
 
-/// The wide scopes, the narrow ones, and whether there are `channel` and `clerk`.
-fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, bool, bool) {
+/// The wide scopes, the narrow ones, and whether there are `channel`, `clerk` and `shop`.
+fn divide(all: Vec<Scope>) -> (Vec<Scope>, Vec<Scope>, [bool; 3]) {
     let listed = all.iter().filter(|scope| !scope.has_own_field());
     let (narrow, wide) = listed.partition(|scope| scope.is_narrow());
     // A program may ask for all scopes that its client knows.
-    let is_clerk = all.contains(&Scope::Clerk) && !all.contains(&Scope::Admin);
-    (wide, narrow, all.contains(&Scope::Channel), is_clerk)
+    let has = |scope| all.contains(&scope) && !all.contains(&Scope::Admin);
+    (wide, narrow, [all.contains(&Scope::Channel), has(Scope::Clerk), has(Scope::Shop)])
 }
 
 /// `POST /v1/tokens`.
@@ -164,16 +174,19 @@ pub struct CreateToken {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub channel: Option<String>,
-    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    /// Whether it has the scope `channel`, for the sales of its channel only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
     /// The location of its facts that name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
-    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    /// Whether it has the scope `clerk`, for the goods of its location.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clerk: bool,
+    /// Whether it has the scope `shop`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shop: bool,
 }
 
 impl CreateToken {
@@ -185,7 +198,7 @@ impl CreateToken {
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        let (scopes, narrow_scopes, channel_only, clerk) = divide(scopes);
+        let (scopes, narrow_scopes, [channel_only, clerk, shop]) = divide(scopes);
         Self {
             name: name.into(),
             scopes,
@@ -195,6 +208,7 @@ impl CreateToken {
             location: None,
             channel_only,
             clerk,
+            shop,
         }
     }
 }
@@ -244,22 +258,34 @@ pub struct Token {
     /// The channel of the reservations and orders that it makes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    /// Whether it has the scope `channel`, for the sales of its channel only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
     /// The location of its facts that name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    /// Whether it has the scope `clerk`, for the goods of its location.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clerk: bool,
+    /// Whether it has the scope `shop`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shop: bool,
 }
 
 impl Token {
     #[doc(hidden)]
     pub fn new(name: String, scopes: Vec<Scope>, created_at: String) -> Self {
-        let (scopes, narrow_scopes, channel_only, clerk) = divide(scopes);
-        Self { name, scopes, created_at, narrow_scopes, channel_only, clerk, ..Self::default() }
+        let (scopes, narrow_scopes, [channel_only, clerk, shop]) = divide(scopes);
+        Self {
+            name,
+            scopes,
+            created_at,
+            narrow_scopes,
+            channel_only,
+            clerk,
+            shop,
+            ..Self::default()
+        }
     }
 }
 
@@ -298,15 +324,18 @@ pub struct Identity {
     /// The channel of the reservations and orders that it makes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// Whether it has the scope `channel`: it sees only the reservations and orders of its channel.
+    /// Whether it has the scope `channel`, for the sales of its channel only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
     /// The location of its facts that name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// Whether it has the scope `clerk`: it moves and puts aside only the goods of its location.
+    /// Whether it has the scope `clerk`, for the goods of its location.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clerk: bool,
+    /// Whether it has the scope `shop`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shop: bool,
 }
 
 impl Identity {
@@ -315,8 +344,8 @@ impl Identity {
         let includes = |all: &[Scope], scope: Scope| all.iter().any(|one| one.includes(scope));
         let held = || Scope::ALL.iter().copied().filter(|scope| includes(granted, *scope));
         let scopes: Vec<_> = held().filter(|scope| !scope.is_narrow()).collect();
-        let (_, narrow_scopes, channel_only, clerk) =
+        let (_, narrow_scopes, [channel_only, clerk, shop]) =
             divide(held().filter(|scope| !includes(&scopes, *scope)).collect());
-        Self { name, scopes, narrow_scopes, channel_only, clerk, ..Self::default() }
+        Self { name, scopes, narrow_scopes, channel_only, clerk, shop, ..Self::default() }
     }
 }

@@ -1152,7 +1152,7 @@ export interface components {
         CancelOrder: {
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description Only these unshipped units; the order stays placed. Without it, the whole order. */
@@ -1178,7 +1178,7 @@ export interface components {
         };
         /** @description A change of an item, an order, a reservation or the policy. */
         Change: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /** @description The sales channel. */
             channel?: string | null;
@@ -1198,7 +1198,7 @@ export interface components {
             index: number;
             /** @description `item`, `order`, `reservation` or `policy`. */
             kind: string;
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /** @description `created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`. */
             what: string;
@@ -1222,10 +1222,10 @@ export interface components {
             delta?: number | null;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
-            /** @description Where it has happened; without it, at the location of the token. */
+            /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
             /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
             reason: string;
@@ -1267,6 +1267,8 @@ export interface components {
         };
         /** @description The wanted units of a SKU. Lines of one SKU add up. */
         ChannelHoldLine: {
+            /** @description Whether missing units are back-ordered, up to the item's `backorder_limit` if it has one. Without it, only that limit allows them. */
+            backorder?: boolean | null;
             /**
              * Format: int64
              * @description Units.
@@ -1642,9 +1644,9 @@ export interface components {
         CreateToken: {
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
-            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            /** @description Whether it has the scope `channel`, for the sales of its channel only. */
             channel_only?: boolean;
-            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            /** @description Whether it has the scope `clerk`, for the goods of its location. */
             clerk?: boolean;
             /** @description The location of its facts that name none. */
             location?: string | null;
@@ -1654,6 +1656,8 @@ export interface components {
             narrow_scopes?: components["schemas"]["NarrowScope"][];
             /** @description Its permissions. It needs one here or in `narrow_scopes`. */
             scopes?: components["schemas"]["Scope"][];
+            /** @description Whether it has the scope `shop`. */
+            shop?: boolean;
             /**
              * Format: int64
              * @description Seconds until it expires; without it, never.
@@ -1809,9 +1813,9 @@ export interface components {
         Identity: {
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
-            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            /** @description Whether it has the scope `channel`, for the sales of its channel only. */
             channel_only?: boolean;
-            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            /** @description Whether it has the scope `clerk`, for the goods of its location. */
             clerk?: boolean;
             /**
              * Format: date-time
@@ -1826,6 +1830,8 @@ export interface components {
             narrow_scopes?: components["schemas"]["NarrowScope"][];
             /** @description All scopes that it has, also the included ones, without the narrow ones. */
             scopes: components["schemas"]["Scope"][];
+            /** @description Whether it has the scope `shop`. */
+            shop?: boolean;
         };
         /** @description The result of `POST /v1/import`. */
         Import: {
@@ -2084,7 +2090,7 @@ export interface components {
         ItemPage: {
             /** @description The rows. */
             items: components["schemas"]["Item"][];
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
         };
         /** @description A join token without its secret. */
@@ -2150,19 +2156,19 @@ export interface components {
         JournalDays: {
             /** @description The days with rows, oldest first. All sums of a day are on one page. */
             days: components["schemas"]["JournalDay"][];
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
         };
         /** @description `GET /v1/journal`. */
         JournalPage: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows, oldest first. */
             rows: components["schemas"]["JournalRow"][];
         };
         /** @description A payment or a refund. It never changes. */
         JournalRow: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /**
              * Format: int64
@@ -2185,7 +2191,7 @@ export interface components {
             currency_decimals?: number | null;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             * @description When it has happened, RFC 3339 UTC, if the request says so.
              */
             happened_at?: string | null;
             /** @description Its identity, such as `sale-17` or `return-17-2`. */
@@ -2197,7 +2203,7 @@ export interface components {
             index: number;
             /** @description `sale`, `return`, `refund` (without goods) or `cancellation`. */
             kind: string;
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /**
              * Format: int64
@@ -2212,14 +2218,14 @@ export interface components {
         };
         /** @description `GET /v1/items/{id}/ledger`. */
         LedgerPage: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows, newest first. */
             rows: components["schemas"]["LedgerRow"][];
         };
         /** @description A change of an item's stock. */
         LedgerRow: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /**
              * Format: date-time
@@ -2240,7 +2246,7 @@ export interface components {
             delta: number;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             * @description When it has happened, RFC 3339 UTC, if the request says so.
              */
             happened_at?: string | null;
             /**
@@ -2248,7 +2254,7 @@ export interface components {
              * @description Log index of the change.
              */
             index: number;
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /**
              * Format: int64
@@ -2577,6 +2583,10 @@ export interface components {
              * @description Units on hand; 0 if left out.
              */
             stock?: number;
+            /** @description In place of `stock`: units by location. */
+            stock_at?: {
+                [key: string]: number;
+            };
             /** @description The title. At most 1000 bytes in UTF-8. */
             title: string;
             /** @description The topic it is listed under. At most 200 bytes in UTF-8. */
@@ -2734,12 +2744,12 @@ export interface components {
             channel?: string | null;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description The returned units, each by `item` or `sku`. */
             lines: components["schemas"]["ReturnedLine"][];
-            /** @description Where it has happened; without it, at the location of the token. */
+            /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
@@ -2764,7 +2774,7 @@ export interface components {
          *     If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
          */
         Order: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /** @description What edits have added, oldest first. Missing without any. */
             additions?: components["schemas"]["OrderAddition"][];
@@ -2774,7 +2784,7 @@ export interface components {
             cancel_actor?: string | null;
             /**
              * Format: date-time
-             * @description When it was cancelled, RFC 3339 UTC, if the request has said so.
+             * @description When it was cancelled, RFC 3339 UTC, if the request says so.
              */
             cancel_happened_at?: string | null;
             /** @description `cancelled`: the reason, if the request had one. */
@@ -2821,7 +2831,7 @@ export interface components {
             fulfillment?: string | null;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             * @description When it has happened, RFC 3339 UTC, if the request says so.
              */
             happened_at?: string | null;
             /**
@@ -2840,7 +2850,7 @@ export interface components {
             label?: string | null;
             /** @description The sold items. */
             lines: components["schemas"]["OrderLine"][];
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /** @description The shop's own strings by key. Missing if the order has none. */
             metadata?: components["schemas"]["Metadata"];
@@ -2900,7 +2910,7 @@ export interface components {
         };
         /** @description What an edit has added to an order. The order's own amounts include it. */
         OrderAddition: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /**
              * Format: date-time
@@ -3017,7 +3027,7 @@ export interface components {
         };
         /** @description `GET /v1/orders` with all fields of the orders. */
         OrderPage: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows. */
             orders: components["schemas"]["Order"][];
@@ -3038,13 +3048,13 @@ export interface components {
         OrderResultStatus: "placed" | "refused" | "not_applied";
         /** @description A return of units of an order, or a refund without any. */
         OrderReturn: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /** @description The unshipped units that were cancelled with this refund. Missing without any. */
             cancelled_lines?: components["schemas"]["OrderShipmentLine"][];
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             * @description When it has happened, RFC 3339 UTC, if the request says so.
              */
             happened_at?: string | null;
             /** @description Its `id` in the journal. */
@@ -3056,7 +3066,7 @@ export interface components {
             index?: number;
             /** @description The returned items. */
             lines: components["schemas"]["OrderReturnLine"][];
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /** @description The reason, if the request had one. */
             reason?: string | null;
@@ -3119,11 +3129,11 @@ export interface components {
         };
         /** @description Units of an order that left the shelf together. */
         OrderShipment: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 UTC, if the request has said so.
+             * @description When it has happened, RFC 3339 UTC, if the request says so.
              */
             happened_at?: string | null;
             /**
@@ -3133,7 +3143,7 @@ export interface components {
             index: number;
             /** @description The shipped units. */
             lines: components["schemas"]["OrderShipmentLine"][];
-            /** @description Where it has happened, if that is known. */
+            /** @description Where it has happened, if known. */
             location?: string | null;
             /** @description The reference, if the request had one. */
             reference?: string | null;
@@ -3758,7 +3768,7 @@ export interface components {
         RefundOrder: {
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description The units that are paid back. They stay where they are. */
@@ -3819,7 +3829,7 @@ export interface components {
         };
         /** @description A reservation. */
         Reservation: {
-            /** @description The name of the token that has written it. */
+            /** @description The token that has written it. */
             actor?: string | null;
             /** @description The sales channel. */
             channel?: string | null;
@@ -3892,7 +3902,7 @@ export interface components {
         };
         /** @description `GET /v1/reservations` with all fields of the reservations. */
         ReservationPage: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows. */
             reservations: components["schemas"]["Reservation"][];
@@ -3906,12 +3916,12 @@ export interface components {
         ReturnOrder: {
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description The returned units. Without lines it is a refund alone, which needs `refund_cents`. */
             lines?: components["schemas"]["ReturnedLine"][];
-            /** @description Where it has happened; without it, at the location of the token. */
+            /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
@@ -3966,7 +3976,7 @@ export interface components {
         };
         /** @description `GET /v1/sales`. */
         SalesReport: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows: by date, and then those with the most sold units first. */
             rows: components["schemas"]["SalesRow"][];
@@ -4059,12 +4069,12 @@ export interface components {
             already_shipped?: boolean;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description The shipped units. Without lines, all that are not shipped yet. */
             lines?: components["schemas"]["ReturnedLine"][];
-            /** @description Where it has happened; without it, at the location of the token. */
+            /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
             /** @description The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8. */
             reference?: string | null;
@@ -4144,7 +4154,7 @@ export interface components {
         };
         /** @description `GET /v1/deliveries`, `GET /v1/transfers` and `GET /v1/counts`. */
         StockPaperPage: {
-            /** @description The `cursor` of the next page; null on the last page. */
+            /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows. A page can have fewer than its limit, and still have a next one. */
             papers: components["schemas"]["StockPaper"][];
@@ -4273,12 +4283,12 @@ export interface components {
             full?: boolean;
             /**
              * Format: date-time
-             * @description When it has happened, RFC 3339 with an offset; without it, now.
+             * @description When it has happened, RFC 3339 with an offset; by default now.
              */
             happened_at?: string | null;
             /** @description The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none. */
             lines: components["schemas"]["StockSheetLine"][];
-            /** @description Where it has happened; without it, at the location of the token. */
+            /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
             /** @description For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8. */
             part?: string | null;
@@ -4330,9 +4340,9 @@ export interface components {
         Token: {
             /** @description The channel of the reservations and orders that it makes. */
             channel?: string | null;
-            /** @description Whether it has the scope `channel`: it sees only the reservations and orders of its channel. */
+            /** @description Whether it has the scope `channel`, for the sales of its channel only. */
             channel_only?: boolean;
-            /** @description Whether it has the scope `clerk`: it moves and puts aside only the goods of its location. */
+            /** @description Whether it has the scope `clerk`, for the goods of its location. */
             clerk?: boolean;
             /**
              * Format: date-time
@@ -4352,6 +4362,8 @@ export interface components {
             narrow_scopes?: components["schemas"]["NarrowScope"][];
             /** @description Its permissions, without the narrow ones. */
             scopes: components["schemas"]["Scope"][];
+            /** @description Whether it has the scope `shop`. */
+            shop?: boolean;
         };
         /** @description `GET /v1/tokens`. */
         Tokens: {

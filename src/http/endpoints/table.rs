@@ -52,7 +52,7 @@ macro_rules! table {
 table! {
     ITEMS = "/v1/items":
         read(&[Read, Catalog], CATALOG, All, &[]),
-        write("POST", &[Stock], Shown, WithKey, &[]);
+        write("POST", &[Stock, Shop], Shown, WithKey, &[]);
     ITEM = "/v1/items/{id}":
         read(&[Read, Catalog], CATALOG, InPath, &[]),
         write("PUT", &[Stock], InPath, WithKey, &[Versioned]),
@@ -64,13 +64,14 @@ table! {
         read(&[Read], CATALOG, NO, &[]);
     ITEM_PRICES = "/v1/items/{id}/prices":
         read(&[Read, Catalog], CATALOG, NO, &[]);
-    ITEM_CODES = "/v1/items/{id}/codes": write("POST", &[Stock, Clerk], InPath, WithKey, &[]);
+    ITEM_CODES = "/v1/items/{id}/codes":
+        write("POST", &[Stock, Clerk, Shop], InPath, WithKey, &[]);
     ITEM_STOCK = "/v1/items/{id}/stock":
-        write("POST", &[Stock, Clerk], InPath, WithKey, &[Versioned]);
+        write("POST", &[Stock, Clerk, Shop], InPath, WithKey, &[Versioned]);
     ITEM_WITHHELD = "/v1/items/{id}/withheld": write("DELETE", &[Stock], InPath, WithKey, &[]);
     SKU = "/v1/skus/{sku}": write("PATCH", &[Stock], Shown, WithKey, &[Versioned]);
     SKU_STOCK = "/v1/skus/{sku}/stock":
-        write("POST", &[Stock, Clerk], Shown, WithKey, &[Versioned]);
+        write("POST", &[Stock, Clerk, Shop], Shown, WithKey, &[Versioned]);
     DELIVERIES = "/v1/deliveries":
         read(&[Read, Clerk], CATALOG, NO, &[Slow]),
         write("POST", &[Stock, Clerk], All, WithKey, &[Sheet]);
@@ -192,7 +193,7 @@ table! {
         write("PUT", &[Admin], NO, WithKey, &[]);
     IDENTITY = "/v1/identity":
         read(
-            &[Read, Catalog, Checkout, Channel, Clerk, Monitoring, Backup],
+            &[Read, Catalog, Checkout, Channel, Clerk, Shop, Monitoring, Backup],
             ANY,
             NO,
             &[Stale, Polled],

@@ -297,7 +297,7 @@ pub(super) async fn get(
 }
 
 pub(super) fn is_seen(author: &Author, row: &FullOrder) -> bool {
-    author.sees(row.order.source.channel.as_deref())
+    author.has(&row.order.source, row.order.reference.as_deref())
         || author.serves(row.amendment.as_ref().and_then(|amendment| amendment.open_at()))
 }
 
@@ -349,7 +349,8 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
-    confine_filter(&api.author(&headers)?, &mut listing.source, listing.pickup_location.as_ref())?;
+    let wanted = (listing.pickup_location.as_ref(), listing.filter.reference.as_deref());
+    confine_filter(&api.author(&headers)?, &mut listing.source, wanted)?;
     let view = reply.view.clone();
     if let Some(sku) = sku {
         let Some(item) = view.item_with_sku(&sku) else {

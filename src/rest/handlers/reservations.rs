@@ -385,7 +385,7 @@ pub(super) async fn get(
     let reply = api.read(freshness).await?;
     let author = api.author(&headers)?;
     let found = reply.view.reservation(id).filter(|row| {
-        author.sees(row.source.channel.as_deref())
+        author.has(&row.source, row.reference.as_deref())
             || row.ended.is_none() && author.serves(row.pickup_location())
     });
     Ok(match found {
@@ -430,7 +430,8 @@ pub(super) async fn list(
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
-    confine_filter(&api.author(&headers)?, &mut filter.source, filter.pickup_location.as_ref())?;
+    let wanted = (filter.pickup_location.as_ref(), filter.reference.as_deref());
+    confine_filter(&api.author(&headers)?, &mut filter.source, wanted)?;
     let view = reply.view.clone();
     let read = move || {
         let mut page = view.list_reservations(&filter, after, limit);

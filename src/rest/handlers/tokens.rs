@@ -11,7 +11,7 @@ use pygmy_http::{
     problem::{self, ApiError, Code},
 };
 use pygmy_storage::{
-    disk::level::{REGISTRY, STOCKROOM},
+    disk::level::{REGISTRY, SHOPS, STOCKROOM},
     model::{Command, Outcome, TokenChange, TokenHash},
 };
 
@@ -116,6 +116,11 @@ pub(super) async fn create(
                 check_clerk(&mut new, &mut validator);
                 api.require_level(STOCKROOM, None)?;
             }
+            new.scopes.extend(new.shop.then_some(Scope::Shop));
+            if new.scopes.contains(&Scope::Shop) {
+                check_shop(&mut new, &mut validator);
+                api.require_level(SHOPS, None)?;
+            }
             validator.check_channel(new.channel.as_deref(), "");
             validator.check_location(new.location.as_deref(), "");
             if new.scopes.contains(&Scope::Channel) {
@@ -188,6 +193,17 @@ fn check_clerk(new: &mut CreateToken, validator: &mut Validator) {
     );
     let channel = format!("clerks-{}", new.location.as_deref().unwrap_or_default());
     new.channel.get_or_insert(channel.chars().take(CreateToken::NAME_BYTES_MAX).collect());
+}
+
+/// The token of a new shop has the shop's name, which is then its channel.
+fn check_shop(new: &mut CreateToken, validator: &mut Validator) {
+    validator.check(
+        new.scopes.iter().all(|scope| Scope::Shop.includes(*scope)),
+        "/scopes",
+        "cannot have others beside shop, which they would widen",
+    );
+    new.scopes = vec![Scope::Shop];
+    new.channel.get_or_insert_with(|| new.name.clone());
 }
 
 /// `DELETE /v1/tokens/{name}`

@@ -108,7 +108,7 @@ impl Api {
                 author.channel = client.channel.as_deref().map(Arc::from);
                 author.location = client.location.as_deref().map(Arc::from);
                 author.is_confined = client.channel_only || client.clerk;
-                author.is_clerk = client.clerk;
+                (author.is_clerk, author.is_shop) = (client.clerk, client.shop);
             }
             _ => {}
         }

@@ -279,11 +279,11 @@ fn document_suits_generated_clients() {
 fn operations_name_each_scope_that_allows_them() {
     for (path, method, scopes) in [
         ("/v1/backup", "get", &["admin", "backup"][..]),
-        ("/v1/orders", "post", &["order", "admin", "checkout", "channel"]),
+        ("/v1/orders", "post", &["order", "admin", "checkout", "channel", "shop"]),
         (
             "/v1/items",
             "get",
-            &["read", "order", "stock", "admin", "catalog", "checkout", "channel", "clerk"],
+            &["read", "order", "stock", "admin", "catalog", "checkout", "channel", "clerk", "shop"],
         ),
     ] {
         let alternatives = scopes.iter().map(|scope| json!({ "token": [scope] }));

@@ -58,7 +58,7 @@ pub(super) fn call(
     {
         unknown::catch_up(state, order, &request.call);
     }
-    let hold = find_hold(state, &request.reference, order.as_deref(), fetched)?;
+    let hold = find_hold(state, (&request.reference, author), order.as_deref(), fetched)?;
     let aside = aside::find(state, (request, author), hold.is_some())?;
     // An expiry can have changed the units that the hold has on the shelf.
     let hold = hold.and_then(|hold| match request.reservation {
@@ -101,21 +101,21 @@ fn is_other_order(stored_ms: Option<u64>, own_ms: Option<u64>) -> bool {
 /// would sell its orders again. So the reference of another channel is refused.
 fn find_hold(
     state: &mut State,
-    reference: &str,
+    (reference, author): (&str, &Author),
     order: Option<&Order>,
     fetched: Option<&Fetched>,
 ) -> Result<Option<Arc<Reservation>>, Rejection> {
     let hold = state.holds.of_channel_order(reference).and_then(|id| still_held(state, id));
-    let own = state.source().channel.clone();
+    let (own, is_own) = (state.source().channel.clone(), author.owns(Some(reference)));
     let channel = match order {
         Some(order) => &order.source.channel,
         None => {
             check_reference(fetched)?;
-            hold.as_ref().map_or(&own, |hold| &hold.source.channel)
+            hold.as_ref().filter(|_| !is_own).map_or(&own, |hold| &hold.source.channel)
         }
     };
     // An order may be older than the channel of its shop's token.
-    if own.is_some() && own != *channel && (channel.is_some() || order.is_none()) {
+    if !is_own && own.is_some() && own != *channel && (channel.is_some() || order.is_none()) {
         return Err(Rejection::OtherChannel(()));
     }
     state.set_source(Source { channel: channel.clone(), ..state.source().clone() });

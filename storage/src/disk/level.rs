@@ -118,6 +118,11 @@ pub const STOCKROOM: Level = Level(16);
 /// unknown SKUs.
 #[doc(hidden)]
 pub const SENDERS: Level = Level(16);
+/// A token can have the scope `shop`, and with it the orders whose references name its channel.
+#[doc(hidden)]
+pub const SHOPS: Level = Level(16);
+/// The back-orders of a hold take no units of other reservations when they are reported.
+pub(crate) const KEPT_BACKORDERS: Level = Level(16);
 
 // The rules of the crates above this one.
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{LogTimeMs, MAIN, actor_key, channel_key, location_key};
+use crate::disk::Since;
 
 /// How far the clock of a client may differ from log time.
 pub(crate) const CLOCK_SKEW_MS: u64 = 5 * 60_000;
@@ -31,6 +32,9 @@ pub struct Author {
     /// Only the interface reads this, so the log leaves it out.
     #[serde(skip)]
     pub is_clerk: bool,
+    /// Whether it also has the reservations and orders whose references have its channel's name.
+    #[serde(with = "Since::<16>")]
+    pub is_shop: bool,
 }
 
 #[doc(hidden)]
@@ -40,11 +44,33 @@ impl Author {
         !self.is_confined || self.channel.as_deref() == channel
     }
 
+    /// Whether it is the shop that a reference names. A shop's earlier token may have had no
+    /// channel or another one, so the reference decides.
+    pub fn owns(&self, reference: Option<&str>) -> bool {
+        self.is_shop && names_channel(reference, self.channel.as_deref())
+    }
+
+    /// Whether it may see and change the reservation or the order with this source and reference.
+    pub fn has(&self, source: &Source, reference: Option<&str>) -> bool {
+        self.sees(source.channel.as_deref()) || self.owns(reference)
+    }
+
     /// Whether it hands over the goods of a promise that is open at a location. It then sees that
     /// promise, whatever its channel.
     pub fn serves(&self, pickup_location: Option<&Arc<str>>) -> bool {
-        pickup_location.is_some() && self.location.as_ref() == pickup_location && !self.is_clerk
+        pickup_location.is_some()
+            && self.location.as_ref() == pickup_location
+            && !(self.is_clerk || self.is_shop)
     }
+}
+
+/// Whether a reference begins with the name of a channel and a colon. A shop's name can have dots,
+/// for which its channel has hyphens.
+pub(crate) fn names_channel(reference: Option<&str>, channel: Option<&str>) -> bool {
+    let name = reference.and_then(|reference| Some(reference.split_once(':')?.0));
+    name.zip(channel).is_some_and(|(name, channel)| {
+        name.bytes().map(|byte| if byte == b'.' { b'-' } else { byte }).eq(channel.bytes())
+    })
 }
 
 /// The origin of a record.

@@ -123,6 +123,7 @@ impl State {
         let is_reported = command.new_order().is_some_and(|new| new.recorded.is_some());
         is_credit == order.credit.is_some()
             && match (self.channel_of(command, author), &order.source.channel) {
+                _ if author.owns(order.reference.as_deref()) => true,
                 (Some(new), Some(old)) => new == *old,
                 (Some(_), None) if author.is_confined || is_reported => {
                     order.is_recorded || order.imported.is_some()

@@ -35,7 +35,7 @@ class Change(TypedDict):
     """A change of an item, an order, a reservation or the policy."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     channel: NotRequired[str | None]
     """The sales channel."""
     event: NotRequired[str | None]
@@ -49,7 +49,7 @@ class Change(TypedDict):
     kind: str
     """`item`, `order`, `reservation` or `policy`."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     what: str
     """`created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`."""
 
@@ -69,9 +69,9 @@ class ChangeStock(TypedDict):
     delta: NotRequired[int | None]
     """Units to add, or to remove if negative."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     location: NotRequired[str | None]
-    """Where it has happened; without it, at the location of the token."""
+    """Where it has happened; by default at the token's location."""
     reason: str
     """`received`, `count`, `damaged`, `returned` or `correction`."""
     reference: NotRequired[str | None]
@@ -85,6 +85,8 @@ class ChangeStock(TypedDict):
 class ChannelHoldLine(TypedDict):
     """The wanted units of a SKU. Lines of one SKU add up."""
 
+    backorder: NotRequired[bool | None]
+    """Whether missing units are back-ordered, up to the item's `backorder_limit` if it has one. Without it, only that limit allows them."""
     quantity: int
     """Units."""
     sku: str
@@ -395,14 +397,14 @@ class JournalDays(TypedDict):
     days: list[JournalDay]
     """The days with rows, oldest first. All sums of a day are on one page."""
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
 
 
 class JournalRow(TypedDict):
     """A payment or a refund. It never changes."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     amount_cents: int
     """The amount that the shop gets, in cents; negative if it pays it back."""
     at: str
@@ -414,7 +416,7 @@ class JournalRow(TypedDict):
     currency_decimals: NotRequired[int | None]
     """The decimals of its amounts. Missing if they are 2."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 UTC, if the request has said so."""
+    """When it has happened, RFC 3339 UTC, if the request says so."""
     id: str
     """Its identity, such as `sale-17` or `return-17-2`."""
     index: int
@@ -422,7 +424,7 @@ class JournalRow(TypedDict):
     kind: str
     """`sale`, `return`, `refund` (without goods) or `cancellation`."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     order: int
     """The order number."""
     tax_cents: int
@@ -433,7 +435,7 @@ class LedgerRow(TypedDict):
     """A change of an item's stock."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     at: str
     """Log time of the change, RFC 3339 UTC."""
     channel: NotRequired[str | None]
@@ -443,11 +445,11 @@ class LedgerRow(TypedDict):
     delta: int
     """Added units; removed ones if negative."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 UTC, if the request has said so."""
+    """When it has happened, RFC 3339 UTC, if the request says so."""
     index: int
     """Log index of the change."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     order: NotRequired[int | None]
     """The order that has caused it."""
     other_location: NotRequired[str | None]
@@ -646,6 +648,8 @@ class NewItem(TypedDict):
     """The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8."""
     stock: NotRequired[int]
     """Units on hand; 0 if left out."""
+    stock_at: NotRequired[dict[str, int]]
+    """In place of `stock`: units by location."""
     title: str
     """The title. At most 1000 bytes in UTF-8."""
     topic: str
@@ -712,7 +716,7 @@ class OrderAddition(TypedDict):
     """What an edit has added to an order. The order's own amounts include it."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     at: str
     """Log time of the edit, RFC 3339 UTC."""
     index: int
@@ -1103,7 +1107,7 @@ class Reservation(TypedDict):
     """A reservation."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     channel: NotRequired[str | None]
     """The sales channel."""
     created_at: str
@@ -1153,7 +1157,7 @@ class ReservationPage(TypedDict):
     """`GET /v1/reservations` with all fields of the reservations."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     reservations: list[Reservation]
     """The rows."""
 
@@ -1240,11 +1244,11 @@ class ShipOrder(TypedDict):
     already_shipped: NotRequired[bool]
     """`true`: the parcel has left, so units that wait for stock are accepted, too."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The shipped units. Without lines, all that are not shipped yet."""
     location: NotRequired[str | None]
-    """Where it has happened; without it, at the location of the token."""
+    """Where it has happened; by default at the token's location."""
     reference: NotRequired[str | None]
     """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
     unique_reference: NotRequired[bool]
@@ -1357,9 +1361,9 @@ class Token(TypedDict):
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
-    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    """Whether it has the scope `channel`, for the sales of its channel only."""
     clerk: NotRequired[bool]
-    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
+    """Whether it has the scope `clerk`, for the goods of its location."""
     created_at: str
     """The time of its creation, RFC 3339 UTC."""
     expires_at: NotRequired[str | None]
@@ -1372,6 +1376,8 @@ class Token(TypedDict):
     """Its narrow scopes; missing without any."""
     scopes: list[Scope]
     """Its permissions, without the narrow ones."""
+    shop: NotRequired[bool]
+    """Whether it has the scope `shop`."""
 
 
 class Tokens(TypedDict):
@@ -1844,7 +1850,7 @@ class CancelOrder(TypedDict):
     """`POST /v1/orders/{id}/cancel`."""
 
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """Only these unshipped units; the order stays placed. Without it, the whole order."""
     location: NotRequired[str | None]
@@ -2017,9 +2023,9 @@ class CreateToken(TypedDict):
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
-    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    """Whether it has the scope `channel`, for the sales of its channel only."""
     clerk: NotRequired[bool]
-    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
+    """Whether it has the scope `clerk`, for the goods of its location."""
     location: NotRequired[str | None]
     """The location of its facts that name none."""
     name: str
@@ -2028,6 +2034,8 @@ class CreateToken(TypedDict):
     """Its narrow scopes."""
     scopes: NotRequired[list[Scope]]
     """Its permissions. It needs one here or in `narrow_scopes`."""
+    shop: NotRequired[bool]
+    """Whether it has the scope `shop`."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; without it, never."""
 
@@ -2071,9 +2079,9 @@ class Identity(TypedDict):
     channel: NotRequired[str | None]
     """The channel of the reservations and orders that it makes."""
     channel_only: NotRequired[bool]
-    """Whether it has the scope `channel`: it sees only the reservations and orders of its channel."""
+    """Whether it has the scope `channel`, for the sales of its channel only."""
     clerk: NotRequired[bool]
-    """Whether it has the scope `clerk`: it moves and puts aside only the goods of its location."""
+    """Whether it has the scope `clerk`, for the goods of its location."""
     expires_at: NotRequired[str | None]
     """The time at which it expires, RFC 3339 UTC; missing for never."""
     location: NotRequired[str | None]
@@ -2084,6 +2092,8 @@ class Identity(TypedDict):
     """The narrow scopes that its other scopes do not include; missing without any."""
     scopes: list[Scope]
     """All scopes that it has, also the included ones, without the narrow ones."""
+    shop: NotRequired[bool]
+    """Whether it has the scope `shop`."""
 
 
 class Import(TypedDict):
@@ -2192,7 +2202,7 @@ class ItemPage(TypedDict):
     items: list[Item]
     """The rows."""
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
 
 
 class JoinToken(TypedDict):
@@ -2212,7 +2222,7 @@ class JournalPage(TypedDict):
     """`GET /v1/journal`."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     rows: list[JournalRow]
     """The rows, oldest first."""
 
@@ -2221,7 +2231,7 @@ class LedgerPage(TypedDict):
     """`GET /v1/items/{id}/ledger`."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     rows: list[LedgerRow]
     """The rows, newest first."""
 
@@ -2355,11 +2365,11 @@ class NewReturn(TypedDict):
     channel: NotRequired[str | None]
     """The sales channel; without it, that of the token."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: list[ReturnedLine]
     """The returned units, each by `item` or `sku`."""
     location: NotRequired[str | None]
-    """Where it has happened; without it, at the location of the token."""
+    """Where it has happened; by default at the token's location."""
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     refund_cents: int
@@ -2383,11 +2393,11 @@ class OrderReturn(TypedDict):
     """A return of units of an order, or a refund without any."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     cancelled_lines: NotRequired[list[OrderShipmentLine]]
     """The unshipped units that were cancelled with this refund. Missing without any."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 UTC, if the request has said so."""
+    """When it has happened, RFC 3339 UTC, if the request says so."""
     id: NotRequired[str]
     """Its `id` in the journal."""
     index: NotRequired[int]
@@ -2395,7 +2405,7 @@ class OrderReturn(TypedDict):
     lines: list[OrderReturnLine]
     """The returned items."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     reason: NotRequired[str | None]
     """The reason, if the request had one."""
     reference: NotRequired[str | None]
@@ -2418,15 +2428,15 @@ class OrderShipment(TypedDict):
     """Units of an order that left the shelf together."""
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 UTC, if the request has said so."""
+    """When it has happened, RFC 3339 UTC, if the request says so."""
     index: int
     """Log index of the shipment: the `Pygmy-Index` of its reply."""
     lines: list[OrderShipmentLine]
     """The shipped units."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     reference: NotRequired[str | None]
     """The reference, if the request had one."""
     shipped_at: str
@@ -2456,7 +2466,7 @@ class RefundOrder(TypedDict):
     """`POST /v1/orders/{id}/refund`."""
 
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The units that are paid back. They stay where they are."""
     location: NotRequired[str | None]
@@ -2486,11 +2496,11 @@ class ReturnOrder(TypedDict):
     """`POST /v1/orders/{id}/return`."""
 
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The returned units. Without lines it is a refund alone, which needs `refund_cents`."""
     location: NotRequired[str | None]
-    """Where it has happened; without it, at the location of the token."""
+    """Where it has happened; by default at the token's location."""
     reason: NotRequired[str | None]
     """The reason; stored with the order. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -2509,7 +2519,7 @@ class SalesReport(TypedDict):
     """`GET /v1/sales`."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     rows: list[SalesRow]
     """The rows: by date, and then those with the most sold units first."""
     totals: list[SalesRow]
@@ -2549,7 +2559,7 @@ class StockPaperPage(TypedDict):
     """`GET /v1/deliveries`, `GET /v1/transfers` and `GET /v1/counts`."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     papers: list[StockPaper]
     """The rows. A page can have fewer than its limit, and still have a next one."""
 
@@ -2593,11 +2603,11 @@ class StockSheet(TypedDict):
     full: NotRequired[bool]
     """For a count: also sets the items of its location to 0 that it has not counted."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 with an offset; without it, now."""
+    """When it has happened, RFC 3339 with an offset; by default now."""
     lines: list[StockSheetLine]
     """The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none."""
     location: NotRequired[str | None]
-    """Where it has happened; without it, at the location of the token."""
+    """Where it has happened; by default at the token's location."""
     part: NotRequired[str | None]
     """For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -2618,7 +2628,7 @@ class Order(TypedDict):
     """
 
     actor: NotRequired[str | None]
-    """The name of the token that has written it."""
+    """The token that has written it."""
     additions: NotRequired[list[OrderAddition]]
     """What edits have added, oldest first. Missing without any."""
     already_sold: NotRequired[bool]
@@ -2626,7 +2636,7 @@ class Order(TypedDict):
     cancel_actor: NotRequired[str | None]
     """The name of the token that has cancelled it."""
     cancel_happened_at: NotRequired[str | None]
-    """When it was cancelled, RFC 3339 UTC, if the request has said so."""
+    """When it was cancelled, RFC 3339 UTC, if the request says so."""
     cancel_reason: NotRequired[str | None]
     """`cancelled`: the reason, if the request had one."""
     cancel_reference: NotRequired[str | None]
@@ -2652,7 +2662,7 @@ class Order(TypedDict):
     fulfillment: NotRequired[str | None]
     """`waiting`: some units wait for stock. `ready`: all unshipped units are on the shelf. `shipped`: its shipments have all units. Missing if it is cancelled, or its units left the shelf without shipments."""
     happened_at: NotRequired[str | None]
-    """When it has happened, RFC 3339 UTC, if the request has said so."""
+    """When it has happened, RFC 3339 UTC, if the request says so."""
     id: int
     """The order number: from 1, in log order. Only a restore skips numbers."""
     imported: NotRequired[bool]
@@ -2664,7 +2674,7 @@ class Order(TypedDict):
     lines: list[OrderLine]
     """The sold items."""
     location: NotRequired[str | None]
-    """Where it has happened, if that is known."""
+    """Where it has happened, if known."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the order has none."""
     pickup_location: NotRequired[str | None]
@@ -2705,7 +2715,7 @@ class OrderPage(TypedDict):
     """`GET /v1/orders` with all fields of the orders."""
 
     next_cursor: NotRequired[str | None]
-    """The `cursor` of the next page; null on the last page."""
+    """The `cursor` of the next page; null on the last."""
     orders: list[Order]
     """The rows."""
 

@@ -215,6 +215,6 @@ impl From<PricesDetails> for Prices {
 pub struct ItemPage {
     /// The rows.
     pub items: Vec<Item>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }

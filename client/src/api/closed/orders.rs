@@ -190,6 +190,6 @@ impl From<OrderLineDetails> for OrderLine {
 pub struct OrderPage {
     /// The rows.
     pub orders: Vec<Order>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }

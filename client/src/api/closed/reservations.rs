@@ -93,7 +93,7 @@ pub struct Reservation {
 pub struct ReservationPage {
     /// The rows.
     pub reservations: Vec<Reservation>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

@@ -38,7 +38,7 @@ pub struct ChangeStock {
 pub struct LedgerPage {
     /// The rows, newest first.
     pub rows: Vec<LedgerRow>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
 }
 

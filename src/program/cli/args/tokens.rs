@@ -46,6 +46,7 @@ pub(in crate::cli) enum TokenCommand {
     #[command(after_help = "Examples:
   pygmy token create ops --scope admin --config node1.toml > ops.token
   pygmy token create web --scope checkout --token-file ops.token
+  pygmy token create north --scope shop --token-file ops.token
   pygmy token create till-1 --scope channel --channel town --token-file ops.token
   pygmy token create town-floor --scope clerk --location town --token-file ops.token
   pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
@@ -54,11 +55,12 @@ The secret is shown only once.")]
         /// A unique name, for the audit log
         name: String,
         /// Permissions, separated by commas: read, order, stock, admin; or the narrow ones catalog,
-        /// checkout, monitoring, backup, channel, clerk
+        /// checkout, monitoring, backup, channel, clerk, shop
         #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
         scope: Vec<Scope>,
-        /// Sales channel of its orders and reservations. With the scope channel, it sees and
-        /// changes no others; with other scopes, this is only a label
+        /// Sales channel of its orders and reservations. With the scope channel or shop, it sees
+        /// and changes no others; with other scopes, this is only a label [default for the scope
+        /// shop: the token's name]
         #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
         channel: Option<String>,
         /// Location of its sales, counts and other facts that name none. With the scope clerk, it
@@ -98,7 +100,7 @@ pub(in crate::cli) struct Admin {
 fn parse_scope(text: &str) -> Result<Scope, &'static str> {
     Scope::parse(text).ok_or(
         "the scopes are read, order, stock, admin, catalog, checkout, monitoring, backup, \
-         channel and clerk",
+         channel, clerk and shop",
     )
 }
 

@@ -26,7 +26,11 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
                 return Ok(CommandOutput::json(&created, Exit::Ok));
             }
             let mut note = format!("Created {}. Its secret cannot be shown again.", created.name);
-            if new.channel.is_some() && new.location.is_none() && has_branches(&client).await {
+            if new.channel.is_some()
+                && new.location.is_none()
+                && !new.shop
+                && has_branches(&client).await
+            {
                 note += "\nIt has no location, so its sales leave main first. For the till of a \
                          branch, revoke it, and create it again with --location.";
             }
@@ -41,6 +45,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
                 let scopes = token.scopes.iter().chain(&token.narrow_scopes);
                 let scopes = scopes.chain(token.channel_only.then_some(&Scope::Channel));
                 let scopes = scopes.chain(token.clerk.then_some(&Scope::Clerk));
+                let scopes = scopes.chain(token.shop.then_some(&Scope::Shop));
                 let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
                 let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
                 vec![

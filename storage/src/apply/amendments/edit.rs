@@ -18,10 +18,11 @@ use crate::{
             reservations::{check_ordinary, still_held},
         },
     },
+    disk::level::SHOPS,
     model::{
         ADDITIONS_MAX, Addition, Amendment, ChangeKind, EditOrder, Event, GROWN_LINES_MAX, Growth,
         Item, OpenLine, Order, OrderLine, Pickup, RecordedSale, RefundRow, Rejection, Reservation,
-        WrongState, at_catalog_prices,
+        WrongState, at_catalog_prices, names_channel,
     },
     state::{Owner, State},
 };
@@ -124,7 +125,13 @@ fn plan_addition(
         check_open_orders(state)?;
     }
     if let Some(hold) = hold {
-        if order.source.channel.is_some() && order.source.channel != hold.source.channel {
+        // An order can be older than the channel of its shop.
+        let is_of_shop = state.level() >= SHOPS
+            && names_channel(order.reference.as_deref(), hold.source.channel.as_deref());
+        if order.source.channel.is_some()
+            && order.source.channel != hold.source.channel
+            && !is_of_shop
+        {
             return Err(Rejection::UnknownReservation { reservation: hold.id });
         }
         check_ordinary(hold)?;

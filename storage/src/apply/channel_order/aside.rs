@@ -46,8 +46,8 @@ pub(super) fn find(
     let found = wanted.and_then(|id| all.get(&id)).filter(|row| {
         let is_free =
             own == Some(row.id) || row.claim_at(now_ms).is_none() || is_report && !has_hold;
-        let is_seen =
-            author.sees(row.source.channel.as_deref()) || author.serves(row.pickup_location());
+        let is_seen = author.has(&row.source, row.reference.as_deref())
+            || author.serves(row.pickup_location());
         is_free && is_seen && row.pickup.is_some() && !row.is_stock_only
     });
     Ok(found.map(|row| row.id).and_then(|id| still_held(state, id)))

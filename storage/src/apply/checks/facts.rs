@@ -23,7 +23,7 @@ pub(crate) fn begin(
     let channel = match (fetched.and_then(|fetched| fetched.order.as_ref()), command.reservation())
     {
         (Some(order), _)
-            if author.sees(order.source.channel.as_deref())
+            if author.has(&order.source, order.reference.as_deref())
                 || author.serves(shipped_by(state, command).and_then(Amendment::open_at)) =>
         {
             order.source.channel.clone()
@@ -31,7 +31,11 @@ pub(crate) fn begin(
         (Some(order), _) => return Err(Rejection::UnknownOrder { order: order.id }),
         (None, Some(reservation))
             if author.is_confined
-                && !author.sees(state.channel_of_hold(reservation).map(|name| &**name)) =>
+                && !state
+                    .holds
+                    .all()
+                    .get(&reservation)
+                    .is_some_and(|row| author.has(&row.source, row.reference.as_deref())) =>
         {
             return Err(Rejection::UnknownReservation { reservation });
         }

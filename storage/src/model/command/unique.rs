@@ -31,7 +31,7 @@ impl ReferenceSearch {
         if self.found.is_none() || is_repeated && (self.is_reused || order.is_stock_only) {
             self.is_reused = !is_repeated;
             (self.found, self.is_hidden) =
-                (Some(order.id), !author.sees(order.source.channel.as_deref()));
+                (Some(order.id), !author.has(&order.source, order.reference.as_deref()));
         }
     }
 }
