@@ -71,6 +71,7 @@ async fn back_order_of_one_hold_opens_no_other() {
     ok(&store, wait_for("first", 9, Some(false))).await;
     store.send(wait_for("north:7", 4, Some(false))).await.problem(Code::OutOfStock, NOT_APPLIED);
     assert_eq!(ok(&store, report(1, [4, 0, 0])).await["lines"][0]["waiting"], 3);
+    ok(&store, wait_for("first", 9, Some(false))).await;
     assert_consistent(&store);
 }
 

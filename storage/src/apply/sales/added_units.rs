@@ -8,6 +8,7 @@ use crate::{
         checks::customer_limits,
         stock::{self, Kind, Movement},
     },
+    disk::level::KEPT_BACKORDERS,
     model::{
         Amendment, Event, Held, OpenLine, OrderId, QueuePlace, Reservation, ReservationStatus,
         SaleTerms, Spot, units_of,
@@ -70,13 +71,15 @@ impl Taking {
         let is_at_till =
             self.at.location.is_some() && has_left && amendment.pickup_location.is_none();
         for (line, units) in lines {
-            let mut held = Held::default();
+            let (mut held, mut withheld) = (Held::default(), 0);
             for rest in rests.iter_mut().flatten() {
+                let before = back_ordered(state, rest, &line);
                 held.add(draw(rest, &line, units - held.units));
+                withheld += before - back_ordered(state, rest, &line);
             }
             let commits = amendment.commits && !line.skips_shipment;
             let spares_reserved = !self.is_recorded;
-            let terms = SaleTerms { commits, is_queued: true, spares_reserved, withheld: 0 };
+            let terms = SaleTerms { commits, is_queued: true, spares_reserved, withheld };
             let kind = Kind::AddedSale { terms: (!is_at_till).then_some(terms), held };
             let sale = Movement::leaving(kind, units, self.at.clone());
             let sale = sale.of_order(amendment.order).with_reference(self.reference.clone());
@@ -106,6 +109,15 @@ pub(crate) fn open(amendment: &mut Amendment, new: OpenLine) {
     } else if new.is_open() {
         lines.insert(at, new);
     }
+}
+
+/// The units for which a customer has agreed to wait. Their sale takes none of an earlier promise.
+fn back_ordered(state: &State, hold: &Reservation, line: &OpenLine) -> u64 {
+    if hold.missing.is_empty() || hold.pickup.is_some() || state.level() < KEPT_BACKORDERS {
+        return 0;
+    }
+    let missing = hold.missing_of(line.item);
+    missing.waiting - missing.lost
 }
 
 /// Takes at most these units out of a reservation.

@@ -221,8 +221,9 @@ impl Movement {
             shelves::begin_shelves(state, item);
         }
         release_units(item, held.units);
-        let waiting = item.sell(held.on_shelf, SaleTerms { spares_reserved: false, ..terms })
-            + item.sell(self.amount() - held.on_shelf, terms);
+        let own = SaleTerms { spares_reserved: false, withheld: 0, ..terms };
+        let waiting =
+            item.sell(held.on_shelf, own) + item.sell(self.amount() - held.on_shelf, terms);
         item.admit_backorders();
         let mut left = if terms.commits || has_shelves { 0 } else { self.amount() - waiting };
         // Units without a shipment leave at their booking, as they do from shelves.
