@@ -352,7 +352,8 @@ export class Client {
 
   /** The present end of the change feed. */
   async position(options: ReadOptions = {}): Promise<Position> {
-    return (await this.#readChanges(undefined, {}, options.signal)).position;
+    // All kinds end at the same position, and a narrow token may ask only for this one.
+    return (await this.#readChanges(undefined, { kinds: "item" }, options.signal)).position;
   }
 
   /**

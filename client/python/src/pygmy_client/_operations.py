@@ -475,7 +475,8 @@ class Operations:
     @Operation
     def position(self) -> Steps[Position]:
         """Returns the present end of the change feed."""
-        return (yield from self._read_changes(None, (), 0, None))["position"]
+        # All kinds end at the same position, and a narrow token may ask only for this one.
+        return (yield from self._read_changes(None, ("item",), 0, None))["position"]
 
     @Listing
     def follow(
