@@ -3,16 +3,31 @@
 import { type Client, isRefused, PygmyError, type Scope, Unavailable } from "pygmy-client";
 
 import { checkLocation } from "./locations.js";
-import { badOption, type Log } from "./settings.js";
+import { badOption, type Log, type ShopOptions } from "./settings.js";
 
 /** The feature level with channel orders and with orders that grow. */
 const LEVEL = 15;
+const SHOP_LEVEL = 16;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 interface Needs {
   scopes?: Scope[];
   level?: number;
-  location?: string | undefined;
+}
+
+type Identity = Awaited<ReturnType<typeof identityOf>>;
+
+/** With the scopes that a shop needs in place of the scope `shop`, which has their narrow parts. */
+export async function identityOf(client: Client) {
+  const identity = await client.request("GET", "/v1/identity", {});
+  const scopes: Scope[] = identity.shop ? ["order", "stock"] : identity.scopes;
+  return { ...identity, scopes };
+}
+
+/** A token with the scope `shop` cannot ask, but exists only from level 16 on. */
+export async function levelOf(client: Client, identity?: Identity): Promise<number> {
+  if ((identity ?? (await identityOf(client))).shop) return SHOP_LEVEL;
+  return (await client.request("GET", "/v1/cluster", {})).level ?? 0;
 }
 
 /**
@@ -22,17 +37,23 @@ interface Needs {
 export async function checkAccess(
   client: Client,
   log: Log,
-  { scopes = ["order", "stock"], level = LEVEL, location }: Needs = {},
+  { shop, location }: ShopOptions,
+  { scopes = ["order", "stock"], level = LEVEL }: Needs = {},
 ): Promise<Scope[] | undefined> {
   const failure = (reason: string): Error => new Error(`cannot use Pygmy: ${reason}`);
-  const advice = `set \`token\` to the output of \`pygmy token create NAME --scope order,stock\``;
+  const channel = shop.replaceAll(".", "-");
+  const command = `pygmy token create NAME --scope shop --channel ${channel}`;
+  const advice = `set \`token\` to the output of \`${command}\``;
   try {
-    const identity = await client.request("GET", "/v1/identity", {});
+    const identity = await identityOf(client);
+    if (identity.shop && identity.channel !== channel) {
+      throw failure(`the token is for the shop ${identity.channel}, and not ${shop}; ${advice}`);
+    }
     const missing = scopes.filter((scope) => !identity.scopes.includes(scope));
     if (missing.length > 0) {
       throw failure(`the token lacks the scope ${missing.join(" and ")}; ${advice}`);
     }
-    const found = (await client.request("GET", "/v1/cluster", {})).level ?? 0;
+    const found = await levelOf(client, identity);
     if (found < level) {
       throw failure(`the store is at feature level ${found}; upgrade it to level ${level}`);
     }

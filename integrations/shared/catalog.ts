@@ -1,9 +1,9 @@
 // Copies the catalog and the stock of a shop that already sells.
 
-import { type Client, isRefused } from "pygmy-client";
+import { type Client, isRefused, type Item } from "pygmy-client";
 
-import { addCodes, chunks, ensureItem, itemsBySku, type Variant } from "./items.js";
-import { onHandAt, placeFirstStock } from "./locations.js";
+import { addCodes, chunks, ensureItem, itemsBySku, stockOf, type Variant } from "./items.js";
+import { onHandAt } from "./locations.js";
 
 const CONCURRENT_WRITES = 25;
 const PROGRESS_STEP = 1000;
@@ -21,8 +21,8 @@ export interface CatalogCopy {
   location: string | undefined;
   isDryRun: boolean;
   created: Named[];
-  /** Variants whose item existed, with the units that Pygmy has on hand at the location. */
-  kept: { variant: Named; onHand: number }[];
+  /** Variants whose item existed. */
+  kept: { variant: Named; item: Item }[];
   withoutSku: Variant[];
   /** Variants that share a SKU. None is copied, because they would share one stock. */
   duplicates: Named[];
@@ -65,12 +65,9 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
       let isNew = false;
       if (!result.isDryRun) {
         if (!item) ({ item, isNew } = await ensureItem(client, variant, result.location));
-        // An earlier attempt has created the item, and failed before its stock was placed.
-        isNew ||= item.metadata?.pygmy_first_stock !== undefined;
-        item = await placeFirstStock(client, item, result.location);
         result.refusedCodes.push(...(await addCodes(client, item, variant)));
       }
-      if (item && !isNew) result.kept.push({ variant, onHand: onHandAt(item, result.location) });
+      if (item && !isNew) result.kept.push({ variant, item });
       else result.created.push(variant);
     } catch (error) {
       if (!isRefused(error, "invalid", "malformed")) throw error;
@@ -84,18 +81,19 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
 export function describeCopy(copy: CatalogCopy): string[] {
   const name = ({ title, id }: Variant): string => `"${title}" (${id})`;
   const units = copy.created.reduce((sum, { onHand }) => sum + Math.max(onHand, 0), 0);
-  const place = copy.location ? `Pygmy at ${copy.location}` : "Pygmy";
-  const different = copy.kept.filter(
-    ({ variant, onHand }) => variant.isTracked !== false && variant.onHand !== onHand,
+  const different = copy.kept.flatMap(({ variant, item }) =>
+    stockOf(variant, copy.location).flatMap(([location, own]) => {
+      const onHand = onHandAt(item, location);
+      if (variant.isTracked === false || own === onHand) return [];
+      const place = location ? `Pygmy at ${location}` : "Pygmy";
+      const numbers = `${variant.sku} has ${onHand} units in ${place} and ${own} in this shop`;
+      return [`other stock: ${numbers}; if Pygmy's number is wrong, count the item`];
+    }),
   );
   return [
     `items ${copy.isDryRun ? "to create" : "created"}: ${copy.created.length}, with ${units} units`,
     `items that exist and keep their stock: ${copy.kept.length}`,
-    ...different.map(
-      ({ variant, onHand }) =>
-        `other stock: ${variant.sku} has ${onHand} units in ${place} and ${variant.onHand} in ` +
-        "this shop; if Pygmy's number is wrong, count the item",
-    ),
+    ...different,
     ...copy.withoutSku.map((one) => `empty SKU: ${name(one)} is left out; give it a SKU`),
     ...copy.duplicates.map(
       (one) => `duplicate SKU ${one.sku}: ${name(one)} is left out; give it a SKU of its own`,

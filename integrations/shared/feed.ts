@@ -20,8 +20,18 @@ export interface Follower {
    * orders again.
    */
   onCluster(id: string): Promise<void>;
-  /** Gets the present state of all items after `onCluster`, and then of each changed item. */
-  onItems(items: Item[]): Promise<void>;
+  /** Gets the present state of each changed item, or of all if the changes are not known. */
+  onItems(items: Item[], haveChanged: boolean): Promise<void>;
+  /** What else the shop's numbers depend on. If that has changed, it gets all items again. */
+  terms(): Promise<unknown>;
+  /** These two keep a text in the shop's database, so that a restart reads only the changes. */
+  recall(): Promise<string | null | undefined>;
+  remember(text: string): Promise<void>;
+}
+
+interface Bookmark {
+  position: Position;
+  terms: string;
 }
 
 /** Runs through all outages until the signal is aborted, and never throws. */
@@ -31,23 +41,25 @@ export async function followStore(
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
-  let position: Position | undefined;
+  let bookmark: Bookmark | undefined;
+  let mayResume = true;
   let lastFailure: string | undefined;
   while (!signal.aborted) {
     try {
-      position ??= await readAll(client, follower, signal);
-      for await (const page of client.follow(position, { kinds: ["item"], signal })) {
+      bookmark ??= await begin(client, follower, mayResume, signal);
+      for await (const page of client.follow(bookmark.position, { kinds: ["item"], signal })) {
         for (const ids of chunks([...new Set(page.changes.map(({ id }) => id))], ITEMS_PER_CALL)) {
-          await follower.onItems(await client.getItems(ids, { signal }));
+          await follower.onItems(await client.getItems(ids, { signal }), true);
         }
-        position = page.position;
+        bookmark.position = page.position;
+        await follower.remember(JSON.stringify(bookmark));
         lastFailure = undefined;
         await setTimeout(GATHER_MS, undefined, { signal });
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (position && isRefused(error, "history_gone")) {
-        position = undefined;
+      if (bookmark && isRefused(error, "history_gone")) {
+        [bookmark, mayResume] = [undefined, false];
         continue;
       }
       const failure = messageOf(error);
@@ -58,14 +70,23 @@ export async function followStore(
   }
 }
 
-/** Returns a position from before the first read, so that no change is missed. */
-async function readAll(client: Client, follower: Follower, signal: AbortSignal): Promise<Position> {
+/** Without a bookmark, the position is from before the first read, so no change is missed. */
+async function begin(
+  client: Client,
+  follower: Follower,
+  mayResume: boolean,
+  signal: AbortSignal,
+): Promise<Bookmark> {
   const position = await client.position({ signal });
   await follower.onCluster(position.cluster);
+  const terms = JSON.stringify(await follower.terms());
+  const kept = JSON.parse((await follower.recall()) ?? "null") as Bookmark | null;
+  if (mayResume && kept?.terms === terms) return kept;
   const items: Item[] = [];
   for await (const item of client.listItems({ limit: ITEMS_PER_CALL }, { signal })) {
-    if (items.push(item) === ITEMS_PER_CALL) await follower.onItems(items.splice(0));
+    if (items.push(item) === ITEMS_PER_CALL) await follower.onItems(items.splice(0), false);
   }
-  if (items.length > 0) await follower.onItems(items);
-  return position;
+  if (items.length > 0) await follower.onItems(items, false);
+  await follower.remember(JSON.stringify({ position, terms }));
+  return { position, terms };
 }

@@ -2,8 +2,6 @@
 
 import { type Client, isRefused, type Item, Refused } from "pygmy-client";
 
-import { firstStockNote } from "./locations.js";
-
 /** Keeps the URL short enough for proxies. */
 const SKUS_PER_REQUEST = 25;
 
@@ -18,6 +16,8 @@ export interface Variant {
   priceCents: number;
   /** The units on the shelf, with those of open orders. */
   onHand: number;
+  /** The same by Pygmy's location, for a shop that has several. */
+  stockAt?: Record<string, number> | undefined;
   isTracked?: boolean;
   requiresShipping?: boolean;
   backorderLimit?: number;
@@ -38,23 +38,26 @@ export async function itemsBySku(client: Client, skus: string[]): Promise<Map<st
   return items;
 }
 
-/**
- * Creates an item with its stock in one write. An item that has the SKU stays as it is. Pass either
- * one to `placeFirstStock`.
- */
+/** The units of a variant by location. Without one, they lie where the token books. */
+export function stockOf(variant: Variant, location?: string): [string | undefined, number][] {
+  return variant.stockAt ? Object.entries(variant.stockAt) : [[location, variant.onHand]];
+}
+
+/** Creates an item with its stock in one write. An item that has the SKU stays as it is. */
 export async function ensureItem(
   client: Client,
   variant: Variant & { sku: string },
   location: string | undefined,
 ): Promise<{ item: Item; isNew: boolean }> {
+  const shelves = stockOf(variant, location).filter(([, units]) => units > 0);
+  const named = shelves.flatMap(([name, units]) => (name ? [[name, units] as const] : []));
   try {
     const item = await client.createItem({
       sku: variant.sku,
       title: cut(variant.title, 250) || variant.sku,
       topic: cut(variant.topic, 50) || "Other",
       price_cents: variant.priceCents,
-      stock: Math.max(variant.onHand, 0),
-      metadata: firstStockNote(variant.onHand, location),
+      ...(named.length > 0 ? { stock_at: Object.fromEntries(named) } : { stock: shelves[0]?.[1] }),
       track_stock: variant.isTracked,
       requires_shipping: variant.requiresShipping,
       backorder_limit: variant.backorderLimit,
@@ -68,18 +71,22 @@ export async function ensureItem(
 }
 
 /**
- * Gives an item the barcodes of its variant, each in a write of its own, so that one which another
+ * Gives an item the codes of its variant, each in a write of its own, so that one which another
  * item has keeps out nothing else. Returns a sentence for each refused one.
  */
-export async function addCodes(client: Client, item: Item, variant: Variant): Promise<string[]> {
+export async function addCodes(
+  client: Client,
+  item: Item,
+  { codes }: Pick<Variant, "codes">,
+): Promise<string[]> {
   const refusals = [];
-  for (const code of new Set(variant.codes?.map((one) => one.trim()))) {
+  for (const code of new Set(codes?.map((one) => one.trim()))) {
     if (!code || code === item.sku || item.codes?.includes(code)) continue;
     try {
       await client.addItemCodes(item.id, { codes: [code] });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      refusals.push(`barcode ${code} of ${item.sku} is left out: ${error.message}`);
+      refusals.push(`code ${code} of ${item.sku} is left out: ${error.message}`);
     }
   }
   return refusals;

@@ -5,7 +5,8 @@ import { type Client, isRefused, type Item } from "pygmy-client";
 import type { Log } from "./settings.js";
 
 export const MAIN = "main";
-const NO_NOTE = { pygmy_first_stock: null };
+
+type Shelf = NonNullable<Item["locations"]>[number];
 
 async function pooledLocations(client: Client): Promise<string[]> {
   const pooled = [];
@@ -40,11 +41,15 @@ export async function warnOfGuessedShelves(client: Client, log: Log): Promise<vo
   log.warn(`${risk}; set \`location\` to one of ${pooled.join(", ")}`);
 }
 
+/** The store lists none if all units are at `main`. */
+export function shelvesOf(item: Item): Shelf[] {
+  return item.locations ?? [{ location: MAIN, pooled: true, on_hand: item.stock }];
+}
+
 /** The units at a location, or without one all units. */
 export function onHandAt(item: Item, location: string | undefined): number {
   if (location === undefined) return item.stock;
-  const shelves = item.locations ?? [{ location: MAIN, on_hand: item.stock }];
-  return shelves.find((shelf) => shelf.location === location)?.on_hand ?? 0;
+  return shelvesOf(item).find((shelf) => shelf.location === location)?.on_hand ?? 0;
 }
 
 /** The available and the held units. It is negative while orders wait. */
@@ -56,39 +61,4 @@ export function unsoldUnits(item: Item): number {
   }
   // A safety stock and a shelf below zero lower only the available units.
   return Math.min(units, item.available + item.reserved);
-}
-
-/** A new item cannot name the place of its stock. This metadata stays until the units are there. */
-export function firstStockNote(units: number, location: string | undefined): Item["metadata"] {
-  return units > 0 && location ? { pygmy_first_stock: `${units} ${location}` } : undefined;
-}
-
-/** Where the first stock was booked, which depends on the token that has created the item. */
-async function firstLocation(client: Client, id: number, cursor?: string): Promise<string> {
-  const input = { path: { id }, query: { sales: false, cursor } };
-  const { rows, next_cursor } = await client.request("GET", "/v1/items/{id}/ledger", input);
-  return next_cursor ? firstLocation(client, id, next_cursor) : (rows.at(-1)?.location ?? MAIN);
-}
-
-/** Moves the units of that note once, also if their shop was killed after creating the item. */
-export async function placeFirstStock(
-  client: Client,
-  item: Item,
-  location: string | undefined,
-): Promise<Item> {
-  const [units, to] = item.metadata?.pygmy_first_stock?.split(" ") ?? [];
-  if (!to) return item;
-  const lines = [{ item: item.id, quantity: Number(units) }];
-  const fact = { reference: "first-stock", happened_at: item.created_at };
-  const from = await firstLocation(client, item.id);
-  try {
-    if (from !== to) await client.bookTransfer({ ...fact, from, to, lines });
-  } catch (error) {
-    if (to === location || !isRefused(error, "invalid")) throw error;
-    // The noted location is gone. The note changes first, or two shops could both move the units.
-    const metadata = firstStockNote(Number(units), location) ?? NO_NOTE;
-    const noted = await client.patchItem(item.id, { metadata }, { ifVersion: item.version });
-    return placeFirstStock(client, noted, location);
-  }
-  return client.patchItem(item.id, { metadata: NO_NOTE });
 }

@@ -8,7 +8,7 @@ export interface ShopOptions {
   url: string | readonly string[];
   /** Begins the references of this shop's orders. Each shop needs its own name, and keeps it. */
   shop: string;
-  /** The secret of a token with the scopes `order` and `stock`. */
+  /** The secret of a token with the scope `shop`, or with `order` and `stock`. */
   token?: string | undefined;
   /** The certificate authorities to trust, as PEM, in place of those of the system. */
   ca?: string | Buffer | undefined;

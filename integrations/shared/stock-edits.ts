@@ -22,12 +22,17 @@ const LIES_ELSEWHERE =
 /** Its message is meant for the clerk. */
 export class StockEditFailed extends Error {}
 
-export async function forwardStockEdit(client: Client, edit: StockEdit): Promise<void> {
+/** With `isShipping`, the edit's location is the option `location`, and must still be pooled. */
+export async function forwardStockEdit(
+  client: Client,
+  edit: StockEdit,
+  isShipping = true,
+): Promise<void> {
   const { sku, ...change } = edit;
   const reason = "set" in change ? "count" : "correction";
   try {
     // The location may have changed since the start, and a start during an outage checks nothing.
-    const rule = "happened_at" in edit ? undefined : await checkLocation(client, edit.location);
+    const rule = isShipping && (await checkLocation(client, edit.location));
     if (rule) throw new StockEditFailed(`The stock of ${sku} ${BAD_OPTION} ${rule}.`);
     const body = { ...change, reason, unique_reference: true };
     await client.request("POST", "/v1/skus/{sku}/stock", { path: { sku }, body });

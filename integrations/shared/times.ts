@@ -15,6 +15,8 @@ type Lines = ChannelReport["lines"];
 export interface Movement {
   units: number;
   atMs: number;
+  /** If the shop knows the shelf. */
+  location?: string | undefined;
 }
 
 /** The present numbers of a line, and the movements that the shop knows of. */
@@ -48,12 +50,13 @@ export function datedLines(stories: LineStory[]): Lines {
     ];
   });
   moves.sort((a, b) => b.atMs - a.atMs).splice(Math.max(LINES_MAX - rests.length, 0));
-  const dated = moves.reverse().map(({ units, atMs, rest, isReturn }) => {
+  const dated = moves.reverse().map(({ units, atMs, location, rest, isReturn }) => {
     const [shipped, restocked] = isReturn ? [0, units] : [units, 0];
     rest.quantity -= shipped;
     rest.shipped -= shipped;
     rest.restocked -= restocked;
-    return { sku: rest.sku, quantity: shipped, shipped, restocked, happened_at: timeOf(atMs) };
+    const happened_at = timeOf(atMs);
+    return { sku: rest.sku, quantity: shipped, shipped, restocked, location, happened_at };
   });
   return [...rests.filter(({ quantity, restocked }) => quantity || restocked), ...dated];
 }
@@ -112,6 +115,7 @@ export async function sendHold(
 ): ReturnType<Client["holdChannelOrder"]> {
   return client.holdChannelOrder(reference, hold).catch((error: unknown) => {
     if (!mayLackField(error)) throw error;
-    return client.holdChannelOrder(reference, { ...hold, created_at: undefined });
+    const lines = hold.lines.map(({ sku, quantity }) => ({ sku, quantity }));
+    return client.holdChannelOrder(reference, { ...hold, lines, created_at: undefined });
   });
 }

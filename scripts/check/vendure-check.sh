@@ -57,8 +57,8 @@ export TZ=Pacific/Chatham
 # The default of a node. The shops keep all CPUs busy.
 REQUEST_MS=5000
 secured_cluster
-create_token north order,stock
-create_token east order,stock
+create_token north shop
+create_token east shop
 create_token south order
 mkfifo "$DIR/requests" "$DIR/replies"
 node --enable-source-maps "$SCENES/main.js" "$URL" "$pattern" 3>"$DIR/requests" <"$DIR/replies" &

@@ -49,7 +49,7 @@ prepare_scenes() {
     # The default of a node. The shops keep all CPUs busy.
     REQUEST_MS=5000
     secured_cluster
-    create_token west order,stock
+    create_token west shop
     create_token till channel --channel till
 }
 
@@ -71,6 +71,12 @@ obey() {
             PIDS[$2]=$!
             ;;
         kill-shop) kill_process "$2" ;;
+        install-plugins) install_plugins "$2" ;;
+        start-prometheus)
+            prometheus --config.file "$DIR/prometheus.yml" --web.listen-address "127.0.0.1:$2" \
+                --storage.tsdb.path "$DIR/prometheus" </dev/null &>>"$DIR/prometheus.log" &
+            PIDS[prometheus]=$!
+            ;;
         check-processes) all_alive ;;
         *) die "unknown request of the scenes: $1" ;;
     esac

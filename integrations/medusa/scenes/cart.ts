@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 
 import { eventually } from "../../vendure/scenes/script.js";
-import { type Medusa, PROVIDER, type Units } from "./medusa.js";
+import { type Medusa, type Place, PROVIDER, type Units } from "./medusa.js";
 import type { Intent } from "./stripe.js";
 
 export const SOLD_OUT = /Sold out: \w/;
@@ -23,14 +23,14 @@ export class Cart {
   ) {}
 
   /** A cart whose customer has only the payment left. */
-  static async full(shop: Medusa, units: Units): Promise<Cart> {
+  static async full(shop: Medusa, units: Units, from: Place = shop.ids): Promise<Cart> {
     const { cart } = await shop.call<Named<"cart">>("/store/carts?fields=id", {
       region_id: shop.ids.region,
       email: `${crypto.randomUUID()}@example.com`,
       shipping_address: ADDRESS,
       items: shop.linesOf(units),
     });
-    const method = { option_id: shop.ids.shipping };
+    const method = { option_id: from.shipping };
     await shop.call(`/store/carts/${cart.id}/shipping-methods?fields=id`, method);
     const made = await shop.call<Named<"payment_collection">>("/store/payment-collections", {
       cart_id: cart.id,
@@ -38,14 +38,14 @@ export class Cart {
     return new Cart(shop, cart.id, made.payment_collection.id);
   }
 
-  static async held(shop: Medusa, units: Units): Promise<Cart> {
-    const cart = await Cart.full(shop, units);
+  static async held(shop: Medusa, units: Units, from?: Place): Promise<Cart> {
+    const cart = await Cart.full(shop, units, from);
     await cart.beginPayment();
     return cart;
   }
 
-  static async paid(shop: Medusa, units: Units): Promise<Cart> {
-    const cart = await Cart.held(shop, units);
+  static async paid(shop: Medusa, units: Units, from?: Place): Promise<Cart> {
+    const cart = await Cart.held(shop, units, from);
     await cart.pay().complete();
     return cart;
   }
@@ -57,6 +57,14 @@ export class Cart {
     const intent = this.shop.stripe.intents.get(payment_collection.payment_sessions[0].data.id);
     assert(intent);
     this.intent = intent;
+  }
+
+  /** Medusa removes a line with 0 units. */
+  async change(sku: string, quantity: number): Promise<void> {
+    type Reply = Named<"cart", { items: { id: string; variant_sku: string }[] }>;
+    const { cart } = await this.shop.call<Reply>(`/store/carts/${this.id}`);
+    const line = cart.items.find(({ variant_sku }) => variant_sku === sku);
+    await this.shop.call(`/store/carts/${this.id}/line-items/${line?.id}?fields=id`, { quantity });
   }
 
   /** In the browser, where the shop cannot stop it. */
@@ -127,9 +135,9 @@ export class Cart {
     return path;
   }
 
-  async takeBack(sku: string, good: number, damaged = 0): Promise<void> {
+  async takeBack(sku: string, good: number, damaged = 0, at?: string): Promise<void> {
     const { shop } = this;
-    const body = { order_id: this.order, location_id: shop.ids.location };
+    const body = { order_id: this.order, location_id: at ?? shop.ids.location };
     const path = `returns/${(await shop.post("returns", body)).id}`;
     const units = async (count: number) => ({ items: await this.lines({ [sku]: count }) });
     await shop.post(`${path}/request-items`, await units(good + damaged));

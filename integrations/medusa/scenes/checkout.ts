@@ -62,9 +62,9 @@ export async function kits(business: Business): Promise<void> {
 export async function limits(business: Business): Promise<void> {
   const { west, store } = business;
   await business.offer("sofa", 1);
-  const { id, product } = west.variants.get("sofa") ?? {};
-  await west.post(`products/${product}/variants/${id}`, { allow_backorder: true });
+  await west.changeVariant("sofa", { allow_backorder: true });
   const cart = await Cart.full(west, { sofa: 3 });
+  await store.patchItemBySku("sofa", { backorder_limit: 1 });
   await assert.rejects(cart.beginPayment(), SOLD_OUT);
   await store.patchItemBySku("sofa", { backorder_limit: 2, customer_limit: 2 });
   await assert.rejects(cart.beginPayment(), /400 .*customer_limit_exceeded/);

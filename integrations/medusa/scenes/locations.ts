@@ -1,12 +1,10 @@
 // A shop in a store with several places, with and without the option `location`.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 
 import { ask, eventually } from "../../vendure/scenes/script.js";
 import type { Business } from "./business.js";
 import { Cart } from "./cart.js";
-import { DIR } from "./medusa.js";
 
 export async function ownLocation(business: Business): Promise<void> {
   const { west, store } = business;
@@ -42,7 +40,7 @@ export async function ownLocation(business: Business): Promise<void> {
 
   await west.restart({});
   const warning = "set `location` to one of main, town";
-  await eventually(() => assert(readFileSync(`${DIR}/west.log`).includes(warning), "no warning"));
+  await eventually(() => assert(west.log().includes(warning), "no warning"));
   await cart.ship({ rye: 3 });
   await expect({ town: 5 }, 4);
   await assert.rejects(west.enterStock("rye", 3), /Pygmy refuses it/);
@@ -78,7 +76,7 @@ export async function closedLocation(business: Business): Promise<void> {
   await Cart.paid(west, { malt: 2 });
   await eventually(async () => assert.equal((await business.item("malt")).committed, 2));
   await west.offer("hops", 4);
-  await eventually(() => business.item("hops"));
+  await eventually(() => assert.match(west.log(), /cannot create hops in Pygmy: No location/));
 
   west.configure({ token });
   await assert.rejects(west.run("dry-run"), { stdout: /the token books at \\?"mall/ });

@@ -3,13 +3,16 @@
 import assert from "node:assert/strict";
 
 import { audit } from "./audit.js";
+import { branches } from "./branches.js";
 import { Business } from "./business.js";
 import * as checkout from "./checkout.js";
 import * as faults from "./faults.js";
 import * as levels from "./levels.js";
 import * as locations from "./locations.js";
+import * as month from "./month.js";
 import * as office from "./office.js";
 import * as operator from "./operator.js";
+import { largeShop } from "./size.js";
 import * as times from "./times.js";
 
 const ADOPTION = ["a shop with open and old orders connects", operator.adoption] as const;
@@ -26,6 +29,10 @@ const SCENES = {
   "a draft order": office.draft,
   "an order without a cart": office.orderWithoutCart,
   "a clerk edits the stock": office.stockEdits,
+  "month: a pre-order that ends": month.preOrder,
+  "month: SKUs that are corrected in both systems": month.correctedSkus,
+  "month: a clerk's reservation, and one that Medusa leaves behind": month.clerksReservation,
+  "month: an emptied cart": month.emptiedCart,
   "a deleted level": levels.deletedLevel,
   "a save that is broken off and repeated, and a stale page": levels.repeatedSave,
   "two servers save one level at once, and sell it": levels.twoServers,
@@ -39,6 +46,8 @@ const SCENES = {
   "the plugin is removed, and added again": operator.removal,
   "a store with several locations": locations.ownLocation,
   "a closed location, a token with a location, and a restore": locations.closedLocation,
+  "a warehouse, a branch with pickup, and a room for damaged goods": branches,
+  "100,000 orders and 50,000 variants": largeShop,
 };
 
 async function main(url = "", pattern = ""): Promise<void> {

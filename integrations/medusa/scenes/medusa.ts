@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { promisify } from "node:util";
 
@@ -32,8 +32,18 @@ interface Variant {
   parts: Units;
 }
 
+export type Place = Record<"location" | "shipping", string>;
+
 export const DIR = process.env.SCENES_DIR ?? "";
 export const PROVIDER = "pp_stripe_stripe";
+
+export async function freePort(): Promise<number> {
+  const probe = createServer().listen(0, "127.0.0.1");
+  await once(probe, "listening");
+  const { port } = probe.address() as AddressInfo;
+  await once(probe.close(), "close");
+  return port;
+}
 
 export class Medusa {
   readonly wire = new Wire();
@@ -68,10 +78,7 @@ export class Medusa {
   }
 
   async start(name = "west"): Promise<void> {
-    const probe = createServer().listen(0, "127.0.0.1");
-    await once(probe, "listening");
-    const { port } = probe.address() as AddressInfo;
-    await once(probe.close(), "close");
+    const port = await freePort();
     await ask("start-medusa", name, port);
     this.url = `http://127.0.0.1:${port}`;
     await eventually(async () => assert((await fetch(`${this.url}/health`)).ok));
@@ -92,10 +99,14 @@ export class Medusa {
 
   /** Runs the plugin's command as the README says, and returns its output. */
   async run(command: string): Promise<string> {
-    const words = ["exec", "node_modules/pygmy-medusa-plugin/run.js", command];
+    const program = "node_modules/pygmy-medusa-plugin/bin.js";
+    // Version 0.6.0 has only the script.
+    const words = existsSync(`${process.env.MEDUSA_DIR}/${program}`)
+      ? [program, command]
+      : ["node_modules/.bin/medusa", "exec", "node_modules/pygmy-medusa-plugin/run.js", command];
     const env = { ...process.env, NODE_ENV: "production", XDG_CONFIG_HOME: DIR };
     const options = { env, cwd: process.env.MEDUSA_DIR, timeout: TIMEOUT_MS };
-    return (await promisify(execFile)("node_modules/.bin/medusa", words, options)).stdout;
+    return (await promisify(execFile)(process.execPath, words, options)).stdout;
   }
 
   /** A request with a body is a POST. */
@@ -119,6 +130,11 @@ export class Medusa {
   /** Posts as the clerk, and returns the last field of the reply. */
   async post(path: string, body: object = {}): Promise<Created> {
     return Object.values(await this.call<object>(`/admin/${path}`, body)).at(-1) as Created;
+  }
+
+  async remove(path: string): Promise<void> {
+    const headers = { Authorization: `Bearer ${this.token}`, Connection: "close" };
+    assert((await fetch(`${this.url}/admin/${path}`, { method: "DELETE", headers })).ok, path);
   }
 
   /** Adds an inventory item, and a variant that sells it. */
@@ -151,9 +167,28 @@ export class Medusa {
     });
   }
 
-  async enterStock(sku: string, stocked_quantity: number): Promise<void> {
-    const level = `inventory-items/${this.items.get(sku)}/location-levels/${this.ids.location}`;
+  async enterStock(sku: string, stocked_quantity: number, at = this.ids.location): Promise<void> {
+    const level = `inventory-items/${this.items.get(sku)}/location-levels/${at}`;
     await this.post(level, { stocked_quantity });
+  }
+
+  async changeVariant(sku: string, fields: object): Promise<void> {
+    const { id, product } = this.variants.get(sku) ?? {};
+    await this.post(`products/${product}/variants/${id}`, fields);
+  }
+
+  /** The stocked and the reserved units of an item, by the name of each location. */
+  async levels(sku: string): Promise<Record<string, number[]>> {
+    const rows = await this.sql<{ name: string; units: number[] }>(
+      `SELECT name, ARRAY[stocked_quantity, reserved_quantity]::int[] AS units
+       FROM inventory_level l JOIN stock_location place ON place.id = location_id
+       WHERE inventory_item_id = '${this.items.get(sku)}' AND l.deleted_at IS NULL`,
+    );
+    return Object.fromEntries(rows.map(({ name, units }) => [name, units]));
+  }
+
+  log(): string {
+    return readFileSync(`${DIR}/west.log`, "utf8");
   }
 
   /** What the shop would let a customer put into a cart. */
@@ -182,16 +217,22 @@ export class Medusa {
     const region = { name, currency_code: "eur", countries: ["de"], payment_providers: [PROVIDER] };
     ids.region = (await this.post("regions", region)).id;
     ids.channel = (await this.post("sales-channels", { name })).id;
-    ids.location = (await this.post("stock-locations", { name })).id;
     ids.profile = (await this.post("shipping-profiles", { name, type: "west" })).id;
     const key = await this.post("api-keys", { title: name, type: "publishable" });
     this.key = key.token;
-    const place = `stock-locations/${ids.location}`;
     await this.post(`api-keys/${key.id}/sales-channels`, { add: [ids.channel] });
+    Object.assign(ids, await this.addLocation(name, "shipping"));
+  }
+
+  /** Returns the ids of the location and of its shipping option. */
+  async addLocation(name: string, type: "shipping" | "pickup"): Promise<Place> {
+    const { ids } = this;
+    const location = (await this.post("stock-locations", { name })).id;
+    const place = `stock-locations/${location}`;
     await this.post(`${place}/sales-channels`, { add: [ids.channel] });
     await this.post(`${place}/fulfillment-providers`, { add: ["manual_manual"] });
     const sets = `${place}/fulfillment-sets?fields=*fulfillment_sets`;
-    const [set] = (await this.post(sets, { name, type: "shipping" })).fulfillment_sets;
+    const [set] = (await this.post(sets, { name, type })).fulfillment_sets;
     const zone = { name, geo_zones: [{ type: "country", country_code: "de" }] };
     const { service_zones } = await this.post(`fulfillment-sets/${set.id}/service-zones`, zone);
     const option = await this.post("shipping-options", {
@@ -203,6 +244,6 @@ export class Medusa {
       type: { label: name, code: name },
       prices: [{ currency_code: "eur", amount: 5 }],
     });
-    ids.shipping = option.id;
+    return { location, shipping: option.id };
   }
 }

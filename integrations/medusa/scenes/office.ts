@@ -99,6 +99,5 @@ export async function stockEdits(business: Business): Promise<void> {
   await audit(business);
   await business.till("hold soap soap=10");
   await assert.rejects(west.enterStock("soap", 0), /soap was not changed, because Pygmy refuses/);
-  await assert.rejects(west.post(item, { sku: "suds" }), /cannot be changed/);
   await business.till("sell soap soap=10");
 }

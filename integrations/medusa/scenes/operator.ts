@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { rootCertificates } from "node:tls";
 
+import { eventually } from "../../vendure/scenes/script.js";
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
 import { Cart } from "./cart.js";
@@ -16,14 +17,14 @@ export async function adoption(business: Business): Promise<void> {
   await west.offer("mug", 50);
   await west.offer("lamp", 10);
   await west.offer("nameless", 5, null);
-  const lamp = west.variants.get("lamp");
-  await west.post(`products/${lamp?.product}/variants/${lamp?.id}`, { ean: "2000000000015" });
+  await west.changeVariant("lamp", { ean: "2000000000015" });
   business.arrive("mug", 7);
   business.arrive("lamp", 10);
   const old = await Cart.paid(west, { lamp: 2 });
   await old.ship({ lamp: 2 });
   const open = await Cart.paid(west, { lamp: 3, mug: 1, nameless: 2 });
   await open.ship({ lamp: 1, nameless: 1 });
+  await west.changeVariant("nameless", { sku: null });
 
   await west.restart({});
   await Cart.paid(west, { lamp: 1 });
@@ -36,6 +37,8 @@ export async function adoption(business: Business): Promise<void> {
   await audit(business);
 
   await old.takeBack("lamp", 1);
+  await west.changeVariant("nameless", { sku: "nameless" });
+  await eventually(() => business.item("nameless"));
   await west.post(`inventory-items/${west.items.get("nameless")}`, { sku: "nameless" });
   business.arrive("nameless", 5);
   await audit(business);
@@ -49,6 +52,8 @@ export async function secondAdoption({ west }: Business): Promise<void> {
 export async function wrongAccess({ west }: Business): Promise<void> {
   west.configure({ token: readFileSync(`${DIR}/facade.token`, "utf8") });
   await assert.rejects(west.run("dry-run"), { stdout: /token lacks the scope order and stock/ });
+  west.configure({ shop: "east" });
+  await assert.rejects(west.run("dry-run"), { stdout: /token is for the shop west, and not east/ });
   west.configure({ ca: rootCertificates[0] });
   await assert.rejects(west.run("dry-run"), { stdout: /cannot use Pygmy: .*certificate.*`ca`/ });
   west.configure({});

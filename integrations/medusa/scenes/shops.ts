@@ -1,6 +1,10 @@
 // A Vendure shop, a Medusa shop and a till in PHP sell one stock: shops.js PYGMY_URL
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+
+import { Client } from "pygmy-client";
+import { trusting } from "pygmy-client/node";
 
 import { transfers } from "../../vendure/scenes/bank.js";
 import { type Intent, serveProviders } from "../../vendure/scenes/provider.js";
@@ -8,9 +12,12 @@ import { Purchase } from "../../vendure/scenes/purchase.js";
 import { ask, eventually } from "../../vendure/scenes/script.js";
 import { Shop } from "../../vendure/scenes/shop.js";
 import { stripe } from "../../vendure/scenes/stripe.js";
+import { ca } from "../../vendure/scenes/tls.js";
+import { brokenTill } from "./alerts.js";
 import { audit } from "./audit.js";
 import { Business } from "./business.js";
-import { Cart, UNAVAILABLE } from "./cart.js";
+import { Cart, SOLD_OUT, UNAVAILABLE } from "./cart.js";
+import { DIR, type Place } from "./medusa.js";
 import { crowd, type Customer, customerOf, rush } from "./rush.js";
 
 const CUSTOMERS = 200;
@@ -21,6 +28,7 @@ const { west, store } = business;
 const north = new Shop("north");
 /** An order of each shop from before it was connected. */
 let older: [Purchase, Cart];
+let branch: Place;
 
 async function openVendure(): Promise<Purchase> {
   await north.open(business.url, await serveProviders([stripe]), { hasPlugin: false });
@@ -44,10 +52,59 @@ async function openMedusa(): Promise<Cart> {
 
 async function connect(): Promise<void> {
   await store.request("PUT", "/v1/policy/stock", { body: { commit_until_shipped: true } });
+  await ask("install-plugins", "released");
+  for (const [name, { wire }] of Object.entries({ "old-north": north, "old-west": west })) {
+    const body = { name, scopes: ["order" as const, "stock" as const] };
+    wire.token = (await store.request("POST", "/v1/tokens", { body })).secret;
+  }
   older = await Promise.all([openVendure(), openMedusa()]);
   await north.command("adopt");
   await Promise.all([north.restartWithPlugin(), west.restart({})]);
   assert.match(await west.run("adopt"), /created: 1, .*lamp has 27 units in Pygmy and 30/s);
+}
+
+/** Each shop has an unshipped order and a paying customer when it gets its narrow token. */
+async function upgrade(): Promise<void> {
+  const sold = [await Purchase.paid(north, { lamp: 2 }), await Cart.paid(west, { lamp: 2 })];
+  const purchase = await Purchase.held(north, { lamp: 1 });
+  const cart = await Cart.held(west, { lamp: 1 });
+  await eventually(async () => assert.equal((await business.item("lamp")).committed, 5));
+  await ask("install-plugins", "present");
+  await Promise.all([north.restartWithPlugin(), west.restart({})]);
+  for (const { wire } of [north, west]) wire.mend();
+  for (const order of sold) await order.ship({ lamp: 2 });
+  await purchase.pay("card");
+  await cart.pay().complete();
+
+  await auditAll();
+  for (const name of ["north", "west"]) {
+    const token = readFileSync(`${DIR}/${name}.token`, "utf8");
+    const shop = new Client(business.url, { token, fetch: trusting(ca) });
+    for await (const { id, reference } of store.listOrders()) {
+      const isSeen = await shop.getOrder(id).then(() => true, () => false);
+      assert.equal(isSeen, reference?.startsWith(`${name}:`), `${name} and ${reference}`);
+    }
+  }
+}
+
+async function openBranch(): Promise<void> {
+  await store.putLocation("town", { pooled: true });
+  const lines = [{ sku: "rug", quantity: 2 }];
+  await store.bookTransfer({ from: "main", to: "town", reference: "first", lines });
+  branch = await west.addLocation("Town", "pickup");
+  north.traits.location = "main";
+  const locations = { [west.ids.location]: "main", [branch.location]: "town" };
+  await Promise.all([north.restartWithPlugin(), west.restart({ locations })]);
+}
+
+async function collection(): Promise<void> {
+  const second = await Cart.full(west, { rug: 1 }, branch);
+  const cart = await Cart.paid(west, { rug: 2 }, branch);
+  await assert.rejects(second.beginPayment(), SOLD_OUT);
+  await eventually(async () => assert.deepEqual((await west.levels("rug")).Town, [2, 2]));
+  await cart.pack({ rug: 2 });
+  await west.idle();
+  assert.deepEqual(await west.levels("rug"), { West: [2, 0], Town: [0, 0] });
 }
 
 async function vendureCustomer(): Promise<Customer> {
@@ -135,14 +192,18 @@ async function auditAll(): Promise<void> {
 }
 
 const SCENES = {
-  "two shops with products and open orders connect": connect,
+  "two shops with products and open orders connect, with the released plugins": connect,
+  "both upgrade their plugins, and get narrow tokens": upgrade,
+  "a branch opens": openBranch,
   "a backup": () => ask("back-up"),
+  "a customer collects in the branch": collection,
   "200 customers of both want 20 units, with the leader killed": tickets,
   "each shop swaps M for L": swaps,
   "each system takes goods back": returns,
   "both shops are killed between a payment and its booking": killedShops,
   "an outage": outage,
   "a restore, which loses all of that": restore,
+  "a broken till, whose alerts fire in Prometheus": () => brokenTill(business),
 };
 
 async function main(): Promise<void> {

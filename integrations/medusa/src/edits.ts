@@ -2,11 +2,12 @@
 
 import { randomUUID } from "node:crypto";
 
-import { PygmyError } from "pygmy-client";
+import { type Item, PygmyError } from "pygmy-client";
 
 import { createItems, linkItems } from "./catalog.js";
+import { linkedItems } from "./links.js";
+import { isShared } from "./places.js";
 import { timeOf } from "./reports.js";
-import { itemsBySku } from "./shared/items.js";
 import { MAIN } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
 import { explain, forwardStockEdit } from "./shared/stock-edits.js";
@@ -19,14 +20,26 @@ export interface LevelEdit {
   isNew?: boolean;
 }
 
+interface Change {
+  id: string;
+  sku: string;
+  /** With the option `locations`. */
+  location: string | null;
+  delta: number;
+  isValid: boolean;
+}
+
 /**
  * Books the difference from the number that Medusa shows. That number lacks the units which other
  * systems have sold and not shipped, so it cannot serve as a count.
  */
 export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
   await linkItems(edits.flatMap(({ inventory_item_id }) => inventory_item_id ?? []));
-  const changes = await sql<{ id: string; sku: string; delta: number; isValid: boolean }>(
+  const { location: shipping, locations } = shop().settings;
+  // Units leave before others arrive, so that a refused move invents none.
+  const changes = await sql<Change>(
     `SELECT item.id, sku, bool_and(e."isNew" = (l.id IS NULL) AND place.id IS NOT NULL) "isValid",
+       ?::jsonb ->> e.location_id AS location,
        sum(e.stocked_quantity - coalesce(l.stocked_quantity, 0))::float8 AS delta
      FROM json_to_recordset(?)
        AS e (inventory_item_id text, location_id text, stocked_quantity numeric, "isNew" boolean)
@@ -36,39 +49,41 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
        AND l.deleted_at IS NULL
      WHERE EXISTS (
        SELECT FROM inventory_level WHERE inventory_item_id = item.id AND deleted_at IS NULL)
-     GROUP BY item.id ORDER BY sku`,
-    JSON.stringify(edits),
+       AND (${isShared("e.location_id")} OR place.id IS NULL)
+     GROUP BY item.id, 4 ORDER BY sku, delta`,
+    JSON.stringify(locations ?? {}), JSON.stringify(edits),
   );
   // Medusa refuses such a request, with its own message.
   if (changes.some(({ isValid }) => !isValid)) return;
   const changed = changes.filter((change) => change.delta);
-  await checkActive(changed.map(({ sku }) => sku));
-  const { location } = shop().settings;
+  const items = await activeItems(changed);
   const done = [];
-  for (const { id, sku, delta } of changed) {
+  for (const change of changed) {
+    const sku = items.get(change.id)?.sku ?? change.sku;
+    const [delta, location] = [change.delta, change.location ?? shipping];
     const reference = referenceOf(`edit-${randomUUID()}`);
     try {
       if (!Number.isInteger(delta)) throw new Error(`Enter whole units for ${sku}.`);
-      await createItems([id]);
-      await forwardStockEdit(shop().client, { sku, delta, reference, location });
+      await createItems([change.id]);
+      await forwardStockEdit(shop().client, { sku, delta, reference, location }, !locations);
     } catch (error) {
       const others = done.length > 0 ? ` The changes of ${done.join(", ")} are saved.` : "";
       throw refusal(messageOf(error) + others);
     }
     const row = [reference, sku, delta, location ?? MAIN];
     await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?, ?)", ...row);
-    done.push(sku);
+    done.push(change.location ? `${sku} at ${change.location}` : sku);
   }
 }
 
 /** Medusa shows 0 for an inactive item, so a clerk would enter its units a second time. */
-async function checkActive(skus: string[]): Promise<void> {
-  const items = await itemsBySku(shop().client, skus).catch((error: unknown) => {
+async function activeItems(changes: Change[]): Promise<Map<string, Item>> {
+  const items = await linkedItems(changes.map(({ id }) => id)).catch((error: unknown) => {
     if (!(error instanceof PygmyError)) throw error;
-    throw refusal(`The stock of ${skus[0]} ${explain(error)}`);
+    throw refusal(`The stock of ${changes[0]?.sku} ${explain(error)}`);
   });
-  const sku = skus.find((one) => items.get(one)?.active === false);
-  if (sku === undefined) return;
+  const sku = [...items.values()].find(({ active }) => active === false)?.sku;
+  if (sku === undefined) return items;
   throw refusal(`${sku} shows 0 because it is inactive in Pygmy. Activate it there first.`);
 }
 
@@ -104,14 +119,7 @@ export async function repeatEdit(reference: string, changedAt: Date): Promise<vo
   // Option and token may have changed since, and a reference is unique only at its location.
   const { id, ...change } = edit;
   await createItems([id]);
-  await forwardStockEdit(shop().client, { ...change, reference, happened_at: timeOf(changedAt) });
-}
-
-export async function keepSku(id: string, sku: string | null): Promise<void> {
-  const [item] = await sql<{ sku: string }>("SELECT sku FROM pygmy.item WHERE id = ?", id);
-  if (!item || item.sku === sku) return;
-  throw refusal(
-    `The SKU ${item.sku} cannot be changed, because other systems sell its stock under that ` +
-      "name. Give the variant another inventory item instead.",
-  );
+  const sku = (await linkedItems([id])).get(id)?.sku ?? change.sku;
+  const fact = { ...change, sku, reference, happened_at: timeOf(changedAt) };
+  await forwardStockEdit(shop().client, fact, false);
 }

@@ -2,22 +2,44 @@
 
 import { container } from "@medusajs/framework";
 import type { IOrderModuleService } from "@medusajs/framework/types";
-import { isRefused, PygmyError } from "pygmy-client";
+import { isRefused, type Item, PygmyError } from "pygmy-client";
 
+import { isConnected } from "./connection.js";
+import { linkedItems } from "./links.js";
+import { type Pickup, pickupOf } from "./places.js";
 import { nameSale, reportOrder } from "./reports.js";
-import { KITS } from "./schema.js";
+import { KITS, SKUS } from "./schema.js";
 import { messageOf } from "./shared/settings.js";
 import { sendHold } from "./shared/times.js";
-import { createdAtOf, isConnected, referenceOf, refusal, shop, sql } from "./shop.js";
+import { createdAtOf, referenceOf, refusal, shop, sql } from "./shop.js";
 
 /** For customers, who must not see the addresses in an error of the client. */
 const UNAVAILABLE = "The stock cannot be checked right now. Please try again in a moment.";
 
 interface Wanted {
+  /** The inventory item. */
+  id: string;
   sku: string;
   quantity: number;
+  backorder: boolean;
   title: string;
   customer: string | null;
+}
+
+/** The shared units of a cart that is not completed. */
+export function readCart(id: string): Promise<Wanted[]> {
+  return sql(
+    `SELECT * FROM (
+       SELECT i.id, coalesce(min(item.sku), (${SKUS})[1]) AS sku, min(l.title) AS title,
+         min(cart.email) AS customer, bool_and(v.allow_backorder) AS backorder,
+         sum(l.quantity * k.required_quantity)::float8 AS quantity
+       FROM ${KITS} JOIN cart_line_item l ON l.variant_id = v.id AND l.deleted_at IS NULL
+       JOIN cart ON cart.id = l.cart_id AND cart.completed_at IS NULL
+       JOIN inventory_item i ON i.id = k.inventory_item_id LEFT JOIN pygmy.item ON item.id = i.id
+       WHERE cart.id = ? GROUP BY i.id
+     ) wanted WHERE sku IS NOT NULL ORDER BY sku`,
+    id,
+  );
 }
 
 /**
@@ -26,17 +48,10 @@ interface Wanted {
  */
 export async function holdCart(id: string): Promise<void> {
   if (!(await isConnected())) return;
-  const wanted = await sql<Wanted>(
-    `SELECT coalesce(item.sku, i.sku) AS sku, min(l.title) AS title, min(cart.email) AS customer,
-       sum(l.quantity * k.required_quantity)::float8 AS quantity
-     FROM ${KITS} JOIN cart_line_item l ON l.variant_id = v.id AND l.deleted_at IS NULL
-     JOIN cart ON cart.id = l.cart_id AND cart.completed_at IS NULL
-     JOIN inventory_item i ON i.id = k.inventory_item_id LEFT JOIN pygmy.item ON item.id = i.id
-     WHERE cart.id = ? AND trim(coalesce(item.sku, i.sku)) <> '' GROUP BY 1 ORDER BY 1`,
-    id,
-  );
+  const [wanted, pickup] = [await readCart(id), await pickupOf("cart", id)];
   if (wanted.length === 0) return;
-  const lines = JSON.stringify(wanted.map(({ sku, quantity }) => [sku, quantity]));
+  const units = JSON.stringify(wanted.map(({ sku, quantity }) => [sku, quantity]));
+  const lines = pickup ? `${units} at ${pickup.location}` : units;
   // Other units replace the earlier hold, even if the reply is lost.
   const forget = "DELETE FROM pygmy.hold WHERE cart_id = ? AND lines <> ?";
   await sql(forget, id, lines);
@@ -44,7 +59,7 @@ export async function holdCart(id: string): Promise<void> {
     await sql(
       `INSERT INTO pygmy.hold VALUES (?, ?, coalesce(?, now())) ON CONFLICT (cart_id)
        DO UPDATE SET lines = excluded.lines, expires_at = excluded.expires_at`,
-      id, lines, await hold(referenceOf(id), wanted),
+      id, lines, await hold(referenceOf(id), wanted, pickup),
     );
   } catch (error) {
     if (isRefused(error) && error.lines.length > 0) await sql(forget, id, "");
@@ -57,15 +72,17 @@ export async function holdCart(id: string): Promise<void> {
 export async function holdGrowth(id: string): Promise<string | undefined> {
   const order = await container.resolve<IOrderModuleService>("order").previewOrderChange(id);
   const wanted = await sql<Wanted & { isDraft: boolean }>(
-    `SELECT sku, sku AS title, o.email AS customer, o.is_draft_order AS "isDraft",
+    `SELECT item.id, item.sku, item.sku AS title, o.email AS customer,
+       o.is_draft_order AS "isDraft", coalesce(bool_and(v.allow_backorder), false) AS backorder,
        sum(per_unit * (units - CASE WHEN is_baseline THEN 0 ELSE old_shipped END))::float8
          AS quantity
      FROM unnest(?::text[], ?::numeric[]) AS preview (line_id, units)
      JOIN pygmy.part p USING (line_id) JOIN pygmy.item ON item.id = p.item_id
-     JOIN "order" o ON o.id = ?
+     JOIN "order" o ON o.id = ? JOIN order_line_item l ON l.id = line_id
+     LEFT JOIN product_variant v ON v.id = l.variant_id
      LEFT JOIN order_item d ON d.item_id = line_id AND d.version = o.version
        AND d.deleted_at IS NULL AND NOT o.is_draft_order
-     GROUP BY sku, o.id HAVING sum(per_unit * (units - coalesce(d.quantity, 0))) > 0`,
+     GROUP BY item.id, o.id HAVING sum(per_unit * (units - coalesce(d.quantity, 0))) > 0`,
     order.items.map((line) => line.id), order.items.map((line) => Number(line.quantity)), id,
   );
   if (!wanted[0]) return undefined;
@@ -73,7 +90,7 @@ export async function holdGrowth(id: string): Promise<string | undefined> {
     if (wanted[0].isDraft) await nameSale(id, referenceOf(id));
     // A hold names totals, so Pygmy must know what the order has already.
     const reference = wanted[0].isDraft ? referenceOf(id) : await reportOrder(id);
-    if (reference) await hold(reference, wanted);
+    if (reference) await hold(reference, wanted, await pickupOf("order", id));
     return reference;
   } catch (error) {
     throw explain(error, id, wanted);
@@ -87,13 +104,24 @@ export async function release(reference: string): Promise<void> {
 }
 
 /** Returns the end of the hold. */
-async function hold(reference: string, wanted: Wanted[]): Promise<string | null> {
+async function hold(reference: string, wanted: Wanted[], pickup?: Pickup): Promise<string | null> {
   const { client, settings } = shop();
-  const { reservation } = await sendHold(client, reference, {
+  const terms = {
     created_at: await createdAtOf(reference),
-    lines: wanted.map(({ sku, quantity }) => ({ sku, quantity })),
     customer: wanted[0]?.customer || undefined,
     ttl_seconds: settings.holdSeconds,
+    pickup_location: pickup?.location,
+  };
+  const send = (items?: Map<string, Item>) => {
+    const lines = wanted.map(({ id, sku, quantity, backorder }) => {
+      return { sku: items?.get(id)?.sku ?? sku, quantity, backorder };
+    });
+    return sendHold(client, reference, { ...terms, lines });
+  };
+  const { reservation } = await send().catch(async (error: unknown) => {
+    // Pygmy may have corrected a SKU a moment ago.
+    if (!isRefused(error, "not_found")) throw error;
+    return send(await linkedItems(wanted.map(({ id }) => id)));
   });
   return reservation?.expires_at ?? null;
 }

@@ -2,19 +2,21 @@
 
 import { container } from "@medusajs/framework";
 import type { IInventoryService } from "@medusajs/framework/types";
-import type { Item } from "pygmy-client";
 
-import { createItems, linkItems, UNLIMITED } from "./catalog.js";
+import { createItems, linkItems } from "./catalog.js";
+import { linkedItems } from "./links.js";
 import { withLevelsLocked } from "./lock.js";
+import { isShared } from "./places.js";
 import { ORDER_PARTS } from "./schema.js";
-import { itemsBySku } from "./shared/items.js";
-import { unsoldUnits } from "./shared/locations.js";
+import { divide, type Level } from "./shelves.js";
 import { shop, sql } from "./shop.js";
+import { compareItems } from "./skus.js";
 
-interface Level {
-  location_id: string;
-  stocked: number;
-  reserved: number;
+interface Row {
+  id: string;
+  sku: string;
+  levels: Level[];
+  own: number;
 }
 
 export async function refreshLevels(ids: string[]): Promise<void> {
@@ -27,46 +29,49 @@ export async function refreshLevels(ids: string[]): Promise<void> {
 }
 
 async function copyStock(ids: string[]): Promise<void> {
-  const { client, log } = shop();
-  const links = await sql<{ sku: string }>("SELECT sku FROM pygmy.item WHERE id = ANY(?)", ids);
+  const { log, settings } = shop();
   // Pygmy is read first. A sale between the two reads then leaves the level too high for a moment,
   // and never so low that Medusa would refuse a customer who has paid.
-  const items = await itemsBySku(client, links.map(({ sku }) => sku));
-  const rows = await sql<{ id: string; sku: string; levels: Level[]; own: number }>(
-    // An edit renews an order's reservations in two steps, so its open units count, too.
-    `SELECT i.id, i.sku, json_agg(json_build_object('location_id', location_id,
-         'stocked', stocked_quantity, 'reserved', reserved_quantity) ORDER BY l.id) AS levels,
-       greatest(sum(reserved_quantity), (
-         SELECT sum((d.quantity - d.fulfilled_quantity) * p.per_unit)
-         FROM ${ORDER_PARTS} JOIN pygmy.sale ON sale.order_id = o.id AND is_open
-         WHERE p.item_id = i.id))::float8 AS own
-     FROM pygmy.item i JOIN inventory_level l ON inventory_item_id = i.id AND deleted_at IS NULL
-     WHERE i.id = ANY(?) GROUP BY i.id`,
-    ids,
+  const items = await linkedItems(ids);
+  const places = await sql<{ id: string }>(
+    "SELECT id FROM stock_location WHERE deleted_at IS NULL",
   );
-  const updates = rows.flatMap(({ id, sku, levels, own }) => {
-    const item = items.get(sku);
+  const changes = (await readLevels(ids)).flatMap(({ id, sku, levels, own }) => {
+    const item = items.get(id);
     if (!item) log.error(`cannot sell ${sku}: Pygmy has no item with this SKU; create it there`);
-    const changed = item ? spread(Math.max(unsold(item) + own, 0), levels) : [];
-    return changed.map((level) => ({ ...level, inventory_item_id: id }));
+    const stocks = item ? [...divide(item, own, levels, settings)] : [];
+    return stocks.flatMap(([location_id, stocked_quantity]) => {
+      const before = levels.find((level) => level.location_id === location_id);
+      const exists = before ?? places.find((place) => place.id === location_id);
+      if (!exists || stocked_quantity === (before?.stocked ?? 0)) return [];
+      return [{ isNew: !before, level: { inventory_item_id: id, location_id, stocked_quantity } }];
+    });
   });
-  if (updates.length === 0) return;
-  await container.resolve<IInventoryService>("inventory").updateInventoryLevels(updates);
+  const inventory = container.resolve<IInventoryService>("inventory");
+  const changed = changes.flatMap(({ isNew, level }) => (isNew ? [] : [level]));
+  const added = changes.flatMap(({ isNew, level }) => (isNew ? [level] : []));
+  if (changed.length > 0) await inventory.updateInventoryLevels(changed);
+  if (added.length > 0) await inventory.createInventoryLevels(added);
+  await compareItems(items);
 }
 
-/** Includes the held units, or Medusa would refuse the customer who holds the last one. */
-function unsold(item: Item): number {
-  if (item.active === false) return 0;
-  return item.track_stock === false ? UNLIMITED : unsoldUnits(item);
-}
-
-/** All levels together show Pygmy's pool. The oldest level takes a difference as far as it can. */
-function spread(total: number, levels: Level[]) {
-  let rest = levels.reduce((sum, { stocked }) => sum - stocked, total);
-  return levels.flatMap(({ location_id, stocked, reserved }, at) => {
-    const least = at === levels.length - 1 ? 0 : Math.min(reserved, stocked);
-    const change = Math.max(rest, least - stocked);
-    rest -= change;
-    return change === 0 ? [] : [{ location_id, stocked_quantity: stocked + change }];
-  });
+/** `own` has only what Pygmy has booked, because Medusa's reservations can be more, or fewer. */
+function readLevels(ids: string[]): Promise<Row[]> {
+  return sql(
+    `WITH booked AS (
+       SELECT p.item_id, (d.quantity - d.fulfilled_quantity) * p.per_unit AS units
+       FROM ${ORDER_PARTS} JOIN pygmy.sale ON sale.order_id = o.id AND is_open
+       WHERE p.item_id = ANY(?) AND o.status <> 'canceled'
+       UNION ALL SELECT item_id, units FROM pygmy.aside WHERE item_id = ANY(?) AND units > 0
+     ), own AS (SELECT item_id AS id, sum(units) AS units FROM booked GROUP BY 1)
+     SELECT id, item.sku, coalesce(own.units, 0)::float8 AS own, (
+         SELECT coalesce(json_agg(json_build_object('location_id', location_id,
+           'stocked', stocked_quantity, 'reserved', reserved_quantity) ORDER BY l.id), '[]')
+         FROM inventory_level l
+         WHERE inventory_item_id = item.id AND l.deleted_at IS NULL AND ${isShared("location_id")}
+       ) AS levels
+     FROM pygmy.item JOIN inventory_item i USING (id) LEFT JOIN own USING (id)
+     WHERE item.id = ANY(?) AND i.deleted_at IS NULL`,
+    ids, ids, ids,
+  );
 }

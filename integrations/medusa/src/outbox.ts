@@ -1,14 +1,16 @@
-// Works off `pygmy.due`, and fills it when Pygmy's stock changes or the store was restored.
+// Works off `pygmy.due`.
 
 import { setTimeout } from "node:timers/promises";
 
+import { shrinkHold } from "./carts.js";
+import { isConnected } from "./connection.js";
 import { repeatEdit } from "./edits.js";
 import { refreshLevels } from "./levels.js";
+import { noteMapping } from "./places.js";
 import { reportOrder } from "./reports.js";
-import { type Follower, followStore } from "./shared/feed.js";
-import { warnOfGuessedShelves } from "./shared/locations.js";
+import { reportReservation } from "./reservations.js";
 import { messageOf } from "./shared/settings.js";
-import { isConnected, shop, sql } from "./shop.js";
+import { shop, sql } from "./shop.js";
 
 const POLL_MS = 500;
 /** After this time, another server repeats the work of one that may have been killed. */
@@ -21,62 +23,43 @@ interface Due {
   changedAt: Date;
 }
 
-const follower: Follower = {
-  async onCluster(id) {
-    const { client, log, settings } = shop();
-    const [restored] = await sql(
-      `WITH restored AS (UPDATE pygmy.store SET cluster = ? WHERE cluster <> ? RETURNING 1),
-       items AS (UPDATE pygmy.item SET is_created = false FROM restored WHERE is_own RETURNING id),
-       marked AS (
-         INSERT INTO pygmy.due (kind, key, changed_at) SELECT 'item', id, now() FROM items
-         UNION ALL SELECT 'edit', reference, changed_at FROM pygmy.edit, restored
-         UNION ALL SELECT 'order', order_id, changed_at FROM pygmy.sale, restored
-           WHERE revision > 0)
-       SELECT FROM restored`,
-      id, id,
-    );
-    if (restored) log.warn("Pygmy was restored; booking items, edits and orders again");
-    if (!settings.location) await warnOfGuessedShelves(client, log);
-  },
-  async onItems(items) {
-    await sql(
-      "INSERT INTO pygmy.due (kind, key) SELECT 'item', id FROM pygmy.item WHERE sku = ANY(?)",
-      items.flatMap(({ sku }) => sku ?? []),
-    );
-  },
-};
+/** Each kind but `item`, with the number of rows that a server takes at once. */
+const WORK: [string, number, (due: Due) => Promise<unknown>][] = [
+  ["edit", 5, ({ key, changedAt }) => repeatEdit(key, changedAt)],
+  ["order", 10, ({ key, changedAt }) => reportOrder(key, changedAt)],
+  ["reservation", 5, ({ key }) => reportReservation(key)],
+  ["cart", 10, ({ key }) => shrinkHold(key)],
+];
 
 /** Runs in every server and worker, until the signal is aborted. */
 export async function runOutbox(signal: AbortSignal): Promise<void> {
-  const { client, log } = shop();
-  let feed: AbortController | undefined;
+  let isNoted = false;
   while (!signal.aborted) {
     try {
       if (await isConnected()) {
-        if (!feed) void followStore(client, follower, log, (feed = new AbortController()).signal);
+        if (!isNoted) await noteMapping();
+        isNoted = true;
         if (await workOnce()) continue;
         await sql("DELETE FROM pygmy.hold WHERE expires_at < now()");
-      } else {
-        feed?.abort();
-        feed = undefined;
       }
     } catch (error) {
-      log.error(`cannot read pygmy.due, retrying: ${messageOf(error)}`);
+      shop().log.error(`cannot read pygmy.due, retrying: ${messageOf(error)}`);
     }
     await setTimeout(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  feed?.abort();
 }
 
 /** Returns whether there was work. */
 async function workOnce(): Promise<boolean> {
-  const edits = await claim("edit", 5);
-  await Promise.all(edits.map((due) => settle([due], repeatEdit(due.key, due.changedAt))));
-  const orders = await claim("order", 10);
-  await Promise.all(orders.map((due) => settle([due], reportOrder(due.key, due.changedAt))));
+  let count = 0;
+  for (const [kind, rows, work] of WORK) {
+    const dues = await claim(kind, rows);
+    await Promise.all(dues.map((due) => settle([due], work(due))));
+    count += dues.length;
+  }
   const items = await claim("item", 200);
   if (items.length > 0) await settle(items, refreshLevels(items.map(({ key }) => key)));
-  return edits.length + orders.length + items.length > 0;
+  return count + items.length > 0;
 }
 
 /** The newest changes come first, because a restore has lost those. */

@@ -3,9 +3,11 @@
 import { isRefused } from "pygmy-client";
 
 import { createItems } from "./catalog.js";
+import { linkedItems } from "./links.js";
+import { mappingAt, pickupOf } from "./places.js";
+import { reserveAt } from "./reservations.js";
 import { ORDER_PARTS } from "./schema.js";
-import { itemsBySku } from "./shared/items.js";
-import { datedLines, type LineStory, sendReport } from "./shared/times.js";
+import { datedLines, type LineStory, type Movement, newest, sendReport } from "./shared/times.js";
 import { createdAtOf, referenceOf, shop, sql } from "./shop.js";
 
 /** Pygmy takes no time that is more than a year old. */
@@ -13,7 +15,12 @@ const AGE_MAX_MS = 360 * 86_400_000;
 
 type Line = Omit<LineStory, "parcels" | "returns">;
 
-type Part = LineStory & Record<"oldShipped" | "oldRestocked", number> & {
+/** With the option `locations`, goods can move at a place that Pygmy does not know. */
+type Placed = Movement & { isOutside?: true };
+
+type Part = Line & Record<"oldShipped" | "oldRestocked", number> & {
+  parcels: Placed[];
+  returns: Placed[];
   item: string;
   isBaseline: boolean;
   customer: string | null;
@@ -85,13 +92,17 @@ export async function reportOrder(
   await createItems(parts.map(({ item }) => item));
   // Pygmy never takes units that were reported as shipped before their item was created. An item
   // that a restore has lost comes back with its first stock, so its shipments must wait for it.
-  const skus = parts.flatMap(({ sku, shipped }) => (shipped > 0 ? [sku] : []));
-  const items = await itemsBySku(client, skus);
-  await expectItems(id, skus.filter((sku) => !items.has(sku)));
+  const moved = parts.filter(({ shipped }) => shipped > 0);
+  const items = await linkedItems(moved.map(({ item }) => item));
+  await expectItems(id, moved.filter(({ item }) => !items.has(item)));
+  for (const part of parts) part.sku = items.get(part.item)?.sku ?? part.sku;
+  const pickup = await pickupOf("order", id);
+  if (pickup) await reserveAt(pickup, id);
   const facts = {
     customer: parts[0]?.customer || undefined,
     // In the lines, a changed option would move the earlier parcels to the new location.
-    location: settings.location,
+    location: pickup?.location ?? settings.location,
+    pickup_location: settings.locations && (pickup?.location ?? null),
     created_at: await createdAtOf(reference),
     happened_at: timeOf(sale.changed_at),
   };
@@ -106,11 +117,11 @@ export async function reportOrder(
   if (isLast) for (const line of lines) line.shipped = line.quantity;
   const report = { ...facts, revision, lines: datedLines(lines) };
   const booked = await sendReport(client, log, reference, report).catch((error: unknown) => {
-    if (skus.length > 0 || isLast || !isRefused(error, "invalid")) throw error;
+    if (moved.length > 0 || isLast || !isRefused(error, "invalid")) throw error;
     // The location may be gone. A sale needs none, and must be booked before its hold expires.
     return sendReport(client, log, reference, { ...report, location: undefined });
   });
-  await expectItems(id, booked.unknown_skus);
+  await expectItems(id, parts.filter(({ sku }) => booked.unknown_skus.includes(sku)));
   if (lines.every(({ quantity, shipped }) => quantity === shipped)) {
     const close = "UPDATE pygmy.sale SET is_open = false WHERE order_id = ? AND revision = ?";
     await sql(close, id, revision);
@@ -121,24 +132,39 @@ export async function reportOrder(
 }
 
 /** Throws, so that the order stays due, unless Medusa has deleted the missing items, too. */
-async function expectItems(order: string, missing: string[]): Promise<void> {
+async function expectItems(order: string, missing: Part[]): Promise<void> {
   if (missing.length === 0) return;
-  const query = "SELECT sku FROM inventory_item WHERE sku = ANY(?) AND deleted_at IS NULL";
-  const [item] = await sql<{ sku: string }>(query, missing);
+  const [item] = await sql<{ sku: string }>(
+    `SELECT item.sku FROM pygmy.item JOIN inventory_item USING (id)
+     WHERE id = ANY(?) AND deleted_at IS NULL`,
+    missing.map((part) => part.item),
+  );
   if (item) throw new Error(`${order} has the SKU ${item.sku}, which Pygmy lacks; create the item`);
 }
 
 /** The confirmed actions of one kind on the part `p`, without those of a cancelled fulfillment. */
-const movements = (action: string): string => `(
-  SELECT coalesce(json_agg(json_build_object(
+const movements = (action: string, place: string): string => `(
+  SELECT coalesce(json_agg(json_strip_nulls(json_build_object(
     'units', per_unit * (a.details ->> 'quantity')::numeric,
-    'atMs', floor(extract(epoch FROM c.confirmed_at) * 1000))), '[]')
+    'atMs', floor(extract(epoch FROM c.confirmed_at) * 1000),
+    'location', mapping ->> place,
+    'isOutside', nullif(mapping ->> place IS NULL AND (mapping, place) IS NOT NULL, false)))), '[]')
   FROM order_change_action a JOIN order_change c ON c.id = a.order_change_id
+  CROSS JOIN LATERAL (SELECT ${mappingAt("c.confirmed_at")} AS mapping, (${place}) AS place) spot
   WHERE a.order_id = o.id AND a.deleted_at IS NULL AND c.confirmed_at IS NOT NULL
     AND a.action = '${action}' AND a.details ->> 'reference_id' = p.line_id
     AND jsonb_typeof(a.details -> 'quantity') IN ('number', 'string') AND NOT EXISTS (
       SELECT FROM order_change_action WHERE order_id = o.id AND deleted_at IS NULL
         AND action = 'CANCEL_ITEM_FULFILLMENT' AND reference_id = a.reference_id))`;
+
+const PARCELS = movements(
+  "FULFILL_ITEM",
+  "SELECT location_id FROM fulfillment WHERE id = a.reference_id",
+);
+const RETURNS = movements(
+  "RECEIVE_RETURN_ITEM",
+  "SELECT location_id FROM return WHERE id = coalesce(a.return_id, c.return_id)",
+);
 
 /** A deleted order has none. Damaged returns are not among the received units. */
 function readParts(id: string): Promise<Part[]> {
@@ -150,7 +176,7 @@ function readParts(id: string): Promise<Part[]> {
        (per_unit * return_received_quantity)::float8 AS restocked,
        (per_unit * old_shipped)::float8 AS "oldShipped",
        (per_unit * least(old_restocked, old_shipped))::float8 AS "oldRestocked",
-       ${movements("FULFILL_ITEM")} AS parcels, ${movements("RECEIVE_RETURN_ITEM")} AS returns
+       ${PARCELS} AS parcels, ${RETURNS} AS returns
      FROM ${ORDER_PARTS} JOIN pygmy.item ON item.id = p.item_id
      WHERE o.id = ? ORDER BY p.line_id, p.item_id`,
     id,
@@ -164,11 +190,18 @@ function baselineOf({ sku, isBaseline, oldShipped: shipped, oldRestocked }: Part
 
 /** An item that was shared after the order's first report has missed the baseline. */
 function lineOf(part: Part): LineStory {
-  const { sku, parcels, returns } = part;
   const since = (units: number, old: number): number =>
     Math.max(part.isBaseline ? units : units - old, 0);
-  const shipped = since(part.shipped, part.oldShipped);
-  const restocked = Math.min(since(part.restocked, part.oldRestocked), shipped);
-  const quantity = since(part.quantity, part.oldShipped);
-  return { sku, quantity, shipped, restocked, parcels, returns };
+  const [parcels, sent] = divide(newest(part.parcels, part.shipped - part.oldShipped));
+  const [returns, kept] = divide(newest(part.returns, part.restocked - part.oldRestocked));
+  const shipped = since(part.shipped, part.oldShipped) - sent;
+  const restocked = Math.min(since(part.restocked, part.oldRestocked) - kept, shipped);
+  const quantity = since(part.quantity, part.oldShipped) - sent;
+  return { sku: part.sku, quantity, shipped, restocked, parcels, returns };
+}
+
+/** The movements that concern Pygmy, and the units of the others. */
+function divide(all: Placed[]): [Movement[], number] {
+  const outside = all.reduce((sum, { units, isOutside }) => sum + (isOutside ? units : 0), 0);
+  return [all.filter(({ isOutside }) => !isOutside), outside];
 }

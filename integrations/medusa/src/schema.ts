@@ -1,11 +1,14 @@
 // The plugin's tables, and the triggers that fill them in the transactions of Medusa's own writes.
 // Events would not do: a killed shop loses them, and a cancelled exchange has none for its order.
 
-import { sql } from "./shop.js";
+import { hasTable, sql } from "./shop.js";
+
+/** A migration only adds, so that servers with the earlier plugin can run beside this one. */
+export const VERSION = 2;
 
 const TABLES = `
   CREATE SCHEMA IF NOT EXISTS pygmy;
-  -- The outbox. The key is the id of an item, an edit or an order.
+  -- The outbox. The key is the id of an item, an edit, an order, a cart or a reservation.
   CREATE TABLE IF NOT EXISTS pygmy.due (
     id bigserial PRIMARY KEY, kind text NOT NULL, key text NOT NULL,
     changed_at timestamptz NOT NULL DEFAULT now(), next_at timestamptz NOT NULL DEFAULT now(),
@@ -31,7 +34,22 @@ const TABLES = `
     cart_id text PRIMARY KEY, lines text NOT NULL, expires_at timestamptz NOT NULL);
   CREATE TABLE IF NOT EXISTS pygmy.edit (
     reference text PRIMARY KEY, sku text NOT NULL, delta float8 NOT NULL, location text NOT NULL,
-    changed_at timestamptz NOT NULL DEFAULT now())`;
+    changed_at timestamptz NOT NULL DEFAULT now());
+  -- The units that Pygmy has booked for a reservation without an order.
+  CREATE TABLE IF NOT EXISTS pygmy.aside (
+    id text PRIMARY KEY, revision bigint NOT NULL, item_id text, units numeric NOT NULL DEFAULT 0);
+  CREATE INDEX IF NOT EXISTS aside_item ON pygmy.aside (item_id) WHERE units > 0;
+  -- The values that the option locations has had.
+  CREATE TABLE IF NOT EXISTS pygmy.mapping (since timestamptz PRIMARY KEY, locations jsonb);
+  -- One row: the position in Pygmy's feed, and the process that follows it.
+  CREATE TABLE IF NOT EXISTS pygmy.feed (bookmark text, follower text, until timestamptz);
+  INSERT INTO pygmy.feed SELECT NULL, '', now() WHERE NOT EXISTS (SELECT FROM pygmy.feed)`;
+
+/** The number and the creation time name Pygmy's item. `skus` are those that Medusa had last. */
+const ITEM_COLUMNS = `ALTER TABLE pygmy.item
+  ADD IF NOT EXISTS number bigint, ADD IF NOT EXISTS created_at text,
+  ADD IF NOT EXISTS opening_at jsonb, ADD IF NOT EXISTS skus text[];
+  CREATE INDEX IF NOT EXISTS item_number ON pygmy.item (number)`;
 
 /** Joins a variant `v` with its present parts `k`. */
 export const KITS = `product_variant v JOIN product_variant_inventory_item k
@@ -43,6 +61,20 @@ export const ORDER_PARTS = `"order" o
     AND o.deleted_at IS NULL AND NOT o.is_draft_order
   JOIN pygmy.part p ON p.line_id = d.item_id`;
 
+/**
+ * The SKUs of an inventory item `i`: its own, and that of its variant, which Medusa does not copy.
+ * A variant counts if it is the only one that sells just this item, and no other item has its SKU.
+ */
+export const SKUS = `array_remove(ARRAY[CASE WHEN trim(i.sku) <> '' THEN i.sku END, (
+    SELECT min(v.sku) FROM ${KITS}
+    WHERE k.inventory_item_id = i.id AND v.deleted_at IS NULL AND k.required_quantity = 1
+      AND trim(v.sku) <> '' AND NOT EXISTS (
+        SELECT FROM product_variant_inventory_item
+        WHERE variant_id = v.id AND inventory_item_id <> i.id AND deleted_at IS NULL)
+    HAVING count(*) = 1 AND NOT EXISTS (
+      SELECT FROM inventory_item WHERE sku = min(v.sku) AND deleted_at IS NULL)
+  )], NULL)`;
+
 const recordParts = (condition: string): string => `INSERT INTO pygmy.part
   SELECT l.id, k.inventory_item_id, k.required_quantity
   FROM ${KITS} JOIN order_line_item l ON l.variant_id = v.id
@@ -51,23 +83,41 @@ const recordParts = (condition: string): string => `INSERT INTO pygmy.part
 const mark = (kind: string, keys: string): string =>
   `INSERT INTO pygmy.due (kind, key) SELECT DISTINCT '${kind}', ${keys}`;
 
+// Medusa's indexes have only the rows that are not deleted, so each look-up must say that.
 const PAID_ORDER = `order_id FROM order_payment_collection
-  WHERE payment_collection_id = NEW.payment_collection_id`;
-const RESERVING_ORDER = "order_id FROM order_item WHERE item_id = NEW.line_item_id";
+  WHERE payment_collection_id = NEW.payment_collection_id AND deleted_at IS NULL`;
+const RESERVING_ORDER = `order_id FROM order_item
+  WHERE TG_OP = 'INSERT' AND item_id = NEW.line_item_id AND deleted_at IS NULL`;
+const CLERKS_RESERVATION = `coalesce(NEW.id, OLD.id)
+  WHERE coalesce(NEW.line_item_id, OLD.line_item_id) IS NULL`;
+const SHRUNK_CART = `cart_id FROM pygmy.hold WHERE cart_id = OLD.cart_id
+  AND (NEW.deleted_at IS NULL AND NEW.quantity >= OLD.quantity) IS NOT TRUE`;
+const RENAMED_ITEMS = `inventory_item_id FROM product_variant_inventory_item
+  WHERE NEW.sku IS DISTINCT FROM OLD.sku AND variant_id = NEW.id AND deleted_at IS NULL`;
 
 const TRIGGERS = {
   order_line_item: ["INSERT", recordParts("l.id = NEW.id")],
   order: ["UPDATE OR DELETE", mark("order", "OLD.id")],
   order_cart: ["INSERT", mark("order", "NEW.order_id")],
   payment_session: ["UPDATE", mark("order", PAID_ORDER)],
-  reservation_item: ["INSERT", mark("order", RESERVING_ORDER)],
+  reservation_item: [
+    "INSERT OR UPDATE OR DELETE",
+    `${mark("order", RESERVING_ORDER)}; ${mark("reservation", CLERKS_RESERVATION)}`,
+  ],
+  cart_line_item: ["UPDATE OR DELETE", mark("cart", SHRUNK_CART)],
   inventory_item: ["UPDATE", mark("item", "NEW.id")],
   inventory_level: ["INSERT OR UPDATE", mark("item", "NEW.inventory_item_id")],
+  product_variant: ["UPDATE", mark("item", RENAMED_ITEMS)],
+  product_variant_inventory_item: ["INSERT", mark("item", "NEW.inventory_item_id")],
 };
 
-/** Locks one table at a time, so that it cannot deadlock with a shop that sells. */
+/**
+ * Creates or migrates the schema, and can be repeated after a crash. Locks one table at a time, so
+ * that it cannot deadlock with a shop that sells.
+ */
 export async function createSchema(): Promise<void> {
-  await sql(TABLES);
+  for (const statement of TABLES.split(";\n")) await sql(statement);
+  await sql(ITEM_COLUMNS);
   for (const [table, [events, statement]] of Object.entries(TRIGGERS)) {
     await sql(`
       CREATE OR REPLACE FUNCTION pygmy.on_${table}() RETURNS trigger LANGUAGE plpgsql
@@ -75,7 +125,16 @@ export async function createSchema(): Promise<void> {
       CREATE OR REPLACE TRIGGER pygmy AFTER ${events} ON "${table}"
         FOR EACH ROW EXECUTE FUNCTION pygmy.on_${table}()`);
   }
-  await sql(recordParts("NOT EXISTS (SELECT FROM pygmy.part WHERE line_id = l.id)"));
+  // The triggers of a connected shop have noted its lines.
+  if (!(await hasTable("pygmy.store"))) {
+    await sql(recordParts("NOT EXISTS (SELECT FROM pygmy.part WHERE line_id = l.id)"));
+  }
+  await sql(`${mark("reservation", "r.id")} FROM reservation_item r
+    JOIN pygmy.item ON item.id = inventory_item_id
+    WHERE line_item_id IS NULL AND deleted_at IS NULL`);
+  await sql(`${mark("item", "id")} FROM inventory_item
+    WHERE coalesce(trim(sku), '') = '' AND deleted_at IS NULL`);
+  await sql(`COMMENT ON SCHEMA pygmy IS '${VERSION}'`);
 }
 
 export async function dropSchema(): Promise<void> {

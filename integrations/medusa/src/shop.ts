@@ -7,6 +7,8 @@ import type { Client } from "pygmy-client";
 import type { Log, ShopOptions, ShopSettings } from "./shared/settings.js";
 
 export interface PygmyOptions extends ShopOptions {
+  /** Pygmy's location for the id of each of Medusa's stock locations. Others are not shared. */
+  locations?: Record<string, string> | undefined;
   /** Set it if the shop handles `completeCartWorkflow.hooks.validate`, and calls `holdCart`. */
   hasOwnValidateHook?: boolean | undefined;
 }
@@ -39,11 +41,6 @@ export async function sql<Row>(text: string, ...values: unknown[]): Promise<Row[
 
 export async function hasTable(name: string): Promise<boolean> {
   return (await sql("SELECT WHERE to_regclass(?) IS NOT NULL", name)).length > 0;
-}
-
-/** Before the adoption and after the removal, Medusa sells as it does without the plugin. */
-export function isConnected(): Promise<boolean> {
-  return hasTable("pygmy.store");
 }
 
 export function referenceOf(id: string): string {

@@ -101,6 +101,9 @@ async function backOut(business: Business): Promise<void> {
   await assert.rejects(east.command("adopt"), /give the option `shop` a new name/);
   assert.deepEqual(await store.getItemsBySku(["bean"]), []);
   east.traits.alias = "east-2";
+  await assert.rejects(east.command("adopt"), /the token is for the shop east, and not east-2/);
+  const body = { name: "east-2", shop: true };
+  east.wire.token = (await store.request("POST", "/v1/tokens", { body })).secret;
   await east.command("adopt");
   await (await Purchase.paid(east, { bean: 3 })).ship({ bean: 1 });
   await ask("kill-shop", east.name);

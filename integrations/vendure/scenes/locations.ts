@@ -39,8 +39,8 @@ export async function ownLocation(business: Business): Promise<void> {
   await eventually(() => east.update("rye", { stockOnHand: 7 }));
   await expect("rye", { main: 3, town: 7, van: 3 }, 7, 10);
 
-  // The first save creates the item, and the second one finishes its transfer.
-  east.wire.before = (request) => !request.includes("/transfers");
+  // The first save creates the item, and does not learn it.
+  east.wire.after = (request) => request !== "POST /v1/items";
   await assert.rejects(east.offer("curd", 4), /does not answer/);
   east.wire.mend();
   await eventually(() => east.offer("curd", 4));
@@ -48,7 +48,7 @@ export async function ownLocation(business: Business): Promise<void> {
 
   // The option counts, whatever the location of the token.
   const { secret } = await store.request("POST", "/v1/tokens", {
-    body: { name: "van", scopes: ["order", "stock"], location: "van" },
+    body: { name: "van", shop: true, channel: "east", location: "van" },
   });
   east.wire.token = secret;
   await east.offer("oat", 2);

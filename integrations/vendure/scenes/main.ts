@@ -47,6 +47,7 @@ const SCENES: Scenes = {
   "east: a token for orders, and a second listing": catalog.tokenForOrders,
   "east: a duplicated product": catalog.duplicatedProduct,
   "east: the search index and the dashboard follow": catalog.searchIndex,
+  "east: a restart": recovery.restart,
   "east: twelve checkouts while Pygmy hangs": recovery.hangingStore,
   "east: a start during an outage, and a restore": recovery.restoredStore,
   "east: parcels and returns around a count": times.ordinaryOrder,

@@ -78,3 +78,26 @@ export async function restoredStore(business: Business): Promise<void> {
   await expectStock(business, { salt: [5, 5], tea: [15, 4], boot: [1, 0], shoe: [0, 0] });
   assert.equal((await business.saleOf(newer)).additions?.length, 1);
 }
+
+/** A restart reads only the items that have changed meanwhile, and reports no order again. */
+export async function restart(business: Business): Promise<void> {
+  const { east, store } = business;
+  await adoption(business);
+  await east.offer("sage", 5);
+  const { id } = await business.item("sage");
+  const requests: string[] = [];
+  // The first start after `adopt` reads all items.
+  for (const units of [6, 7]) {
+    await expectStock(business, { sage: [units - 1, 0] });
+    await ask("kill-shop", east.name);
+    await store.changeStock(id, { delta: 1, reason: "received" });
+    requests.length = 0;
+    east.wire.before = (request) => requests.push(request) > 0;
+    await east.start();
+    await eventually(async () => assert.deepEqual(await east.counters("sage"), [units, 0]));
+    await eventually(() => assert(requests.some((request) => request.includes("wait_ms="))));
+  }
+  await expectStock(business, { sage: [7, 0] });
+  east.wire.mend();
+  assert.deepEqual(requests.filter((one) => /^PUT|^GET \/v1\/items\?limit/.test(one)), []);
+}

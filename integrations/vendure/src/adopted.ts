@@ -16,6 +16,8 @@ export interface Adopted {
   baseline: Progress;
   /** Noted before the first report, because it must not change with the database's zone. */
   createdAt?: string | undefined;
+  /** The order as Pygmy has last accepted it. */
+  reported?: Progress | undefined;
 }
 
 export function progressOf({ lines, fulfillments }: Order): Progress {

@@ -1,11 +1,13 @@
 // Connects a shop that already sells: copies its catalog and stock, and adopts its orders.
 
+import { isDeepStrictEqual } from "node:util";
+
 import { Injectable } from "@nestjs/common";
 import { ChannelService, type ID, Order, TransactionalConnection } from "@vendure/core";
 import { type EntityManager, In, IsNull, MoreThan, Not } from "typeorm";
 
-import { isOpen, progressOf } from "./adopted.js";
-import { ADOPTED, DORMANT, due, PygmyBooking, withGoods } from "./booking.js";
+import { type Adopted, isOpen, progressOf } from "./adopted.js";
+import { ADOPTED, DORMANT, due, PygmyBooking, withGoods, withOrders } from "./booking.js";
 import { recall, remember } from "./memory.js";
 import { Outbox } from "./outbox.js";
 import { Policies } from "./policies.js";
@@ -34,7 +36,7 @@ export class Adoption {
     const { manager, options } = this.db.rawConnection;
     const { client } = this.store;
     const { location } = this.store.settings;
-    await checkAccess(client, log, { location });
+    await checkAccess(client, log, this.store.settings);
     const { defaultCurrencyCode } = await this.channels.getDefaultChannel();
     const mismatch = await this.policies.check(defaultCurrencyCode);
     if (mismatch) throw new Error(mismatch);
@@ -66,6 +68,7 @@ export class Adoption {
       print(`open orders to adopt: ${open.length}`);
       return;
     }
+    await remember(manager, "copiedAt", now);
     await this.catchUp();
     await this.outbox.flush();
     await this.outbox.expectNoFailure();
@@ -83,18 +86,25 @@ export class Adoption {
   }
 
   /** Marks what servers without the plugin may have sold or changed since the adoption. */
-  async catchUp(): Promise<void> {
+  async catchUp({ onlyChanged = false } = {}): Promise<void> {
     const { manager } = this.db.rawConnection;
     const adoptedAt = await recall(manager, "adoptedAt");
     if (!adoptedAt) return;
     await insert(manager, await missingRows(manager, false));
-    await manager.update(PygmyBooking, { soldAt: ADOPTED }, due());
     const updatedAt = MoreThan(new Date(Date.parse(adoptedAt) - CLOCK_MARGIN_MS));
-    const changed = await manager.findBy(PygmyBooking, { soldAt: DORMANT, order: { updatedAt } });
-    for (const chunk of chunks(changed, ROWS_PER_QUERY)) {
-      await manager.update(PygmyBooking, { id: In(chunk.map(({ id }) => id)) }, due());
+    const where = [{ soldAt: ADOPTED }, { soldAt: DORMANT, order: { updatedAt } }];
+    const all = await manager.find(PygmyBooking, { where, select: { id: true } });
+    for (const chunk of chunks(all.map(({ id }) => id), ROWS_PER_QUERY)) {
+      const rows = await withOrders(manager).where({ id: In(chunk) }).getMany();
+      const ids = rows.filter((row) => !onlyChanged || hasChanged(row)).map(({ id }) => id);
+      if (ids.length > 0) await manager.update(PygmyBooking, { id: In(ids) }, due());
     }
   }
+}
+
+function hasChanged({ order, receipt, soldAt }: PygmyBooking): boolean {
+  const { baseline, reported } = receipt as Adopted;
+  return !isDeepStrictEqual(progressOf(order), soldAt === DORMANT ? baseline : reported);
 }
 
 /** A closed order gets a row, too, because its baseline must be from before its return. */

@@ -83,7 +83,8 @@ export class Bookkeeper {
     await table.update({ id }, { soldAt: ADOPTED, receipt: adopted });
     const history = await History.read(table.manager, order);
     const booked = await report(this.store, order, adopted, history, revision);
-    await table.update({ id }, { sale: String(booked.order) });
+    adopted.reported = progressOf(order);
+    await table.update({ id }, { sale: String(booked.order), receipt: adopted });
   }
 
   private async loadWithPayments({ orderId }: PygmyBooking): Promise<PygmyBooking> {

@@ -25,7 +25,7 @@ import { sum } from "./lines.js";
 import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
 import { addCodes, ensureItem } from "./shared/items.js";
-import { onHandAt, placeFirstStock } from "./shared/locations.js";
+import { onHandAt } from "./shared/locations.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
 import { log, Store } from "./store.js";
 import { readVariants } from "./variants.js";
@@ -120,8 +120,6 @@ export class Catalog implements OnModuleInit {
       }
     }
     const { client, settings } = this.store;
-    const place = (item: Item) =>
-      this.store.forClerk(FAILED, () => placeFirstStock(client, item, settings.location));
     for (const variant of variants) {
       const { sku, onHand } = variant;
       const create = () => ensureItem(client, variant, settings.location);
@@ -133,8 +131,8 @@ export class Catalog implements OnModuleInit {
         item = (await this.store.forClerk(FAILED, create)).item;
       }
       if (item && mayCreate) {
-        const placed = (item = await place(item));
-        const refusals = await this.store.forClerk(FAILED, () => addCodes(client, placed, variant));
+        const known = item;
+        const refusals = await this.store.forClerk(FAILED, () => addCodes(client, known, variant));
         for (const refusal of refusals) log.warn(refusal);
       }
       if (!item) this.store.warnOfUnknown(sku);

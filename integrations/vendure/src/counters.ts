@@ -2,10 +2,13 @@
 
 import { ProductVariant, StockLevel } from "@vendure/core";
 import type { Item } from "pygmy-client";
-import { type EntityManager, In, IsNull } from "typeorm";
+import { type EntityManager, In, Index, IsNull } from "typeorm";
 
 /** The most that Vendure's columns take. */
 const UNITS_MAX = 2 ** 31 - 1;
+
+// Vendure has no such index, so each change of an item would scan all variants.
+Index("IDX_pygmy_variant_sku")(ProductVariant.prototype, "sku");
 
 /** The variants with the SKUs of these items, each with its counters and its item. */
 export async function variantsOf(

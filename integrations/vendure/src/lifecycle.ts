@@ -6,9 +6,11 @@ import {
   ConfigService,
   EventBus,
   RequestContextService,
+  TransactionalConnection,
 } from "@vendure/core";
 
 import { Adoption } from "./adoption.js";
+import { recall, remember } from "./memory.js";
 import { Mirror } from "./mirror.js";
 import { Outbox } from "./outbox.js";
 import { checkAccess } from "./shared/access.js";
@@ -28,6 +30,7 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
 
   constructor(
     private readonly config: ConfigService,
+    private readonly db: TransactionalConnection,
     private readonly events: EventBus,
     private readonly contexts: RequestContextService,
     private readonly store: Store,
@@ -38,8 +41,9 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
 
   async onApplicationBootstrap(): Promise<void> {
     const { client, settings } = this.store;
-    const needs = { level: LEVEL_MIN, location: settings.location };
-    const scopes = await checkAccess(client, log, { scopes: ["order"], ...needs });
+    const { manager } = this.db.rawConnection;
+    const level = LEVEL_MIN;
+    const scopes = await checkAccess(client, log, settings, { scopes: ["order"], level });
     if (Lifecycle.isCommand) return;
     if (scopes && !scopes.includes("stock")) {
       log.warn("the token lacks the scope stock, so create items and change their stock in Pygmy");
@@ -51,12 +55,17 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
     const follower: Follower = {
       onCluster: async (id) => {
         await this.outbox.useCluster(id);
-        await this.adoption.catchUp();
+        await this.adoption.catchUp({ onlyChanged: true });
         if (!settings.location) await warnOfGuessedShelves(client, log);
       },
-      onItems: async (items) => {
-        await this.mirror.copy(await this.contexts.create({ apiType: "admin" }), items);
+      onItems: async (items, haveChanged) => {
+        const ctx = await this.contexts.create({ apiType: "admin" });
+        await this.mirror.copy(ctx, items, haveChanged);
       },
+      // An adoption can link variants to items that have not changed.
+      terms: async () => [settings.location, await recall(manager, "copiedAt")],
+      recall: () => recall(manager, "bookmark"),
+      remember: (text) => remember(manager, "bookmark", text),
     };
     const { signal } = this.stop;
     this.events.ofType(BootstrappedEvent).subscribe(() => {

@@ -3,8 +3,11 @@
 import { SettingsStoreEntry } from "@vendure/core";
 import type { EntityManager } from "typeorm";
 
-/** The id of the cluster that has the orders, and the time of the first adoption. */
-export const FACTS = ["cluster", "adoptedAt"] as const;
+/**
+ * The id of the cluster that has the orders, the times of the first and the last adoption, and the
+ * position in the feed of items.
+ */
+export const FACTS = ["cluster", "adoptedAt", "copiedAt", "bookmark"] as const;
 type Fact = (typeof FACTS)[number];
 
 const rowOf = (fact: Fact) => ({ key: `pygmy.${fact}`, scope: "" });

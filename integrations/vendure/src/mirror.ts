@@ -27,7 +27,7 @@ export class Mirror {
     private readonly store: Store,
   ) {}
 
-  async copy(ctx: RequestContext, items: Item[]): Promise<void> {
+  async copy(ctx: RequestContext, items: Item[], haveChanged = false): Promise<void> {
     const { manager } = this.db.getRepository(ctx, StockLevel);
     this.stock.remember(items);
     const changes = [];
@@ -37,7 +37,8 @@ export class Mirror {
         item.track_stock !== false &&
         (await writeCounters(manager, productVariant, stockOnHand, Math.max(stockAllocated, 0)));
       const saleable = stockOnHand - stockAllocated;
-      if (isWritten || saleable !== (this.copied.get(productVariant.id) ?? saleable)) {
+      const before = this.copied.get(productVariant.id);
+      if (isWritten || (before === undefined ? haveChanged : saleable !== before)) {
         changes.push(new StockAdjustment({ productVariant, quantity: 0 }));
       }
       this.copied.set(productVariant.id, saleable);

@@ -7,6 +7,7 @@ import type { DataSourceOptions } from "typeorm";
 
 import { Gate } from "./gate.js";
 import type { Settings } from "./options.js";
+import { identityOf, levelOf } from "./shared/access.js";
 import { connect, type Log } from "./shared/settings.js";
 import { StockEditFailed } from "./shared/stock-edits.js";
 
@@ -58,12 +59,12 @@ export class Store {
   }
 
   async letsOrdersGrow(): Promise<boolean> {
-    return ((await this.client.request("GET", "/v1/cluster", {})).level ?? 0) >= GROWTH_LEVEL;
+    return (await levelOf(this.client)) >= GROWTH_LEVEL;
   }
 
   /** A store that requires no token would accept the writes of any scope. */
   async mayWriteStock(): Promise<boolean> {
-    return (await this.client.request("GET", "/v1/identity", {})).scopes.includes("stock");
+    return (await identityOf(this.client)).scopes.includes("stock");
   }
 
   /** Warns once for each SKU. */

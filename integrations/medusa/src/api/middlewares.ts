@@ -2,10 +2,11 @@
 
 import type { MedusaRequest, MedusaResponse } from "@medusajs/framework/types";
 
-import { forwardLevels, keepSku, type LevelEdit, withDeletions } from "../edits.js";
+import { isConnected } from "../connection.js";
+import { forwardLevels, type LevelEdit, withDeletions } from "../edits.js";
 import { holdCart, holdGrowth, release } from "../holds.js";
 import { lockLevelsUntilReply } from "../lock.js";
-import { isConnected, sql } from "../shop.js";
+import { sql } from "../shop.js";
 
 type Step = (id: string, request: MedusaRequest, response: MedusaResponse) => Promise<void>;
 
@@ -59,18 +60,12 @@ const manyLevels: Step = async (inventory_item_id, { validatedBody }, response) 
   await forwardLevels(await withDeletions(edits, ids, force ?? false));
 };
 
-const item: Step = async (id, { validatedBody }) => {
-  const { sku } = validatedBody as { sku?: string | null };
-  if (sku !== undefined) await keepSku(id, sku);
-};
-
 const routes: object[] = [
   before("/store/payment-collections/:id/payment-sessions", payment),
   before("/admin/order-edits/:id/confirm", edit),
   before("/admin/draft-orders/:id/convert-to-order", draft),
   before("/admin/exchanges/:id/request", exchange),
   before("/admin/claims/:id/request", claim),
-  before("/admin/inventory-items/:id", item),
   before("/admin/inventory-items/:id/location-levels", oneLevel),
   before("/admin/inventory-items/:id/location-levels/:location_id", oneLevel),
   before("/admin/inventory-items/:id/location-levels/batch", manyLevels),

@@ -3,30 +3,35 @@
 import type { LoaderOptions, Logger, ModuleExports } from "@medusajs/framework/types";
 import { Module } from "@medusajs/framework/utils";
 
+import { isConnected } from "../../connection.js";
+import { runFollower } from "../../follower.js";
 import { runOutbox } from "../../outbox.js";
+import { checkMappedNames, checkMapping } from "../../places.js";
 import { checkAccess } from "../../shared/access.js";
 import { connect, shopSettingsOf } from "../../shared/settings.js";
-import { isConnected, MODULE, type PygmyOptions, type Shop } from "../../shop.js";
+import { MODULE, type PygmyOptions, type Shop } from "../../shop.js";
+
+/** The feature level with promises at a location. */
+const PICKUP_LEVEL = 16;
 
 class PygmyService implements Shop {
   readonly settings;
   readonly client;
   readonly log;
   private readonly stop = new AbortController();
-  private outbox: Promise<void> | undefined;
+  private running: Promise<unknown> | undefined;
 
   readonly __hooks = {
     onApplicationStart: async (): Promise<void> => {
       // A script exits without a shutdown, and its claimed work would wait for the lease.
       if (process.argv[2] === "exec") return;
-      this.outbox = runOutbox(this.stop.signal);
+      this.running = Promise.all([runOutbox(this.stop.signal), runFollower(this.stop.signal)]);
       if (await isConnected()) return;
-      const command = "npx medusa exec node_modules/pygmy-medusa-plugin/run.js adopt";
-      this.log.warn(`this shop does not share its stock yet; run \`${command}\``);
+      this.log.warn("this shop does not share its stock yet; run `npx --no pygmy-medusa adopt`");
     },
     onApplicationPrepareShutdown: async (): Promise<void> => {
       this.stop.abort();
-      await this.outbox;
+      await this.running;
     },
   };
 
@@ -40,7 +45,11 @@ class PygmyService implements Shop {
 /** Only the error of a loader stops the start. */
 async function check({ options, logger }: LoaderOptions<unknown>): Promise<void> {
   const settings = shopSettingsOf(options as PygmyOptions);
-  await checkAccess(connect(settings), logger ?? console, { location: settings.location });
+  const [client, { locations }] = [connect(settings), settings];
+  checkMapping(locations);
+  const needs = locations && { level: PICKUP_LEVEL };
+  const hasAnswered = await checkAccess(client, logger ?? console, settings, needs);
+  if (hasAnswered && locations) await checkMappedNames(client, locations);
 }
 
 const definition: ModuleExports = Module(MODULE, { service: PygmyService, loaders: [check] });

@@ -1,0 +1,71 @@
+// A shop whose stock locations are Pygmy's: a warehouse, a branch, and a room for damaged goods.
+
+import assert from "node:assert/strict";
+
+import { eventually } from "../../vendure/scenes/script.js";
+import type { Business } from "./business.js";
+import { Cart, SOLD_OUT } from "./cart.js";
+
+export async function branches(business: Business): Promise<void> {
+  const { west, store } = business;
+  const expect = (sku: string, shelves: object, levels: object) =>
+    eventually(async () => {
+      await west.idle();
+      const { locations, on_hand } = await business.item(sku);
+      const all = locations ?? [{ location: "main", on_hand }];
+      const found = Object.fromEntries(all.map((one) => [one.location, one.on_hand]));
+      assert.deepEqual([found, await west.levels(sku)], [shelves, levels]);
+    });
+  const coats = (quantity: number) => ({ lines: [{ sku: "coat", quantity }] });
+  await store.request("PUT", "/v1/policy/stock", { body: { commit_until_shipped: true } });
+  await store.putLocation("high-street", { pooled: true });
+  const branch = await west.addLocation("Branch", "pickup");
+  const damaged = (await west.post("stock-locations", { name: "Damaged" })).id;
+  await west.restart({ location: "main" });
+  await west.offer("coat", 7);
+  const older = await Cart.paid(west, { coat: 1 });
+  await older.ship({ coat: 1 });
+  await expect("coat", { main: 6 }, { West: [6, 0] });
+
+  await store.bookTransfer({ from: "main", to: "high-street", reference: "coats", ...coats(3) });
+  const locations = { [west.ids.location]: "main", [branch.location]: "high-street" };
+  await west.restart({ locations });
+  await expect("coat", { main: 3, "high-street": 3 }, { West: [3, 0], Branch: [3, 0] });
+  const location_levels = [[west.ids.location, 1], [branch.location, 2], [damaged, 4]].map(
+    ([location_id, stocked_quantity]) => ({ location_id, stocked_quantity }),
+  );
+  west.items.set("urn", (await west.post("inventory-items", { sku: "urn", location_levels })).id);
+  await west.enterStock("urn", 5, damaged);
+  await expect("urn", { main: 1, "high-street": 2 }, {
+    West: [1, 0], Branch: [2, 0], Damaged: [5, 0],
+  });
+  assert.match(await west.run("dry-run"), /"Branch".*: high-street.*"Damaged".*: not shared/s);
+
+  const collected = await Cart.paid(west, { coat: 2 }, branch);
+  await expect("coat", { main: 3, "high-street": 3 }, { West: [3, 0], Branch: [3, 2] });
+  const booked = await store.getChannelOrder(`west:${collected.id}`);
+  assert.equal(booked.pickup_location, "high-street");
+  const late = await Cart.full(west, { coat: 1 }, branch);
+  const till = { location: "high-street", already_sold: true, handed_over: true };
+  await store.placeOrder({ ...till, ...coats(1) });
+  await assert.rejects(late.beginPayment(), SOLD_OUT);
+  await store.placeOrder(coats(1));
+  await expect("coat", { main: 3, "high-street": 2 }, { West: [2, 0], Branch: [2, 2] });
+  await collected.pack({ coat: 2 });
+  await expect("coat", { main: 3 }, { West: [2, 0], Branch: [0, 0] });
+
+  await collected.takeBack("coat", 1);
+  await older.takeBack("coat", 1, 0, branch.location);
+  await west.post(`inventory-items/${west.items.get("coat")}/location-levels`, {
+    location_id: damaged,
+  });
+  await collected.takeBack("coat", 1, 0, damaged);
+  await west.idle();
+  await west.enterStock("coat", 4, branch.location);
+  await expect("coat", { main: 4, "high-street": 4 }, {
+    West: [3, 0], Branch: [4, 0], Damaged: [1, 0],
+  });
+
+  await west.restart({ location: "main" });
+  assert.match(await west.run("dry-run"), /warning: Pygmy gets the sum of these locations/);
+}

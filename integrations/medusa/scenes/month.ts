@@ -1,0 +1,121 @@
+// Scenes of an ordinary month, in which clerks and customers change their minds.
+
+import assert from "node:assert/strict";
+
+import { eventually } from "../../vendure/scenes/script.js";
+import { audit } from "./audit.js";
+import type { Business } from "./business.js";
+import { Cart, SOLD_OUT } from "./cart.js";
+
+export async function preOrder(business: Business): Promise<void> {
+  const { west, store } = business;
+  await business.offer("harp", 1);
+  await west.changeVariant("harp", { allow_backorder: true });
+  await business.till("hold harp harp=1");
+  const early = await Cart.paid(west, { harp: 2 });
+  await west.idle();
+  await business.till("hold harp harp=1");
+  await assert.rejects(business.till("hold second harp=1"), { code: 1 });
+  await business.till("hold harp");
+  await west.post(`orders/${early.order}/cancel`);
+  await audit(business);
+
+  // Version 0.6.0 has given the item this limit.
+  await store.patchItemBySku("harp", { backorder_limit: 1_000_000 });
+  await west.changeVariant("harp", { allow_backorder: false });
+  const last = await Cart.held(west, { harp: 1 });
+  await assert.rejects(Cart.held(west, { harp: 1 }), SOLD_OUT);
+  await last.pay().complete();
+  await eventually(() => assert.match(west.log(), /can sell 1000000 units of harp/));
+}
+
+export async function correctedSkus(business: Business): Promise<void> {
+  const { west, store } = business;
+  await west.offer("tpyo", 9);
+  const earlier = await Cart.paid(west, { tpyo: 2 });
+  const paying = await Cart.held(west, { tpyo: 1 });
+  await west.idle();
+  const { id } = await business.item("tpyo");
+  const expect = (on_hand: number, committed: number) =>
+    eventually(async () => {
+      await west.idle();
+      const item = await store.getItem(id);
+      const shown = (await west.levels("tpyo")).West ?? [];
+      const found = [item.on_hand, item.committed, item.reserved, shown[0]];
+      assert.deepEqual(found, [on_hand, committed, 0, on_hand]);
+    });
+
+  west.wire.before = (request) => !request.startsWith("GET /v1/changes");
+  await store.patchItem(id, { sku: "typo" });
+  await Cart.paid(west, { tpyo: 1 });
+  west.wire.mend();
+  await paying.pay().complete();
+  await earlier.ship({ tpyo: 2 });
+  await west.enterStock("tpyo", 8);
+  await expect(8, 2);
+  assert.match(west.log(), /has the SKU typo in Pygmy, and tpyo in Medusa/);
+  await west.post(`inventory-items/${west.items.get("tpyo")}`, { sku: "typo" });
+
+  await west.changeVariant("tpyo", { sku: "type" });
+  await business.till("sell type type=3");
+  await expect(5, 2);
+  await store.patchItem(id, { sku: "type" });
+  assert.match(await west.run("adopt"), /created: 0/);
+}
+
+export async function clerksReservation(business: Business): Promise<void> {
+  const { west } = business;
+  await business.offer("couch", 2);
+  const expect = (levels: number[], available: number) =>
+    eventually(async () => {
+      await west.idle();
+      const found = [await west.levels("couch"), (await business.item("couch")).available];
+      assert.deepEqual(found, [{ West: levels }, available]);
+    });
+  const place = { inventory_item_id: west.items.get("couch"), location_id: west.ids.location };
+  const { id } = await west.post("reservations", { ...place, quantity: 1 });
+  await expect([2, 1], 1);
+
+  // The till's customer was first.
+  await business.till("hold couch couch=1");
+  await west.post(`reservations/${id}`, { quantity: 2 });
+  await eventually(() => assert.match(west.log(), /couch is promised elsewhere/));
+  await business.till("hold couch couch=1");
+  await business.till("hold couch");
+  await expect([2, 2], 0);
+  await assert.rejects(Cart.held(west, { couch: 1 }), /insufficient_inventory/);
+  await assert.rejects(business.till("hold couch couch=1"), { code: 1 });
+  await west.remove(`reservations/${id}`);
+  await expect([2, 0], 2);
+
+  // Medusa keeps too large a reservation after this edit.
+  await business.offer("tile", 24);
+  const cart = await Cart.paid(west, { tile: 4 });
+  await cart.ship({ tile: 2 });
+  await west.post(await cart.edit({ tile: 2 }, { couch: 1 }));
+  await eventually(async () => {
+    await west.idle();
+    assert.equal((await west.levels("tile")).West?.[0], 22);
+  });
+  const tiles = `inventory_item_id = '${west.items.get("tile")}' AND deleted_at IS NULL`;
+  const left = await west.sql<{ id: string }>(`SELECT id FROM reservation_item WHERE ${tiles}`);
+  for (const row of left) await west.remove(`reservations/${row.id}`);
+}
+
+export async function emptiedCart(business: Business): Promise<void> {
+  const { west } = business;
+  await business.offer("pan", 3);
+  await business.offer("lid", 1);
+  const expect = (...units: number[]) =>
+    eventually(async () => {
+      const items = [await business.item("pan"), await business.item("lid")];
+      assert.deepEqual(items.map(({ reserved }) => reserved), units);
+    });
+  const cart = await Cart.held(west, { pan: 3, lid: 1 });
+  await cart.change("pan", 2);
+  await expect(2, 1);
+  await cart.change("lid", 0);
+  await expect(2, 0);
+  await cart.change("pan", 0);
+  await expect(0, 0);
+}

@@ -1,0 +1,102 @@
+// The option `locations`: which of Medusa's stock locations are shared, and as which of Pygmy's.
+
+import type { Client } from "pygmy-client";
+
+import { badOption } from "./shared/settings.js";
+import { type PygmyOptions, shop, sql } from "./shop.js";
+
+/** Pygmy's location by Medusa's. Without a mapping, all levels together show Pygmy's pool. */
+export type Mapping = PygmyOptions["locations"];
+
+export function checkMapping(mapping: Mapping): void {
+  if (!mapping) return;
+  const [ids, names] = [Object.keys(mapping), Object.values(mapping)];
+  const isValid =
+    ids.length > 0 &&
+    ids.every((id) => /^sloc_\w+$/.test(id)) &&
+    names.every((name) => typeof name === "string" && /^[\w-]{1,64}$/.test(name)) &&
+    new Set(names).size === names.length;
+  const rule = 'like { sloc_01J…: "town" }, with another location of Pygmy for each id of Medusa';
+  if (!isValid) throw badOption("locations", mapping, rule);
+}
+
+export async function checkMappedNames(client: Client, mapping: Mapping): Promise<void> {
+  const known: string[] = [];
+  for await (const { name } of client.listLocations()) known.push(name);
+  if (Object.values(mapping ?? {}).every((name) => known.includes(name))) return;
+  throw badOption("locations", mapping, `a mapping to the store's locations: ${known.join(", ")}`);
+}
+
+/** The condition that a column has a shared location. `checkMapping` has vouched for the ids. */
+export function isShared(column: string): string {
+  const { locations } = shop().settings;
+  return locations ? `${column} IN ('${Object.keys(locations).join("', '")}')` : "true";
+}
+
+/** What the operator must know about Medusa's locations. */
+export async function describePlaces(): Promise<string[]> {
+  const { locations } = shop().settings;
+  const all = await sql<{ id: string; name: string; units: number }>(
+    `SELECT place.id, name, coalesce(sum(stocked_quantity), 0)::float8 AS units
+     FROM stock_location place
+     LEFT JOIN inventory_level l ON location_id = place.id AND l.deleted_at IS NULL
+     WHERE place.deleted_at IS NULL GROUP BY place.id ORDER BY place.id`,
+  );
+  const missing = Object.keys(locations ?? {}).find((id) => !all.some((one) => one.id === id));
+  if (missing) throw badOption("locations", locations, `without ${missing}, which Medusa lacks`);
+  if (!locations && all.filter(({ units }) => units > 0).length < 2) return [];
+  const lines = all.map(({ id, name, units }) => {
+    const use = locations ? (locations[id] ?? "not shared") : "on sale in all shops";
+    return `location "${name}" (${id}) with ${units} units: ${use}`;
+  });
+  const warning = "warning: Pygmy gets the sum of these locations; set the option `locations`";
+  return locations ? lines : [...lines, warning];
+}
+
+/** A report repeats all parcels, so a changed option must not move the earlier ones. */
+export async function noteMapping(): Promise<void> {
+  const text = JSON.stringify(shop().settings.locations ?? null);
+  await sql(
+    `INSERT INTO pygmy.mapping SELECT now(), ?::jsonb WHERE ?::jsonb <>
+       coalesce((SELECT locations FROM pygmy.mapping ORDER BY since DESC LIMIT 1), 'null')
+     ON CONFLICT DO NOTHING`,
+    text, text,
+  );
+}
+
+/** The mapping that was in use at the time of an expression, or null. */
+export const mappingAt = (time: string): string => `(
+  SELECT nullif(locations, 'null') FROM pygmy.mapping WHERE since <= ${time}
+  ORDER BY since DESC LIMIT 1)`;
+
+/** Medusa's location for each of the shipping `methods`, or null for one that is no pickup. */
+const pickups = (methods: string): string => `
+  SELECT DISTINCT CASE WHEN f.type = 'pickup' THEN link.stock_location_id END AS id
+  FROM (${methods}) method LEFT JOIN shipping_option option ON option.id = shipping_option_id
+  LEFT JOIN service_zone zone ON zone.id = option.service_zone_id
+  LEFT JOIN fulfillment_set f ON f.id = zone.fulfillment_set_id
+  LEFT JOIN location_fulfillment_set link ON link.fulfillment_set_id = f.id
+    AND link.deleted_at IS NULL`;
+
+const METHODS = {
+  cart: `SELECT shipping_option_id FROM cart_shipping_method
+    WHERE cart_id = ? AND deleted_at IS NULL`,
+  order: `SELECT shipping_option_id FROM "order" o
+    JOIN order_shipping s ON s.order_id = o.id AND s.version = o.version AND s.deleted_at IS NULL
+    JOIN order_shipping_method m ON m.id = s.shipping_method_id
+    WHERE o.id = ? AND s.return_id IS NULL`,
+};
+
+export interface Pickup {
+  id: string;
+  location: string;
+}
+
+/** The shared location at which the customer collects all goods of a cart or an order. */
+export async function pickupOf(kind: "cart" | "order", id: string): Promise<Pickup | undefined> {
+  const { locations } = shop().settings;
+  if (!locations) return undefined;
+  const [place, other] = await sql<{ id: string | null }>(pickups(METHODS[kind]), id);
+  const location = locations[place?.id ?? ""];
+  return place?.id && location && !other ? { id: place.id, location } : undefined;
+}
