@@ -26,7 +26,7 @@ IMAGE ?= localhost/pygmy
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
-	medusa-lint-check medusa-check shops-check systemd-check routes
+	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check
 
 help:
 	@echo "Run a cluster:"
@@ -79,6 +79,7 @@ help:
 	@echo "make medusa-lint-check                  check the plugin for Medusa with tsc and ESLint"
 	@echo "make medusa-check [ARGS=kit]            run a Medusa shop and a till on one stock, with faults"
 	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
+	@echo "make released-plugins-check             play the scenes of the last released plugins"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo "make systemd-check                      try the package on an emulated Debian machine; as root"
@@ -208,6 +209,9 @@ medusa-check:
 
 shops-check:
 	scripts/check/shops-check.sh
+
+released-plugins-check:
+	scripts/check/released-plugins-check.sh $(ARGS)
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)
