@@ -70,7 +70,7 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
       if (item && !isNew) result.kept.push({ variant, item });
       else result.created.push(variant);
     } catch (error) {
-      if (!isRefused(error, "invalid", "malformed")) throw error;
+      if (!isRefused(error, "invalid", "malformed", "sku_taken")) throw error;
       result.refused.push({ variant, reason: error.message });
     }
   };
@@ -81,19 +81,10 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
 export function describeCopy(copy: CatalogCopy): string[] {
   const name = ({ title, id }: Variant): string => `"${title}" (${id})`;
   const units = copy.created.reduce((sum, { onHand }) => sum + Math.max(onHand, 0), 0);
-  const different = copy.kept.flatMap(({ variant, item }) =>
-    stockOf(variant, copy.location).flatMap(([location, own]) => {
-      const onHand = onHandAt(item, location);
-      if (variant.isTracked === false || own === onHand) return [];
-      const place = location ? `Pygmy at ${location}` : "Pygmy";
-      const numbers = `${variant.sku} has ${onHand} units in ${place} and ${own} in this shop`;
-      return [`other stock: ${numbers}; if Pygmy's number is wrong, count the item`];
-    }),
-  );
   return [
     `items ${copy.isDryRun ? "to create" : "created"}: ${copy.created.length}, with ${units} units`,
     `items that exist and keep their stock: ${copy.kept.length}`,
-    ...different,
+    ...describeDifferences(copy),
     ...copy.withoutSku.map((one) => `empty SKU: ${name(one)} is left out; give it a SKU`),
     ...copy.duplicates.map(
       (one) => `duplicate SKU ${one.sku}: ${name(one)} is left out; give it a SKU of its own`,
@@ -101,4 +92,17 @@ export function describeCopy(copy: CatalogCopy): string[] {
     ...copy.refused.map(({ variant, reason }) => `refused: ${name(variant)}: ${reason}`),
     ...copy.refusedCodes,
   ];
+}
+
+/** A line for each kept item that has another stock than its variant. */
+export function describeDifferences(copy: CatalogCopy): string[] {
+  return copy.kept.flatMap(({ variant, item }) =>
+    stockOf(variant, copy.location).flatMap(([location, own]) => {
+      const onHand = onHandAt(item, location);
+      if (variant.isTracked === false || variant.followsPygmy || own === onHand) return [];
+      const place = location ? `Pygmy at ${location}` : "Pygmy";
+      const numbers = `${variant.sku} has ${onHand} units in ${place} and ${own} in this shop`;
+      return [`other stock: ${numbers}; if Pygmy's number is wrong, count the item`];
+    }),
+  );
 }

@@ -18,6 +18,8 @@ export interface Variant {
   onHand: number;
   /** The same by Pygmy's location, for a shop that has several. */
   stockAt?: Record<string, number> | undefined;
+  /** Whether its units are a copy of Pygmy's already, so that a difference means nothing. */
+  followsPygmy?: boolean;
   isTracked?: boolean;
   requiresShipping?: boolean;
   backorderLimit?: number;

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { eventually } from "../../vendure/scenes/script.js";
 import type { Business } from "./business.js";
 import { Cart, SOLD_OUT } from "./cart.js";
+import type { Place } from "./medusa.js";
 
 export async function branches(business: Business): Promise<void> {
   const { west, store } = business;
@@ -66,6 +67,36 @@ export async function branches(business: Business): Promise<void> {
     West: [3, 0], Branch: [4, 0], Damaged: [1, 0],
   });
 
+  await unshippedSales(business, branch);
   await west.restart({ location: "main" });
   assert.match(await west.run("dry-run"), /warning: Pygmy gets the sum of these locations/);
+}
+
+/** Another shop's orders neither move a number that a clerk has saved, nor divide a hold. */
+async function unshippedSales(business: Business, branch: Place): Promise<void> {
+  const { west, store } = business;
+  const sell = (quantity: number) => store.placeOrder({ lines: [{ sku: "hat", quantity }] });
+  const expect = (levels: object) =>
+    eventually(async () => {
+      await west.idle();
+      assert.deepEqual(await west.levels("hat"), levels);
+    });
+  await west.offer("hat", 0);
+  await west.idle();
+  const levels = `inventory-items/${west.items.get("hat")}/location-levels`;
+  await west.post(levels, { location_id: branch.location, stocked_quantity: 4 });
+  await sell(3);
+  await expect({ West: [0, 0], Branch: [1, 0] });
+  for (let save = 0; save < 2; save += 1) {
+    await west.enterStock("hat", 5);
+    await expect({ West: [5, 0], Branch: [1, 0] });
+  }
+  assert.equal((await business.item("hat")).on_hand, 9);
+  const cart = await Cart.held(west, { hat: 5 });
+  await sell(1);
+  await expect({ West: [5, 0], Branch: [0, 0] });
+  await cart.pay().complete();
+  const move = [[west.ids.location, 4], [branch.location, 1]];
+  const update = move.map(([location_id, stocked_quantity]) => ({ location_id, stocked_quantity }));
+  await assert.rejects(west.post(`${levels}/batch`, { update }), /book their transfer in Pygmy/);
 }

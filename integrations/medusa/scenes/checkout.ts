@@ -57,6 +57,9 @@ export async function kits(business: Business): Promise<void> {
   const part = `products/${product}/variants/${id}/inventory-items/${west.items.get("leg")}`;
   await west.post(part, { required_quantity: 3 });
   await cart.ship({ table: 2 });
+  // Medusa has packed 3 legs for each table, and keeps the others reserved.
+  await eventually(async () => assert.deepEqual(await west.levels("leg"), { West: [6, 2] }));
+  await west.removeReservations("leg");
 }
 
 export async function limits(business: Business): Promise<void> {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { ask } from "../../vendure/scenes/script.js";
+import { ask, eventually } from "../../vendure/scenes/script.js";
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
 import { Cart, UNAVAILABLE } from "./cart.js";
@@ -64,8 +64,10 @@ export async function restore(business: Business): Promise<void> {
   await business.offer("mat", 4);
   await early.ship({ rug: 2 });
   await (await Cart.paid(west, { rug: 1, mat: 2 })).ship({ mat: 1 });
+  await west.changeVariant("mat", { sku: "matting" });
   await business.till("sell rug rug=1");
   await audit(business);
   await ask("restore");
   await business.till("resend");
+  await eventually(async () => assert.deepEqual((await business.item("mat")).codes, ["matting"]));
 }

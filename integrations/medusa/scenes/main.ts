@@ -31,6 +31,7 @@ const SCENES = {
   "a clerk edits the stock": office.stockEdits,
   "month: a pre-order that ends": month.preOrder,
   "month: SKUs that are corrected in both systems": month.correctedSkus,
+  "month: SKUs that other items have": month.confusedSkus,
   "month: a clerk's reservation, and one that Medusa leaves behind": month.clerksReservation,
   "month: an emptied cart": month.emptiedCart,
   "a deleted level": levels.deletedLevel,

@@ -132,9 +132,13 @@ export class Medusa {
     return Object.values(await this.call<object>(`/admin/${path}`, body)).at(-1) as Created;
   }
 
-  async remove(path: string): Promise<void> {
+  async removeReservations(sku: string): Promise<void> {
+    const path = `/admin/reservations?inventory_item_id=${this.items.get(sku)}`;
     const headers = { Authorization: `Bearer ${this.token}`, Connection: "close" };
-    assert((await fetch(`${this.url}/admin/${path}`, { method: "DELETE", headers })).ok, path);
+    for (const { id } of (await this.call<{ reservations: Created[] }>(path)).reservations) {
+      const url = `${this.url}/admin/reservations/${id}`;
+      assert((await fetch(url, { method: "DELETE", headers })).ok, url);
+    }
   }
 
   /** Adds an inventory item, and a variant that sells it. */

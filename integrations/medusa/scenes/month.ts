@@ -60,7 +60,36 @@ export async function correctedSkus(business: Business): Promise<void> {
   await business.till("sell type type=3");
   await expect(5, 2);
   await store.patchItem(id, { sku: "type" });
-  assert.match(await west.run("adopt"), /created: 0/);
+  assert.doesNotMatch(await west.run("adopt"), /created: [^0]|other stock/);
+}
+
+/** The blue cups have begun as red ones, and the forks beside the item that Pygmy has of them. */
+export async function confusedSkus(business: Business): Promise<void> {
+  const { west, store } = business;
+  const create = async (name: string, sku: string, stocked_quantity: number) => {
+    const location_levels = [{ location_id: west.ids.location, stocked_quantity }];
+    const { id } = await west.post("inventory-items", { sku, location_levels });
+    await west.idle();
+    west.items.set(name, id);
+    await west.post(`inventory-items/${id}`, { sku: name });
+    await west.idle();
+  };
+  await create("blue", "red", 10);
+  await create("red", "red", 2);
+  assert.deepEqual(await west.levels("red"), { West: [2, 0] });
+  assert.match(west.log(), /is not shared, because Pygmy's item red has the stock of/);
+  await store.patchItemBySku("red", { sku: "blue" });
+  await eventually(() => business.item("red"));
+  business.arrive("blue", 10);
+  business.arrive("red", 2);
+
+  await store.createItem({ sku: "fork", title: "Fork", topic: "North", price_cents: 1, stock: 7 });
+  await create("fork", "frok", 5);
+  assert.match(west.log(), /Another item has that SKU/);
+  const { id } = await business.item("frok");
+  await store.request("DELETE", "/v1/items/{id}", { path: { id } });
+  await west.post(`inventory-items/${west.items.get("fork")}`, { title: "Fork" });
+  business.arrive("fork", 7);
 }
 
 export async function clerksReservation(business: Business): Promise<void> {
@@ -78,14 +107,19 @@ export async function clerksReservation(business: Business): Promise<void> {
 
   // The till's customer was first.
   await business.till("hold couch couch=1");
+  await assert.rejects(west.post(`reservations/${id}`, { quantity: 2 }), /all but 0 of couch/);
+  await business.till("hold couch");
+  west.wire.before = (request) => !request.startsWith("PUT");
   await west.post(`reservations/${id}`, { quantity: 2 });
+  await business.till("hold couch couch=1");
+  west.wire.mend();
   await eventually(() => assert.match(west.log(), /couch is promised elsewhere/));
   await business.till("hold couch couch=1");
   await business.till("hold couch");
   await expect([2, 2], 0);
   await assert.rejects(Cart.held(west, { couch: 1 }), /insufficient_inventory/);
   await assert.rejects(business.till("hold couch couch=1"), { code: 1 });
-  await west.remove(`reservations/${id}`);
+  await west.removeReservations("couch");
   await expect([2, 0], 2);
 
   // Medusa keeps too large a reservation after this edit.
@@ -97,9 +131,7 @@ export async function clerksReservation(business: Business): Promise<void> {
     await west.idle();
     assert.equal((await west.levels("tile")).West?.[0], 22);
   });
-  const tiles = `inventory_item_id = '${west.items.get("tile")}' AND deleted_at IS NULL`;
-  const left = await west.sql<{ id: string }>(`SELECT id FROM reservation_item WHERE ${tiles}`);
-  for (const row of left) await west.remove(`reservations/${row.id}`);
+  await west.removeReservations("tile");
 }
 
 export async function emptiedCart(business: Business): Promise<void> {

@@ -3,7 +3,7 @@
 import { isConnected } from "./connection.js";
 import { linkedItems } from "./links.js";
 import { isShared } from "./places.js";
-import { KITS, ORDER_PARTS, SKUS } from "./schema.js";
+import { KITS, ORDER_PARTS, ownerOf, SKUS } from "./schema.js";
 import { type CatalogCopy, copyCatalog } from "./shared/catalog.js";
 import type { Variant } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
@@ -22,6 +22,11 @@ const stocked = (): string => `inventory_item i JOIN LATERAL (
     FROM inventory_level
     WHERE inventory_item_id = i.id AND deleted_at IS NULL AND ${isShared("location_id")}
   ) stock ON stock.units IS NOT NULL AND i.deleted_at IS NULL`;
+
+/** The inventory items `i` that can be shared, with their `skus` and their `stock`. */
+export const shareable = (): string => `${stocked()}
+  JOIN LATERAL (SELECT ${SKUS} AS skus) names
+    ON skus <> '{}' AND ${ownerOf("names.skus[1]")} IS NULL`;
 
 function placed<T extends Levels>(row: T): T & Pick<Variant, "stockAt"> {
   const { locations } = shop().settings;
@@ -56,7 +61,10 @@ export async function readVariants(ids: string[] | null): Promise<Variant[]> {
   // A corrected SKU must not become a second item.
   const isLinked = !ids && (await isConnected());
   const items = await linkedItems(isLinked ? rows.map(({ id }) => id) : []);
-  return rows.map((row) => placed({ ...row, sku: items.get(row.id)?.sku ?? row.sku }));
+  return rows.map((row) => {
+    const item = items.get(row.id);
+    return placed({ ...row, sku: item?.sku ?? row.sku, followsPygmy: item !== undefined });
+  });
 }
 
 /**
@@ -70,8 +78,7 @@ export async function linkItems(ids: string[] | null): Promise<void> {
     `WITH linked AS (
        INSERT INTO pygmy.item (id, sku, skus, opening, opening_at)
        SELECT i.id, skus[1], skus, stock.units, stock.levels
-       FROM ${stocked()} CROSS JOIN LATERAL (SELECT ${SKUS} AS skus) names
-       WHERE skus <> '{}' AND (? OR i.id = ANY(?)) ON CONFLICT DO NOTHING RETURNING id
+       FROM ${shareable()} WHERE ? OR i.id = ANY(?) ON CONFLICT DO NOTHING RETURNING id
      ), parts AS (
        UPDATE pygmy.part SET
          old_shipped = d.fulfilled_quantity, old_restocked = d.return_received_quantity,
@@ -95,7 +102,8 @@ export async function createItems(ids: string[] | null): Promise<CatalogCopy> {
   const older = await sql<{ id: string }>(`SELECT id ${uncreated} AND number > 0`, !ids, ids);
   if (older.length > 0) await linkedItems(older.map(({ id }) => id));
   const links = await sql<Pick<Variant, "id" | "sku" | "onHand"> & Levels>(
-    `SELECT id, sku, opening::float8 AS "onHand", opening_at AS levels ${uncreated}`,
+    `SELECT id, sku, opening::float8 AS "onHand", opening_at AS levels, false AS "followsPygmy"
+     ${uncreated}`,
     !ids, ids,
   );
   const noted = new Map(links.map((link) => [link.id, placed(link)]));

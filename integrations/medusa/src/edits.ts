@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 
-import { type Item, PygmyError } from "pygmy-client";
+import { isRefused, type Item, PygmyError } from "pygmy-client";
 
 import { createItems, linkItems } from "./catalog.js";
 import { linkedItems } from "./links.js";
@@ -56,6 +56,8 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
   // Medusa refuses such a request, with its own message.
   if (changes.some(({ isValid }) => !isValid)) return;
   const changed = changes.filter((change) => change.delta);
+  const fraction = changed.find(({ delta }) => !Number.isInteger(delta));
+  if (fraction) throw refusal(`Enter whole units for ${fraction.sku}.`);
   const items = await activeItems(changed);
   const done = [];
   for (const change of changed) {
@@ -63,12 +65,14 @@ export async function forwardLevels(edits: LevelEdit[]): Promise<void> {
     const [delta, location] = [change.delta, change.location ?? shipping];
     const reference = referenceOf(`edit-${randomUUID()}`);
     try {
-      if (!Number.isInteger(delta)) throw new Error(`Enter whole units for ${sku}.`);
       await createItems([change.id]);
       await forwardStockEdit(shop().client, { sku, delta, reference, location }, !locations);
     } catch (error) {
       const others = done.length > 0 ? ` The changes of ${done.join(", ")} are saved.` : "";
-      throw refusal(messageOf(error) + others);
+      const isMove = delta < 0 && changed.some((one) => one.id === change.id && one.delta > 0);
+      const isPromised = isMove && isRefused((error as Error).cause, "out_of_stock");
+      const advice = `Customers have some of these ${sku}, so book their transfer in Pygmy.`;
+      throw refusal((isPromised ? advice : messageOf(error)) + others);
     }
     const row = [reference, sku, delta, location ?? MAIN];
     await sql("INSERT INTO pygmy.edit VALUES (?, ?, ?, ?)", ...row);

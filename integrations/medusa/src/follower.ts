@@ -22,6 +22,8 @@ const follower: Follower = {
        items AS (UPDATE pygmy.item SET is_created = false FROM restored WHERE is_own RETURNING id),
        marked AS (
          INSERT INTO pygmy.due (kind, key, changed_at) SELECT 'item', id, now() FROM items
+         -- Pygmy may have refused these for an option that has changed since.
+         UNION ALL SELECT 'item', id, now() FROM pygmy.item WHERE NOT is_created
          UNION ALL SELECT 'edit', reference, changed_at FROM pygmy.edit, restored
          UNION ALL SELECT 'reservation', id, now() FROM pygmy.aside, restored
          UNION ALL SELECT 'order', order_id, changed_at FROM pygmy.sale, restored

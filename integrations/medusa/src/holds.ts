@@ -4,11 +4,12 @@ import { container } from "@medusajs/framework";
 import type { IOrderModuleService } from "@medusajs/framework/types";
 import { isRefused, type Item, PygmyError } from "pygmy-client";
 
+import { shareable } from "./catalog.js";
 import { isConnected } from "./connection.js";
 import { linkedItems } from "./links.js";
 import { type Pickup, pickupOf } from "./places.js";
 import { nameSale, reportOrder } from "./reports.js";
-import { KITS, SKUS } from "./schema.js";
+import { KITS } from "./schema.js";
 import { messageOf } from "./shared/settings.js";
 import { sendHold } from "./shared/times.js";
 import { createdAtOf, referenceOf, refusal, shop, sql } from "./shop.js";
@@ -29,15 +30,18 @@ interface Wanted {
 /** The shared units of a cart that is not completed. */
 export function readCart(id: string): Promise<Wanted[]> {
   return sql(
-    `SELECT * FROM (
-       SELECT i.id, coalesce(min(item.sku), (${SKUS})[1]) AS sku, min(l.title) AS title,
-         min(cart.email) AS customer, bool_and(v.allow_backorder) AS backorder,
+    `SELECT part.*, name.sku FROM (
+       SELECT k.inventory_item_id AS id, min(l.title) AS title, min(cart.email) AS customer,
+         bool_and(v.allow_backorder) AS backorder,
          sum(l.quantity * k.required_quantity)::float8 AS quantity
        FROM ${KITS} JOIN cart_line_item l ON l.variant_id = v.id AND l.deleted_at IS NULL
        JOIN cart ON cart.id = l.cart_id AND cart.completed_at IS NULL
-       JOIN inventory_item i ON i.id = k.inventory_item_id LEFT JOIN pygmy.item ON item.id = i.id
-       WHERE cart.id = ? GROUP BY i.id
-     ) wanted WHERE sku IS NOT NULL ORDER BY sku`,
+       WHERE cart.id = ? GROUP BY 1
+     ) part JOIN LATERAL (
+       SELECT coalesce(
+         (SELECT sku FROM pygmy.item WHERE id = part.id),
+         (SELECT skus[1] FROM ${shareable()} WHERE i.id = part.id)) AS sku
+     ) name ON name.sku IS NOT NULL ORDER BY name.sku`,
     id,
   );
 }

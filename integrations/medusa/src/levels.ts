@@ -8,9 +8,10 @@ import { linkedItems } from "./links.js";
 import { withLevelsLocked } from "./lock.js";
 import { isShared } from "./places.js";
 import { ORDER_PARTS } from "./schema.js";
+import { describeDifferences } from "./shared/catalog.js";
 import { divide, type Level } from "./shelves.js";
 import { shop, sql } from "./shop.js";
-import { compareItems } from "./skus.js";
+import { compareItems, warnOfTakenSkus } from "./skus.js";
 
 interface Row {
   id: string;
@@ -21,9 +22,12 @@ interface Row {
 
 export async function refreshLevels(ids: string[]): Promise<void> {
   await linkItems(ids);
-  for (const { variant, reason } of (await createItems(ids)).refused) {
-    shop().log.error(`cannot create ${variant.sku} in Pygmy: ${reason}`);
+  const [copy, { log }] = [await createItems(ids), shop()];
+  for (const { variant, reason } of copy.refused) {
+    log.error(`cannot create ${variant.sku} in Pygmy: ${reason}`);
   }
+  for (const line of describeDifferences(copy)) log.warn(line);
+  await warnOfTakenSkus(ids);
   // A number from before a save must not overwrite it, or a repeated save would be booked again.
   await withLevelsLocked(() => copyStock(ids));
 }

@@ -3,6 +3,7 @@
 
 import type { Item } from "pygmy-client";
 
+import { ownerOf, SKUS } from "./schema.js";
 import { chunks, itemsBySku } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
 
@@ -29,10 +30,10 @@ export async function linkedItems(ids: string[]): Promise<Map<string, Item>> {
     for (const item of await client.getItems(chunk)) byNumber.set(item.id, item);
   }
   const holds = (link: Link): boolean => byNumber.get(link.number)?.created_at === link.created_at;
-  const bySku = await itemsBySku(client, links.flatMap((link) => (holds(link) ? [] : link.sku)));
+  const found = await findBySku(links.filter((link) => !holds(link)));
   const items = new Map<string, Item>();
   const changed = links.flatMap((link) => {
-    const item = holds(link) ? byNumber.get(link.number) : bySku.get(link.sku);
+    const item = holds(link) ? byNumber.get(link.number) : found.get(link.id);
     if (!item) return [];
     items.set(link.id, item);
     const [sku, { id: number, created_at }] = [item.sku ?? link.sku, item];
@@ -43,6 +44,26 @@ export async function linkedItems(ids: string[]): Promise<Map<string, Item>> {
   return items;
 }
 
+/** If an item was deleted in Pygmy, its inventory item may have the SKU of another one by now. */
+async function findBySku(links: Link[]): Promise<Map<string, Item | undefined>> {
+  if (links.length === 0) return new Map();
+  const { client } = shop();
+  const items = await itemsBySku(client, links.map(({ sku }) => sku));
+  const others = await sql<{ id: string; sku: string }>(
+    `SELECT id, skus[1] AS sku FROM inventory_item i
+     JOIN LATERAL (SELECT ${SKUS} AS skus) names
+       ON skus <> '{}' AND ${ownerOf("names.skus[1]")} IS NULL
+     WHERE id = ANY(?) AND deleted_at IS NULL`,
+    links.flatMap(({ id, sku, number }) => (number === null || items.has(sku) ? [] : id)),
+  );
+  const further = await itemsBySku(client, others.map(({ sku }) => sku));
+  return new Map([
+    ...links.map(({ id, sku }) => [id, items.get(sku)] as const),
+    ...others.map(({ id, sku }) => [id, further.get(sku)] as const),
+  ]);
+}
+
+/** An inventory item that has waited for a former SKU can be shared now. */
 async function store(links: (Link & { former: string })[]): Promise<void> {
   await sql(
     `WITH link AS (
@@ -50,6 +71,10 @@ async function store(links: (Link & { former: string })[]): Promise<void> {
          AS (id text, sku text, former text, number bigint, created_at text)
      ), edits AS (
        UPDATE pygmy.edit SET sku = link.sku FROM link WHERE edit.sku = former AND link.sku <> former
+     ), waiting AS (
+       INSERT INTO pygmy.due (kind, key)
+       SELECT 'item', i.id FROM link JOIN inventory_item i ON i.sku = former AND deleted_at IS NULL
+       WHERE link.sku <> former
      )
      UPDATE pygmy.item SET sku = link.sku, number = link.number, created_at = link.created_at
      FROM link WHERE item.id = link.id AND item.id = ANY(?)`,

@@ -53,13 +53,20 @@ export async function describePlaces(): Promise<string[]> {
   return locations ? lines : [...lines, warning];
 }
 
-/** A report repeats all parcels, so a changed option must not move the earlier ones. */
+/**
+ * A report repeats all parcels, so a changed option must not move the earlier ones. It can also
+ * share further items.
+ */
 export async function noteMapping(): Promise<void> {
   const text = JSON.stringify(shop().settings.locations ?? null);
   await sql(
-    `INSERT INTO pygmy.mapping SELECT now(), ?::jsonb WHERE ?::jsonb <>
-       coalesce((SELECT locations FROM pygmy.mapping ORDER BY since DESC LIMIT 1), 'null')
-     ON CONFLICT DO NOTHING`,
+    `WITH changed AS (
+       INSERT INTO pygmy.mapping SELECT now(), ?::jsonb WHERE ?::jsonb <>
+         coalesce((SELECT locations FROM pygmy.mapping ORDER BY since DESC LIMIT 1), 'null')
+       ON CONFLICT DO NOTHING RETURNING 1)
+     INSERT INTO pygmy.due (kind, key) SELECT 'item', id FROM inventory_item i
+     WHERE EXISTS (SELECT FROM changed) AND deleted_at IS NULL
+       AND NOT EXISTS (SELECT FROM pygmy.item WHERE id = i.id)`,
     text, text,
   );
 }

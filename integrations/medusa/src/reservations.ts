@@ -2,14 +2,15 @@
 
 import { container } from "@medusajs/framework";
 import type { IInventoryService } from "@medusajs/framework/types";
-import { isRefused } from "pygmy-client";
+import { isRefused, PygmyError } from "pygmy-client";
 
 import { createItems } from "./catalog.js";
 import { linkedItems } from "./links.js";
 import { isShared, type Pickup } from "./places.js";
+import { shelvesOf } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
 import { sendHold } from "./shared/times.js";
-import { referenceOf, shop, sql } from "./shop.js";
+import { referenceOf, refusal, shop, sql } from "./shop.js";
 
 interface Aside {
   item: string;
@@ -29,6 +30,35 @@ async function readAside(id: string): Promise<Aside | undefined> {
     id,
   );
   return row;
+}
+
+/** The fields of a request that makes or changes a reservation. */
+export interface ReservationEdit {
+  inventory_item_id?: string;
+  line_item_id?: string | null;
+  location_id?: string;
+  quantity?: number;
+}
+
+/** Medusa shows held units as free, so it would give a clerk those of a customer who is paying. */
+export async function checkReservation(id: string, edit: ReservationEdit): Promise<void> {
+  const { locations } = shop().settings;
+  const before = await readAside(id);
+  const item = edit.line_item_id ? undefined : (before?.item ?? edit.inventory_item_id);
+  const place = locations?.[edit.location_id ?? before?.location_id ?? ""];
+  const added = (edit.quantity ?? 0) - (before?.quantity ?? 0);
+  if (!item || added <= 0 || (locations && !place)) return;
+  const items = await linkedItems([item]).catch((error: unknown) => {
+    if (!(error instanceof PygmyError)) throw error;
+    throw refusal("Nothing was reserved, because Pygmy does not answer. Try again in a moment.");
+  });
+  const found = items.get(item);
+  if (!found || found.track_stock === false) return;
+  const shelf = shelvesOf(found).find(({ location }) => location === place);
+  const available = place && !shelf ? 0 : (shelf?.available ?? found.available);
+  if (added <= available) return;
+  const reason = `other customers have all but ${available} of ${found.sku}`;
+  throw refusal(`Nothing was reserved, because ${reason}.`, "insufficient_inventory");
 }
 
 /** Draws its revision before it reads, like the report of an order. `isLast` ships the units. */

@@ -20,6 +20,7 @@ const TABLES = `
     id text PRIMARY KEY, sku text NOT NULL, opening numeric NOT NULL,
     is_created boolean NOT NULL DEFAULT false, is_own boolean NOT NULL DEFAULT false);
   CREATE INDEX IF NOT EXISTS item_sku ON pygmy.item (sku);
+  CREATE INDEX IF NOT EXISTS item_missing ON pygmy.item (id) WHERE NOT is_created;
   -- What an order's line consists of, and what had moved before that item was shared.
   CREATE TABLE IF NOT EXISTS pygmy.part (
     line_id text, item_id text, per_unit numeric NOT NULL,
@@ -45,10 +46,14 @@ const TABLES = `
   CREATE TABLE IF NOT EXISTS pygmy.feed (bookmark text, follower text, until timestamptz);
   INSERT INTO pygmy.feed SELECT NULL, '', now() WHERE NOT EXISTS (SELECT FROM pygmy.feed)`;
 
-/** The number and the creation time name Pygmy's item. `skus` are those that Medusa had last. */
+/**
+ * The number and the creation time name Pygmy's item. `skus` are those that Medusa had last, and
+ * `corrected` those of them that a clerk has entered since the item was shared.
+ */
 const ITEM_COLUMNS = `ALTER TABLE pygmy.item
   ADD IF NOT EXISTS number bigint, ADD IF NOT EXISTS created_at text,
-  ADD IF NOT EXISTS opening_at jsonb, ADD IF NOT EXISTS skus text[];
+  ADD IF NOT EXISTS opening_at jsonb, ADD IF NOT EXISTS skus text[],
+  ADD IF NOT EXISTS corrected text[] NOT NULL DEFAULT '{}';
   CREATE INDEX IF NOT EXISTS item_number ON pygmy.item (number)`;
 
 /** Joins a variant `v` with its present parts `k`. */
@@ -74,6 +79,11 @@ export const SKUS = `array_remove(ARRAY[CASE WHEN trim(i.sku) <> '' THEN i.sku E
     HAVING count(*) = 1 AND NOT EXISTS (
       SELECT FROM inventory_item WHERE sku = min(v.sku) AND deleted_at IS NULL)
   )], NULL)`;
+
+/** The other inventory item whose item in Pygmy has this SKU. The two must not share a stock. */
+export const ownerOf = (sku: string): string => `(
+  SELECT min(owner.id) FROM pygmy.item owner JOIN inventory_item living ON living.id = owner.id
+  WHERE owner.sku = ${sku} AND owner.id <> i.id AND living.deleted_at IS NULL)`;
 
 const recordParts = (condition: string): string => `INSERT INTO pygmy.part
   SELECT l.id, k.inventory_item_id, k.required_quantity

@@ -26,8 +26,8 @@ export function divide(
   const unsold = item.active === false ? 0 : isCounted ? unsoldUnits(item) : UNLIMITED;
   const total = Math.max(unsold + own, 0);
   if (!locations) return spread(total, levels);
-  const reserved = new Map(levels.map((one) => [locations[one.location_id], one.reserved]));
-  const units = byShelf(item, total, (name) => reserved.get(name), location);
+  const present = new Map(levels.map((one) => [locations[one.location_id], one]));
+  const units = byShelf(item, total, { present, mapped: Object.values(locations), location });
   const shown = (name: string): number => (isCounted ? (units.get(name) ?? 0) : total);
   return new Map(Object.entries(locations).map(([id, name]) => [id, shown(name)]));
 }
@@ -44,25 +44,31 @@ function spread(total: number, levels: Level[]): Map<string, number> {
   return new Map(stocks);
 }
 
-/**
- * Each shelf shows its units, without those that other systems have sold for a pickup there. What
- * they have sold from the pool is missing first on the shelves that Medusa lacks, and then on the
- * one from which this shop ships.
- */
-function byShelf(
-  item: Item,
-  total: number,
-  reservedAt: (location: string) => number | undefined,
-  shipping: string,
-): Map<string, number> {
-  const shelves = shelvesOf(item).map(({ location, pooled, on_hand, bound, safety_stock }) => {
-    const reserved = reservedAt(location);
-    const theirs = Math.max((bound ?? 0) - item.reserved - (reserved ?? 0), 0);
-    const rank = reserved === undefined ? 0 : location === shipping ? 1 : 2;
-    const units = Math.max(on_hand - theirs, 0);
-    return { location, pooled, rank, units, reserved: reserved ?? 0, safety: safety_stock ?? 0 };
+interface Places {
+  present: Map<string | undefined, Level>;
+  mapped: string[];
+  /** From which this shop ships. */
+  location: string;
+}
+
+/** Each shelf shows its units, without those that other systems have sold for a pickup there. */
+function byShelf(item: Item, total: number, places: Places): Map<string, number> {
+  const shelves = shelvesOf(item).map(({ location, pooled, on_hand, bound = 0, safety_stock }) => {
+    const { stocked = Infinity, reserved = 0 } = places.present.get(location) ?? {};
+    const mayBeOwn = Math.min(bound, reserved + item.reserved);
+    const units = Math.max(on_hand - (bound - mayBeOwn), 0);
+    const rank = !places.mapped.includes(location) ? 0 : location === places.location ? 1 : 2;
+    const [kept, safety] = [Math.max(reserved, mayBeOwn), safety_stock ?? 0];
+    return { location, pooled, rank, units, stocked, reserved, kept, safety };
   });
   const pool = shelves.filter(({ pooled }) => pooled).sort((a, b) => a.rank - b.rank);
+  // Medusa completes a cart only if one level has all units of a line.
+  const [largest] = pool
+    .filter(({ rank }) => rank > 0)
+    .sort((a, b) => b.units - b.reserved - (a.units - a.reserved));
+  if (largest) largest.kept = largest.reserved + item.reserved;
+
+  // What other systems have sold from the pool has no shelf yet, so it is missing on any.
   let excess = pool.reduce((sum, { units }) => sum + units, -total);
   const takeFromEach = (most: (shelf: (typeof pool)[number]) => number): void => {
     for (const shelf of pool) {
@@ -71,7 +77,11 @@ function byShelf(
       excess -= taken;
     }
   };
-  takeFromEach(({ units, reserved, safety }) => Math.min(safety, units - reserved));
+  takeFromEach(({ units, kept, safety }) => Math.min(safety, units - kept));
+  takeFromEach(({ units, rank }) => (rank === 0 ? units : 0));
+  // It stays missing where it is. If a saved number changed, the clerk would save it again.
+  takeFromEach(({ units, kept, stocked }) => units - Math.max(stocked, kept));
+  takeFromEach(({ units, kept }) => units - kept);
   takeFromEach(({ units, reserved }) => units - reserved);
   takeFromEach(({ units }) => units);
   return new Map(shelves.map(({ location, units }) => [location, units]));

@@ -3,33 +3,59 @@
 import type { Item } from "pygmy-client";
 
 import { UNLIMITED } from "./catalog.js";
-import { SKUS } from "./schema.js";
+import { ownerOf, SKUS } from "./schema.js";
 import { addCodes } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
 
-/** The last warning about each inventory item, so that a sale does not repeat it. */
-const warned = new Map<string, string>();
+interface Names {
+  id: string;
+  skus: string[];
+  known: string[] | null;
+  corrected: string[];
+  isOwn: boolean;
+}
+
+/** What was last wrong with each inventory item, so that a sale repeats no warning. */
+const faults = new Map<string, string>();
 
 /** A SKU that a clerk has corrected becomes a code of the item, so that tills can sell it. */
 export async function compareItems(items: Map<string, Item>): Promise<void> {
   const { client, log } = shop();
-  const rows = await sql<{ id: string; skus: string[]; known: string[] | null; isOwn: boolean }>(
-    `SELECT i.id, ${SKUS} AS skus, item.skus AS known, is_own AS "isOwn"
+  const rows = await sql<Names>(
+    `SELECT i.id, ${SKUS} AS skus, item.skus AS known, corrected, is_own AS "isOwn"
      FROM pygmy.item JOIN inventory_item i USING (id) WHERE i.id = ANY(?) AND deleted_at IS NULL`,
     [...items.keys()],
   );
-  for (const { id, skus, known, isOwn } of rows) {
+  for (const { id, skus, known, corrected: earlier, isOwn } of rows) {
     const item = items.get(id);
     if (!item) continue;
+    const corrected = skus.filter((sku) => earlier.includes(sku) || known?.includes(sku) === false);
     if (String(skus) !== String(known)) {
-      const codes = skus.filter((sku) => known && !known.includes(sku));
-      for (const refusal of await addCodes(client, item, { codes })) log.warn(refusal);
-      await sql("UPDATE pygmy.item SET skus = ? WHERE id = ?", skus, id);
+      await sql("UPDATE pygmy.item SET skus = ?, corrected = ? WHERE id = ?", skus, corrected, id);
     }
+    // A restore can lose a code, too.
+    const codes = corrected.filter((sku) => sku !== item.sku && !item.codes?.includes(sku));
     const warning = warningOf(item, skus, isOwn);
-    if (warning && warning !== warned.get(id)) log.warn(warning);
-    if (warning) warned.set(id, warning);
-    else warned.delete(id);
+    const fault = `${warning} ${String(codes)}`;
+    if (!warning) faults.delete(id);
+    if (!warning || faults.get(id) === fault) continue;
+    const isTaken = (await addCodes(client, item, { codes })).length > 0;
+    log.warn(isTaken ? `${warning}. Another item has that SKU; see "Correct a SKU"` : warning);
+    faults.set(id, fault);
+  }
+}
+
+export async function warnOfTakenSkus(ids: string[]): Promise<void> {
+  const rows = await sql<{ id: string; sku: string; owner: string | null }>(
+    `SELECT id, skus[1] AS sku, ${ownerOf("names.skus[1]")} AS owner
+     FROM inventory_item i CROSS JOIN LATERAL (SELECT ${SKUS} AS skus) names
+     WHERE id = ANY(?) AND deleted_at IS NULL
+       AND NOT EXISTS (SELECT FROM pygmy.item WHERE id = i.id)`,
+    ids,
+  );
+  for (const { id, sku, owner } of rows.filter((row) => row.owner)) {
+    const reason = `Pygmy's item ${sku} has the stock of ${owner}`;
+    shop().log.error(`${id} is not shared, because ${reason}; correct that item's SKU in Pygmy`);
   }
 }
 

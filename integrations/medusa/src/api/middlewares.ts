@@ -6,6 +6,7 @@ import { isConnected } from "../connection.js";
 import { forwardLevels, type LevelEdit, withDeletions } from "../edits.js";
 import { holdCart, holdGrowth, release } from "../holds.js";
 import { lockLevelsUntilReply } from "../lock.js";
+import { checkReservation, type ReservationEdit } from "../reservations.js";
 import { sql } from "../shop.js";
 
 type Step = (id: string, request: MedusaRequest, response: MedusaResponse) => Promise<void>;
@@ -60,12 +61,17 @@ const manyLevels: Step = async (inventory_item_id, { validatedBody }, response) 
   await forwardLevels(await withDeletions(edits, ids, force ?? false));
 };
 
+const reservation: Step = (id, { validatedBody }) =>
+  checkReservation(id, validatedBody as ReservationEdit);
+
 const routes: object[] = [
   before("/store/payment-collections/:id/payment-sessions", payment),
   before("/admin/order-edits/:id/confirm", edit),
   before("/admin/draft-orders/:id/convert-to-order", draft),
   before("/admin/exchanges/:id/request", exchange),
   before("/admin/claims/:id/request", claim),
+  before("/admin/reservations", reservation),
+  before("/admin/reservations/:id", reservation),
   before("/admin/inventory-items/:id/location-levels", oneLevel),
   before("/admin/inventory-items/:id/location-levels/:location_id", oneLevel),
   before("/admin/inventory-items/:id/location-levels/batch", manyLevels),
