@@ -48,7 +48,9 @@ async function multiply(shop: Medusa, copies: Copies): Promise<void> {
       SELECT copy.* FROM ${table} one,
         generate_series(1, ${count}) n, jsonb_populate_record(one, ${changes}) copy
       WHERE one.ctid = (SELECT ctid FROM ${table} WHERE ${rows} LIMIT 1);
-      ANALYZE ${table}`);
+      ALTER TABLE ${table} SET (autovacuum_enabled = false)`);
+    // Otherwise the pages of an automatic vacuum would count.
+    await shop.sql(`VACUUM ANALYZE ${table}`);
   }
 }
 
