@@ -8,8 +8,8 @@ import { Cart } from "./cart.js";
 import type { Medusa } from "./medusa.js";
 
 const [ORDERS, VARIANTS] = [100_000, 50_000];
-/** The smallest of these tables has more pages, and so has each of its indexes. */
-const PAGES_MAX = 250;
+/** A scan reads at least 50 times as many. */
+const ROWS_MAX = 1000;
 
 /** For each table: the number of copies, the rows, and the columns that differ in each copy. */
 function copiesOf({ order, id }: Cart, item = "", variant = ""): Copies {
@@ -49,22 +49,22 @@ async function multiply(shop: Medusa, copies: Copies): Promise<void> {
         generate_series(1, ${count}) n, jsonb_populate_record(one, ${changes}) copy
       WHERE one.ctid = (SELECT ctid FROM ${table} WHERE ${rows} LIMIT 1);
       ALTER TABLE ${table} SET (autovacuum_enabled = false)`);
-    // Otherwise the pages of an automatic vacuum would count.
+    // Otherwise the reads of an automatic vacuum would count.
     await shop.sql(`VACUUM ANALYZE ${table}`);
   }
 }
 
 /** A connection reports its reads when it ends. */
-async function pagesRead(shop: Medusa): Promise<Map<string, number>> {
+async function rowsRead(shop: Medusa): Promise<Map<string, number>> {
   await ask("kill-shop", "west");
   const others = "SELECT FROM pg_stat_activity WHERE backend_type = 'client backend' OFFSET 1";
   await eventually(async () => assert.deepEqual(await shop.sql(others), []));
-  const rows = await shop.sql<{ name: string; pages: number }>(
-    `SELECT relid::regclass::text AS name,
-       (heap_blks_read + heap_blks_hit + idx_blks_read + idx_blks_hit)::float8 AS pages
-     FROM pg_statio_user_tables`,
+  const rows = await shop.sql<{ name: string; count: number }>(
+    `SELECT relid::regclass::text AS name, (seq_tup_read + (
+       SELECT sum(idx_tup_read) FROM pg_stat_user_indexes i WHERE i.relid = t.relid
+     ))::float8 AS count FROM pg_stat_user_tables t`,
   );
-  return new Map(rows.map(({ name, pages }) => [name, pages]));
+  return new Map(rows.map(({ name, count }) => [name, count]));
 }
 
 export async function largeShop(business: Business): Promise<void> {
@@ -77,7 +77,7 @@ export async function largeShop(business: Business): Promise<void> {
   const copies = copiesOf(first, west.items.get("pin"), west.variants.get("pin")?.id);
   await multiply(west, copies);
 
-  const before = await pagesRead(west);
+  const before = await rowsRead(west);
   const marks = "SELECT last_value::int AS count FROM pygmy.due_id_seq";
   const [{ count = 0 } = {}] = await west.sql<{ count?: number }>(marks);
   await business.till("sell peg peg=1");
@@ -88,13 +88,13 @@ export async function largeShop(business: Business): Promise<void> {
   assert.deepEqual(await west.sql(marks), [{ count: count + 2 }]);
   await Cart.paid(west, { pin: 1, peg: 1 });
   await west.idle();
-  const after = await pagesRead(west);
+  const after = await rowsRead(west);
   const read = Object.keys(copies).map((table) => {
     return [table, (after.get(table) ?? NaN) - (before.get(table) ?? NaN)] as const;
   });
-  const most = Math.max(...read.map(([, pages]) => pages));
-  console.log(`  a restart and a checkout read at most ${most} pages of a table`);
-  assert.deepEqual(read.filter(([, pages]) => !(pages <= PAGES_MAX)), []);
+  const most = Math.max(...read.map(([, rows]) => rows));
+  console.log(`  a restart and a checkout read at most ${most} rows of a table`);
+  assert.deepEqual(read.filter(([, rows]) => !(rows <= ROWS_MAX)), []);
 
   for (const [table, [, , columns]] of Object.entries(copies)) {
     await west.sql(`${UNCHECKED}; DELETE FROM ${table} WHERE ${columns.split(" ")[0]} ~ '^copy_'`);

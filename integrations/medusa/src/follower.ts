@@ -14,22 +14,27 @@ import { shop, sql } from "./shop.js";
 const LEASE_S = 5;
 const RENEWAL_MS = 1000;
 
+/** This scans the tables even if the id is the known one, so an ordinary start must skip it. */
+async function markAll(cluster: string): Promise<void> {
+  await sql(
+    `WITH restored AS (UPDATE pygmy.store SET cluster = ? WHERE cluster <> ? RETURNING 1),
+     items AS (UPDATE pygmy.item SET is_created = false FROM restored WHERE is_own)
+     INSERT INTO pygmy.due (kind, key, changed_at)
+     SELECT 'edit', reference, changed_at FROM pygmy.edit, restored
+     UNION ALL SELECT 'reservation', id, now() FROM pygmy.aside, restored
+     UNION ALL SELECT 'order', order_id, changed_at FROM pygmy.sale, restored WHERE revision > 0`,
+    cluster, cluster,
+  );
+}
+
 const follower: Follower = {
   async onCluster(id) {
     const { client, log, settings } = shop();
-    const [restored] = await sql(
-      `WITH restored AS (UPDATE pygmy.store SET cluster = ? WHERE cluster <> ? RETURNING 1),
-       items AS (UPDATE pygmy.item SET is_created = false FROM restored WHERE is_own RETURNING id),
-       marked AS (
-         INSERT INTO pygmy.due (kind, key, changed_at) SELECT 'item', id, now() FROM items
-         -- Pygmy may have refused these for an option that has changed since.
-         UNION ALL SELECT 'item', id, now() FROM pygmy.item WHERE NOT is_created
-         UNION ALL SELECT 'edit', reference, changed_at FROM pygmy.edit, restored
-         UNION ALL SELECT 'reservation', id, now() FROM pygmy.aside, restored
-         UNION ALL SELECT 'order', order_id, changed_at FROM pygmy.sale, restored
-           WHERE revision > 0)
-       SELECT FROM restored`,
-      id, id,
+    const [restored] = await sql("SELECT FROM pygmy.store WHERE cluster <> ?", id);
+    if (restored) await markAll(id);
+    // A restore may have lost these, or Pygmy has refused them for an option that has changed.
+    await sql(
+      "INSERT INTO pygmy.due (kind, key) SELECT 'item', id FROM pygmy.item WHERE NOT is_created",
     );
     if (restored) log.warn("Pygmy was restored; booking items, edits and orders again");
     if (!settings.location && !settings.locations) await warnOfGuessedShelves(client, log);
