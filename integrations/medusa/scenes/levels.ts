@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { ask } from "../../vendure/scenes/script.js";
+import { ask, eventually } from "../../vendure/scenes/script.js";
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
 import { Cart, SOLD_OUT } from "./cart.js";
@@ -61,6 +61,7 @@ export async function deletedLevel(business: Business): Promise<void> {
   await business.offer("rope", 6);
   const levels = `inventory-items/${west.items.get("rope")}/location-levels`;
   const attic = (await west.post("stock-locations", { name: "Attic" })).id;
+  await west.post(`stock-locations/${attic}/sales-channels`, { add: [west.ids.channel] });
   for (const [location_id, stocked_quantity] of [[attic, 6], [west.ids.location, 0]]) {
     const old = await west.call<{ inventory_levels: [{ id: string }] }>(`/admin/${levels}`);
     const deletion = { delete: [old.inventory_levels[0].id], force: true };
@@ -69,4 +70,29 @@ export async function deletedLevel(business: Business): Promise<void> {
     assert.equal((await business.item("rope")).on_hand, 6);
     await audit(business);
   }
+}
+
+/** The shop has no option `locations`. Its goods wait in a room until they are checked. */
+export async function roomWithoutChannel(business: Business): Promise<void> {
+  const { west } = business;
+  const expect = (units: number) =>
+    eventually(async () => {
+      await west.idle();
+      assert.equal((await business.item("bowl")).on_hand, units);
+    });
+  const room = (await west.post("stock-locations", { name: "Unchecked" })).id;
+  await west.offer("bowl", 2);
+  const cart = await Cart.paid(west, { bowl: 1 });
+  await cart.ship({ bowl: 1 });
+  const level = { location_id: room, stocked_quantity: 4 };
+  await west.post(`inventory-items/${west.items.get("bowl")}/location-levels`, level);
+  await cart.takeBack("bowl", 1, 0, room);
+  await expect(1);
+  assert.deepEqual(await west.levels("bowl"), { West: [1, 0], Unchecked: [5, 0] });
+  assert.match(await west.run("dry-run"), /"Unchecked".* with 5 units: not shared/);
+
+  await west.post(`stock-locations/${room}/sales-channels`, { add: [west.ids.channel] });
+  await expect(6);
+  await west.sql(`INSERT INTO pygmy.due (kind, key) VALUES ('order', '${cart.order}')`);
+  await expect(6);
 }

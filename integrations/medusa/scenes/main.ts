@@ -35,6 +35,7 @@ const SCENES = {
   "month: a clerk's reservation, and one that Medusa leaves behind": month.clerksReservation,
   "month: an emptied cart": month.emptiedCart,
   "a deleted level": levels.deletedLevel,
+  "a room without a sales channel, which then gets one": levels.roomWithoutChannel,
   "a save that is broken off and repeated, and a stale page": levels.repeatedSave,
   "two servers save one level at once, and sell it": levels.twoServers,
   "a second adoption": operator.secondAdoption,

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { eventually } from "../../vendure/scenes/script.js";
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
-import { Cart, SOLD_OUT } from "./cart.js";
+import { Cart, SOLD_OUT, UNAVAILABLE } from "./cart.js";
 
 export async function preOrder(business: Business): Promise<void> {
   const { west, store } = business;
@@ -20,13 +20,14 @@ export async function preOrder(business: Business): Promise<void> {
   await west.post(`orders/${early.order}/cancel`);
   await audit(business);
 
-  // Version 0.6.0 has given the item this limit.
+  // The operator lets other shops take back-orders.
   await store.patchItemBySku("harp", { backorder_limit: 1_000_000 });
   await west.changeVariant("harp", { allow_backorder: false });
   const last = await Cart.held(west, { harp: 1 });
   await assert.rejects(Cart.held(west, { harp: 1 }), SOLD_OUT);
   await last.pay().complete();
-  await eventually(() => assert.match(west.log(), /can sell 1000000 units of harp/));
+  await west.idle();
+  assert.equal((await business.item("harp")).backorder_limit, 1_000_000);
 }
 
 export async function correctedSkus(business: Business): Promise<void> {
@@ -84,11 +85,23 @@ export async function confusedSkus(business: Business): Promise<void> {
   business.arrive("red", 2);
 
   await store.createItem({ sku: "fork", title: "Fork", topic: "North", price_cents: 1, stock: 7 });
-  await create("fork", "frok", 5);
+  await west.offer("frok", 5);
+  const paying = await Cart.held(west, { frok: 1 });
+  west.items.set("fork", west.items.get("frok") ?? "");
+  const inventoryItem = `inventory-items/${west.items.get("fork")}`;
+  await west.post(inventoryItem, { sku: "fork" });
+  await west.idle();
   assert.match(west.log(), /Another item has that SKU/);
+  await assert.rejects(Cart.held(west, { frok: 1 }), UNAVAILABLE);
+  await paying.pay().complete();
+  await west.post(`orders/${paying.order}/cancel`);
+  await west.idle();
   const { id } = await business.item("frok");
   await store.request("DELETE", "/v1/items/{id}", { path: { id } });
-  await west.post(`inventory-items/${west.items.get("fork")}`, { title: "Fork" });
+  await west.post(inventoryItem, { title: "Fork" });
+  await west.idle();
+  await west.offerKit("fork", { fork: 1 });
+  await Cart.paid(west, { fork: 6 });
   business.arrive("fork", 7);
 }
 

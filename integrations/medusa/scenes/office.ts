@@ -93,6 +93,7 @@ export async function stockEdits(business: Business): Promise<void> {
   const update = [{ ...level(8), inventory_item_id }];
   await west.post("inventory-items/location-levels/batch", { update });
   const { id: location_id } = await west.post("stock-locations", { name: "Cellar" });
+  await west.post(`stock-locations/${location_id}/sales-channels`, { add: [west.ids.channel] });
   await west.post(`${item}/location-levels`, { location_id, stocked_quantity: 4 });
   await assert.rejects(west.post(`${item}/location-levels`, level(99)), /already exists/);
   business.arrive("soap", 12);

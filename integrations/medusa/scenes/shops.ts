@@ -45,6 +45,7 @@ async function openMedusa(): Promise<Cart> {
     await west.offer(sku, units);
     business.arrive(sku, units);
   }
+  await west.changeVariant("rug", { allow_backorder: true });
   const cart = await Cart.paid(west, { rug: 2, lamp: 1, "shirt-m": 1 });
   await cart.ship({ rug: 2 });
   return cart;
@@ -69,8 +70,12 @@ async function upgrade(): Promise<void> {
   const purchase = await Purchase.held(north, { lamp: 1 });
   const cart = await Cart.held(west, { lamp: 1 });
   await eventually(async () => assert.equal((await business.item("lamp")).committed, 5));
+  const limit = async () => (await business.item("rug")).backorder_limit ?? 0;
+  assert.equal(await limit(), 1_000_000);
+  await west.changeVariant("rug", { allow_backorder: false });
   await ask("install-plugins", "present");
   await Promise.all([north.restartWithPlugin(), west.restart({})]);
+  await eventually(async () => assert.equal(await limit(), 0));
   for (const { wire } of [north, west]) wire.mend();
   for (const order of sold) await order.ship({ lamp: 2 });
   await purchase.pay("card");

@@ -2,7 +2,7 @@
 
 import { isConnected } from "./connection.js";
 import { linkedItems } from "./links.js";
-import { isShared } from "./places.js";
+import { isShared, summedPlaces } from "./places.js";
 import { KITS, ORDER_PARTS, ownerOf, SKUS } from "./schema.js";
 import { type CatalogCopy, copyCatalog } from "./shared/catalog.js";
 import type { Variant } from "./shared/items.js";
@@ -16,11 +16,11 @@ interface Levels {
   levels: Record<string, number> | null;
 }
 
-const stocked = (): string => `inventory_item i JOIN LATERAL (
+const stocked = (summed?: string): string => `inventory_item i JOIN LATERAL (
     SELECT floor(sum(stocked_quantity)) AS units,
       jsonb_object_agg(location_id, floor(stocked_quantity)) AS levels
     FROM inventory_level
-    WHERE inventory_item_id = i.id AND deleted_at IS NULL AND ${isShared("location_id")}
+    WHERE inventory_item_id = i.id AND deleted_at IS NULL AND ${isShared("location_id", summed)}
   ) stock ON stock.units IS NOT NULL AND i.deleted_at IS NULL`;
 
 /** The inventory items `i` that can be shared, with their `skus` and their `stock`. */
@@ -38,6 +38,7 @@ function placed<T extends Levels>(row: T): T & Pick<Variant, "stockAt"> {
 /** All inventory items, or those with these ids. */
 export async function readVariants(ids: string[] | null): Promise<Variant[]> {
   const { currency, decimals } = await shop().client.request("GET", "/v1/policy/money", {});
+  const isLinked = !ids && (await isConnected());
   const rows = await sql<Variant & Levels>(
     `SELECT DISTINCT ON (i.id) i.id, (${SKUS})[1] AS sku,
        stock.units::float8 AS "onHand", stock.levels, ?::text AS topic,
@@ -45,7 +46,7 @@ export async function readVariants(ids: string[] | null): Promise<Variant[]> {
          AS title,
        coalesce(round(price.amount * ?), 0)::float8 AS "priceCents",
        array_remove(CASE WHEN is_whole THEN ARRAY[v.barcode, v.ean, v.upc] END, NULL) AS codes
-     FROM ${stocked()}
+     FROM ${stocked(await summedPlaces())}
      LEFT JOIN (${KITS}) ON k.inventory_item_id = i.id
      CROSS JOIN LATERAL (
        SELECT count(*) = 1 AND sum(required_quantity) = 1 AS is_whole
@@ -59,7 +60,6 @@ export async function readVariants(ids: string[] | null): Promise<Variant[]> {
     shop().settings.shop, 10 ** (decimals ?? 2), currency, !ids, ids,
   );
   // A corrected SKU must not become a second item.
-  const isLinked = !ids && (await isConnected());
   const items = await linkedItems(isLinked ? rows.map(({ id }) => id) : []);
   return rows.map((row) => {
     const item = items.get(row.id);
@@ -76,8 +76,8 @@ export async function linkItems(ids: string[] | null): Promise<void> {
   if (ids && known.length === new Set(ids).size) return;
   await sql(
     `WITH linked AS (
-       INSERT INTO pygmy.item (id, sku, skus, opening, opening_at)
-       SELECT i.id, skus[1], skus, stock.units, stock.levels
+       INSERT INTO pygmy.item (id, sku, skus, opening, opening_at, is_earlier)
+       SELECT i.id, skus[1], skus, stock.units, stock.levels, false
        FROM ${shareable()} WHERE ? OR i.id = ANY(?) ON CONFLICT DO NOTHING RETURNING id
      ), parts AS (
        UPDATE pygmy.part SET

@@ -112,8 +112,10 @@ export async function withDeletions(
   return [...edits, ...levels.filter((level) => stocked.has(level.inventory_item_id))];
 }
 
-/** After a restore. An edit that the store still has changes nothing. */
+/** After a restore, or if a location begins to sell. An edit that Pygmy has changes nothing. */
 export async function repeatEdit(reference: string, changedAt: Date): Promise<void> {
+  const place = "UPDATE pygmy.edit SET location = ? WHERE reference = ? AND location = ''";
+  await sql(place, shop().settings.location ?? MAIN, reference);
   const [edit] = await sql<{ id: string; sku: string; delta: number; location: string }>(
     `SELECT item.id, item.sku, delta, location FROM pygmy.edit JOIN pygmy.item USING (sku)
      JOIN inventory_item i ON i.id = item.id AND deleted_at IS NULL WHERE reference = ?`,

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 
 import { isConnected } from "./connection.js";
-import { describePlaces } from "./places.js";
+import { describePlaces, warnOfUnsoldPlaces } from "./places.js";
 import { type Follower, followStore } from "./shared/feed.js";
 import { warnOfGuessedShelves } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
@@ -39,6 +39,7 @@ const follower: Follower = {
     if (restored) log.warn("Pygmy was restored; booking items, edits and orders again");
     if (!settings.location && !settings.locations) await warnOfGuessedShelves(client, log);
     if (settings.locations) await describePlaces().catch((error) => log.error(messageOf(error)));
+    else await warnOfUnsoldPlaces();
   },
   async onItems(items) {
     await sql(

@@ -13,6 +13,7 @@ import { KITS } from "./schema.js";
 import { messageOf } from "./shared/settings.js";
 import { sendHold } from "./shared/times.js";
 import { createdAtOf, referenceOf, refusal, shop, sql } from "./shop.js";
+import { DoubledItem, refuseDoubles } from "./skus.js";
 
 /** For customers, who must not see the addresses in an error of the client. */
 const UNAVAILABLE = "The stock cannot be checked right now. Please try again in a moment.";
@@ -68,7 +69,8 @@ export async function holdCart(id: string): Promise<void> {
   } catch (error) {
     if (isRefused(error) && error.lines.length > 0) await sql(forget, id, "");
     const held = await sql("SELECT FROM pygmy.hold WHERE cart_id = ? AND expires_at > now()", id);
-    if (held.length === 0 || !(error instanceof PygmyError)) throw explain(error, id, wanted);
+    const keepsHold = error instanceof PygmyError || error instanceof DoubledItem;
+    if (held.length === 0 || !keepsHold) throw explain(error, id, wanted);
   }
 }
 
@@ -110,6 +112,7 @@ export async function release(reference: string): Promise<void> {
 /** Returns the end of the hold. */
 async function hold(reference: string, wanted: Wanted[], pickup?: Pickup): Promise<string | null> {
   const { client, settings } = shop();
+  await refuseDoubles(wanted.map(({ id }) => id));
   const terms = {
     created_at: await createdAtOf(reference),
     customer: wanted[0]?.customer || undefined,

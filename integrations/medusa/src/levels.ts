@@ -7,11 +7,12 @@ import { createItems, linkItems } from "./catalog.js";
 import { linkedItems } from "./links.js";
 import { withLevelsLocked } from "./lock.js";
 import { isShared } from "./places.js";
+import { endEarlierPreOrders } from "./pre-orders.js";
 import { ORDER_PARTS } from "./schema.js";
 import { describeDifferences } from "./shared/catalog.js";
 import { divide, type Level } from "./shelves.js";
 import { shop, sql } from "./shop.js";
-import { compareItems, warnOfTakenSkus } from "./skus.js";
+import { compareSkus, warnOfTakenSkus } from "./skus.js";
 
 interface Row {
   id: string;
@@ -56,7 +57,8 @@ async function copyStock(ids: string[]): Promise<void> {
   const added = changes.flatMap(({ isNew, level }) => (isNew ? [level] : []));
   if (changed.length > 0) await inventory.updateInventoryLevels(changed);
   if (added.length > 0) await inventory.createInventoryLevels(added);
-  await compareItems(items);
+  await compareSkus(items);
+  await endEarlierPreOrders(items);
 }
 
 /** `own` has only what Pygmy has booked, because Medusa's reservations can be more, or fewer. */

@@ -2,10 +2,11 @@
 
 import type { Client } from "pygmy-client";
 
+import { SELLING_PLACES } from "./schema.js";
 import { badOption } from "./shared/settings.js";
-import { type PygmyOptions, shop, sql } from "./shop.js";
+import { hasTable, type PygmyOptions, shop, sql } from "./shop.js";
 
-/** Pygmy's location by Medusa's. Without a mapping, all levels together show Pygmy's pool. */
+/** Pygmy's location by Medusa's. Without a mapping, the shared levels add up to Pygmy's pool. */
 export type Mapping = PygmyOptions["locations"];
 
 export function checkMapping(mapping: Mapping): void {
@@ -27,30 +28,57 @@ export async function checkMappedNames(client: Client, mapping: Mapping): Promis
   throw badOption("locations", mapping, `a mapping to the store's locations: ${known.join(", ")}`);
 }
 
+const SUMMED = "SELECT id FROM pygmy.place";
+
 /** The condition that a column has a shared location. `checkMapping` has vouched for the ids. */
-export function isShared(column: string): string {
+export function isShared(column: string, summed = SUMMED): string {
   const { locations } = shop().settings;
-  return locations ? `${column} IN ('${Object.keys(locations).join("', '")}')` : "true";
+  return `${column} IN (${locations ? `'${Object.keys(locations).join("', '")}'` : summed})`;
 }
+
+/** The locations that are shared without a mapping, or will be when the shop is connected. */
+export async function summedPlaces(): Promise<string> {
+  return (await hasTable("pygmy.place")) ? SUMMED : SELLING_PLACES;
+}
+
+type Place = Record<"id" | "name", string> & Record<"isShared" | "sells", boolean> & {
+  units: number;
+};
 
 /** What the operator must know about Medusa's locations. */
 export async function describePlaces(): Promise<string[]> {
   const { locations } = shop().settings;
-  const all = await sql<{ id: string; name: string; units: number }>(
-    `SELECT place.id, name, coalesce(sum(stocked_quantity), 0)::float8 AS units
+  const all = await sql<Place>(
+    `SELECT place.id, name, coalesce(sum(stocked_quantity), 0)::float8 AS units,
+       ${isShared("place.id", await summedPlaces())} AS "isShared",
+       place.id IN (${SELLING_PLACES}) AS sells
      FROM stock_location place
      LEFT JOIN inventory_level l ON location_id = place.id AND l.deleted_at IS NULL
      WHERE place.deleted_at IS NULL GROUP BY place.id ORDER BY place.id`,
   );
   const missing = Object.keys(locations ?? {}).find((id) => !all.some((one) => one.id === id));
   if (missing) throw badOption("locations", locations, `without ${missing}, which Medusa lacks`);
-  if (!locations && all.filter(({ units }) => units > 0).length < 2) return [];
-  const lines = all.map(({ id, name, units }) => {
-    const use = locations ? (locations[id] ?? "not shared") : "on sale in all shops";
+  const stocked = all.filter(({ units }) => units > 0);
+  if (!locations && stocked.length < 2 && stocked.every(({ sells }) => sells)) return [];
+  const lines = all.map(({ id, name, units, isShared }) => {
+    const use = isShared ? (locations?.[id] ?? "on sale in all shops") : "not shared";
     return `location "${name}" (${id}) with ${units} units: ${use}`;
   });
   const warning = "warning: Pygmy gets the sum of these locations; set the option `locations`";
-  return locations ? lines : [...lines, warning];
+  const isSum = !locations && stocked.filter(({ isShared }) => isShared).length > 1;
+  return isSum ? [...lines, warning] : lines;
+}
+
+/** A location without a sales channel is shared if it has had one, or if version 0.6.0 saw it. */
+export async function warnOfUnsoldPlaces(): Promise<void> {
+  const places = await sql<{ name: string }>(
+    `SELECT name FROM stock_location
+     WHERE deleted_at IS NULL AND ${isShared("id")} AND id NOT IN (${SELLING_PLACES})`,
+  );
+  for (const { name } of places) {
+    const risk = `other shops sell the units at "${name}", although it has no sales channel`;
+    shop().log.warn(`${risk}; set the option \`locations\` to leave it out`);
+  }
 }
 
 /**
@@ -70,11 +98,6 @@ export async function noteMapping(): Promise<void> {
     text, text,
   );
 }
-
-/** The mapping that was in use at the time of an expression, or null. */
-export const mappingAt = (time: string): string => `(
-  SELECT nullif(locations, 'null') FROM pygmy.mapping WHERE since <= ${time}
-  ORDER BY since DESC LIMIT 1)`;
 
 /** Medusa's location for each of the shipping `methods`, or null for one that is no pickup. */
 const pickups = (methods: string): string => `

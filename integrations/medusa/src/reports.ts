@@ -4,9 +4,9 @@ import { isRefused } from "pygmy-client";
 
 import { createItems } from "./catalog.js";
 import { linkedItems } from "./links.js";
-import { mappingAt, pickupOf } from "./places.js";
+import { pickupOf } from "./places.js";
 import { reserveAt } from "./reservations.js";
-import { ORDER_PARTS } from "./schema.js";
+import { mappingAt, ORDER_PARTS } from "./schema.js";
 import { datedLines, type LineStory, type Movement, newest, sendReport } from "./shared/times.js";
 import { createdAtOf, referenceOf, shop, sql } from "./shop.js";
 
@@ -15,7 +15,7 @@ const AGE_MAX_MS = 360 * 86_400_000;
 
 type Line = Omit<LineStory, "parcels" | "returns">;
 
-/** With the option `locations`, goods can move at a place that Pygmy does not know. */
+/** Goods can move at a place that is not shared. */
 type Placed = Movement & { isOutside?: true };
 
 type Part = Line & Record<"oldShipped" | "oldRestocked", number> & {
@@ -148,7 +148,9 @@ const movements = (action: string, place: string): string => `(
     'units', per_unit * (a.details ->> 'quantity')::numeric,
     'atMs', floor(extract(epoch FROM c.confirmed_at) * 1000),
     'location', mapping ->> place,
-    'isOutside', nullif(mapping ->> place IS NULL AND (mapping, place) IS NOT NULL, false)))), '[]')
+    'isOutside', nullif(place IS NOT NULL AND CASE WHEN mapping IS NULL
+      THEN NOT EXISTS (SELECT FROM pygmy.place WHERE id = spot.place AND since <= c.confirmed_at)
+      ELSE mapping ->> place IS NULL END, false)))), '[]')
   FROM order_change_action a JOIN order_change c ON c.id = a.order_change_id
   CROSS JOIN LATERAL (SELECT ${mappingAt("c.confirmed_at")} AS mapping, (${place}) AS place) spot
   WHERE a.order_id = o.id AND a.deleted_at IS NULL AND c.confirmed_at IS NOT NULL

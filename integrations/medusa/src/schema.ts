@@ -1,7 +1,7 @@
 // The plugin's tables, and the triggers that fill them in the transactions of Medusa's own writes.
 // Events would not do: a killed shop loses them, and a cancelled exchange has none for its order.
 
-import { hasTable, sql } from "./shop.js";
+import { hasTable, referenceOf, sql } from "./shop.js";
 
 /** A migration only adds, so that servers with the earlier plugin can run beside this one. */
 export const VERSION = 2;
@@ -42,18 +42,23 @@ const TABLES = `
   CREATE INDEX IF NOT EXISTS aside_item ON pygmy.aside (item_id) WHERE units > 0;
   -- The values that the option locations has had.
   CREATE TABLE IF NOT EXISTS pygmy.mapping (since timestamptz PRIMARY KEY, locations jsonb);
+  -- The locations whose levels add up without that option.
+  CREATE TABLE IF NOT EXISTS pygmy.place (id text PRIMARY KEY, since timestamptz NOT NULL);
   -- One row: the position in Pygmy's feed, and the process that follows it.
   CREATE TABLE IF NOT EXISTS pygmy.feed (bookmark text, follower text, until timestamptz);
   INSERT INTO pygmy.feed SELECT NULL, '', now() WHERE NOT EXISTS (SELECT FROM pygmy.feed)`;
 
 /**
  * The number and the creation time name Pygmy's item. `skus` are those that Medusa had last, and
- * `corrected` those of them that a clerk has entered since the item was shared.
+ * `corrected` those of them that a clerk has entered since the item was shared. `is_doubled` says
+ * that such a SKU is that of another item. `is_earlier` marks the rows that version 0.6.0 writes.
  */
 const ITEM_COLUMNS = `ALTER TABLE pygmy.item
   ADD IF NOT EXISTS number bigint, ADD IF NOT EXISTS created_at text,
   ADD IF NOT EXISTS opening_at jsonb, ADD IF NOT EXISTS skus text[],
-  ADD IF NOT EXISTS corrected text[] NOT NULL DEFAULT '{}';
+  ADD IF NOT EXISTS corrected text[] NOT NULL DEFAULT '{}',
+  ADD IF NOT EXISTS is_doubled boolean NOT NULL DEFAULT false,
+  ADD IF NOT EXISTS is_earlier boolean NOT NULL DEFAULT true;
   CREATE INDEX IF NOT EXISTS item_number ON pygmy.item (number)`;
 
 /** Joins a variant `v` with its present parts `k`. */
@@ -85,6 +90,11 @@ export const ownerOf = (sku: string): string => `(
   SELECT min(owner.id) FROM pygmy.item owner JOIN inventory_item living ON living.id = owner.id
   WHERE owner.sku = ${sku} AND owner.id <> i.id AND living.deleted_at IS NULL)`;
 
+/** The mapping that was in use at the time of an expression, or null. */
+export const mappingAt = (time: string): string => `(
+  SELECT nullif(locations, 'null') FROM pygmy.mapping WHERE since <= ${time}
+  ORDER BY since DESC LIMIT 1)`;
+
 const recordParts = (condition: string): string => `INSERT INTO pygmy.part
   SELECT l.id, k.inventory_item_id, k.required_quantity
   FROM ${KITS} JOIN order_line_item l ON l.variant_id = v.id
@@ -105,7 +115,25 @@ const SHRUNK_CART = `cart_id FROM pygmy.hold WHERE cart_id = OLD.cart_id
 const RENAMED_ITEMS = `inventory_item_id FROM product_variant_inventory_item
   WHERE NEW.sku IS DISTINCT FROM OLD.sku AND variant_id = NEW.id AND deleted_at IS NULL`;
 
-const TRIGGERS = {
+/** The locations from which Medusa itself would sell. */
+export const SELLING_PLACES = `SELECT stock_location_id FROM sales_channel_stock_location
+  WHERE deleted_at IS NULL`;
+
+/** A location's first sales channel puts its units on sale. An edit's location is set later. */
+const openPlace = (): string => `WITH opened AS (
+    INSERT INTO pygmy.place VALUES (NEW.stock_location_id, now())
+    ON CONFLICT DO NOTHING RETURNING id
+  ), levels AS (
+    SELECT l.id, inventory_item_id AS item_id, floor(stocked_quantity) AS units
+    FROM opened JOIN inventory_level l ON location_id = opened.id AND l.deleted_at IS NULL
+    WHERE ${mappingAt("now()")} IS NULL
+  ), edits AS (
+    INSERT INTO pygmy.edit SELECT '${referenceOf("edit-")}' || gen_random_uuid(), sku, units, ''
+    FROM levels JOIN pygmy.item ON item.id = item_id WHERE units > 0 RETURNING reference
+  )
+  ${mark("edit", "reference")} FROM edits UNION ALL SELECT 'item', item_id FROM levels`;
+
+const triggers = () => ({
   order_line_item: ["INSERT", recordParts("l.id = NEW.id")],
   order: ["UPDATE OR DELETE", mark("order", "OLD.id")],
   order_cart: ["INSERT", mark("order", "NEW.order_id")],
@@ -119,7 +147,8 @@ const TRIGGERS = {
   inventory_level: ["INSERT OR UPDATE", mark("item", "NEW.inventory_item_id")],
   product_variant: ["UPDATE", mark("item", RENAMED_ITEMS)],
   product_variant_inventory_item: ["INSERT", mark("item", "NEW.inventory_item_id")],
-};
+  sales_channel_stock_location: ["INSERT", openPlace()],
+});
 
 /**
  * Creates or migrates the schema, and can be repeated after a crash. Locks one table at a time, so
@@ -128,7 +157,12 @@ const TRIGGERS = {
 export async function createSchema(): Promise<void> {
   for (const statement of TABLES.split(";\n")) await sql(statement);
   await sql(ITEM_COLUMNS);
-  for (const [table, [events, statement]] of Object.entries(TRIGGERS)) {
+  // Pygmy has the units of all locations that version 0.6.0 has seen.
+  const isMigration = await hasTable("pygmy.store");
+  const places = isMigration ? "SELECT id FROM stock_location" : SELLING_PLACES;
+  await sql(`INSERT INTO pygmy.place SELECT *, '-infinity'::timestamptz FROM (${places}) place
+    ON CONFLICT DO NOTHING`);
+  for (const [table, [events, statement]] of Object.entries(triggers())) {
     await sql(`
       CREATE OR REPLACE FUNCTION pygmy.on_${table}() RETURNS trigger LANGUAGE plpgsql
         SET search_path FROM CURRENT AS $$ BEGIN ${statement}; RETURN NULL; END $$;
@@ -136,7 +170,7 @@ export async function createSchema(): Promise<void> {
         FOR EACH ROW EXECUTE FUNCTION pygmy.on_${table}()`);
   }
   // The triggers of a connected shop have noted its lines.
-  if (!(await hasTable("pygmy.store"))) {
+  if (!isMigration) {
     await sql(recordParts("NOT EXISTS (SELECT FROM pygmy.part WHERE line_id = l.id)"));
   }
   await sql(`${mark("reservation", "r.id")} FROM reservation_item r
@@ -148,7 +182,7 @@ export async function createSchema(): Promise<void> {
 }
 
 export async function dropSchema(): Promise<void> {
-  for (const table of Object.keys(TRIGGERS)) {
+  for (const table of Object.keys(triggers())) {
     await sql(`DROP TRIGGER IF EXISTS pygmy ON "${table}"`);
   }
   await sql("DROP SCHEMA pygmy CASCADE");

@@ -1,8 +1,7 @@
-// Compares the SKUs and the back-orders of linked items, and tells the operator what differs.
+// Compares the SKUs of linked items, and tells the operator what differs.
 
 import type { Item } from "pygmy-client";
 
-import { UNLIMITED } from "./catalog.js";
 import { ownerOf, SKUS } from "./schema.js";
 import { addCodes } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
@@ -12,37 +11,68 @@ interface Names {
   skus: string[];
   known: string[] | null;
   corrected: string[];
-  isOwn: boolean;
+  wasDoubled: boolean;
 }
 
 /** What was last wrong with each inventory item, so that a sale repeats no warning. */
 const faults = new Map<string, string>();
 
 /** A SKU that a clerk has corrected becomes a code of the item, so that tills can sell it. */
-export async function compareItems(items: Map<string, Item>): Promise<void> {
+export async function compareSkus(items: Map<string, Item>): Promise<void> {
   const { client, log } = shop();
   const rows = await sql<Names>(
-    `SELECT i.id, ${SKUS} AS skus, item.skus AS known, corrected, is_own AS "isOwn"
+    `SELECT i.id, ${SKUS} AS skus, item.skus AS known, corrected, is_doubled AS "wasDoubled"
      FROM pygmy.item JOIN inventory_item i USING (id) WHERE i.id = ANY(?) AND deleted_at IS NULL`,
     [...items.keys()],
   );
-  for (const { id, skus, known, corrected: earlier, isOwn } of rows) {
+  for (const { id, skus, known, corrected: earlier, wasDoubled } of rows) {
     const item = items.get(id);
     if (!item) continue;
     const corrected = skus.filter((sku) => earlier.includes(sku) || known?.includes(sku) === false);
-    if (String(skus) !== String(known)) {
-      await sql("UPDATE pygmy.item SET skus = ?, corrected = ? WHERE id = ?", skus, corrected, id);
-    }
     // A restore can lose a code, too.
     const codes = corrected.filter((sku) => sku !== item.sku && !item.codes?.includes(sku));
-    const warning = warningOf(item, skus, isOwn);
-    const fault = `${warning} ${String(codes)}`;
-    if (!warning) faults.delete(id);
-    if (!warning || faults.get(id) === fault) continue;
-    const isTaken = (await addCodes(client, item, { codes })).length > 0;
-    log.warn(isTaken ? `${warning}. Another item has that SKU; see "Correct a SKU"` : warning);
+    const isDoubled = await hasDouble(codes);
+    if (String(skus) !== String(known) || isDoubled !== wasDoubled) {
+      const update = "UPDATE pygmy.item SET skus = ?, corrected = ?, is_doubled = ? WHERE id = ?";
+      await sql(update, skus, corrected, isDoubled, id);
+    }
+    const other = skus.find((sku) => sku !== item.sku);
+    const fault = String([item.sku, other, isDoubled, codes]);
+    if (!other) faults.delete(id);
+    if (!other || faults.get(id) === fault) continue;
+    const names = `item ${item.id} has the SKU ${item.sku} in Pygmy, and ${other} in Medusa`;
+    if (isDoubled) {
+      log.error(`${names}. Another item has that SKU, so it is not sold; see "Correct a SKU"`);
+    } else {
+      for (const refusal of await addCodes(client, item, { codes })) log.warn(refusal);
+      log.warn(`${names}; it stays shared, but give it the same SKU in both`);
+    }
     faults.set(id, fault);
   }
+}
+
+/** An item that this shop sells as another inventory item is no double: their SKUs are swapped. */
+async function hasDouble(skus: string[]): Promise<boolean> {
+  if (skus.length === 0) return false;
+  const numbers = (await shop().client.getItemsBySku(skus)).map(({ id }) => id);
+  const strangers = await sql(
+    `SELECT FROM unnest(?::bigint[]) AS other (number) WHERE NOT EXISTS (
+       SELECT FROM pygmy.item JOIN inventory_item USING (id)
+       WHERE item.number = other.number AND deleted_at IS NULL)`,
+    numbers,
+  );
+  return strangers.length > 0;
+}
+
+/** Pygmy has the same goods as a second item, whose units the other systems sell. */
+export class DoubledItem extends Error {}
+
+export async function refuseDoubles(ids: string[]): Promise<void> {
+  const [item] = await sql<{ sku: string }>(
+    "SELECT sku FROM pygmy.item WHERE id = ANY(?) AND is_doubled",
+    ids,
+  );
+  if (item) throw new DoubledItem(`${item.sku} is a second stock; see "Correct a SKU"`);
 }
 
 export async function warnOfTakenSkus(ids: string[]): Promise<void> {
@@ -57,16 +87,4 @@ export async function warnOfTakenSkus(ids: string[]): Promise<void> {
     const reason = `Pygmy's item ${sku} has the stock of ${owner}`;
     shop().log.error(`${id} is not shared, because ${reason}; correct that item's SKU in Pygmy`);
   }
-}
-
-function warningOf(item: Item, skus: string[], isOwn: boolean): string | undefined {
-  const other = skus.find((sku) => sku !== item.sku);
-  if (other) {
-    const names = `item ${item.id} has the SKU ${item.sku} in Pygmy, and ${other} in Medusa`;
-    return `${names}; it stays shared, but give it the same SKU in both`;
-  }
-  // Version 0.6.0 gave that limit to each item that began as a pre-order.
-  if (!isOwn || item.backorder_limit !== UNLIMITED) return undefined;
-  const risk = `other shops can sell ${UNLIMITED} units of ${item.sku} beyond its stock`;
-  return `${risk}; remove its limit of back-orders in Pygmy, because this shop needs none`;
 }
