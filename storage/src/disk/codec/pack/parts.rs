@@ -8,10 +8,14 @@ use std::ops::Range;
 
 use serde::{Serialize, Serializer, de::DeserializeOwned, ser::SerializeTuple};
 
-use super::{BUFFERED_BYTES_MAX, Packer, Record, decode_first, decompress};
+use super::{BUFFERED_BYTES_MAX, Packer, decompress};
 use crate::{
     Error, Result,
-    disk::{level::DIVIDED, texts},
+    disk::{
+        codec::{Record, decode_first},
+        level::DIVIDED,
+        texts,
+    },
 };
 
 /// A record with longer parts is not divided, because only then can it be read as a stream.
