@@ -121,9 +121,12 @@ impl Environment for Tokio {
     }
 
     fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static) {
-        let runtime = tokio::runtime::Handle::current();
-        // A blocking task, because the runtime waits for it when it shuts down.
-        drop(tokio::task::spawn_blocking(move || runtime.block_on(writer)));
+        // A blocking task, because the runtime waits for it when it shuts down. The timers of that
+        // runtime panic meanwhile, so the writer has its own.
+        drop(tokio::task::spawn_blocking(move || {
+            let timers = tokio::runtime::Builder::new_current_thread().enable_time().build();
+            timers.expect("a runtime without threads and files cannot fail").block_on(writer);
+        }));
     }
 
     async fn blocking_in_writer<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
@@ -197,6 +200,28 @@ mod tests {
         let kept = Arc::clone(&memory);
         Tokio::offload_bulk(|| KEPT.set(Some(kept))).await;
         assert_eq!(Arc::strong_count(&memory), 1);
+    }
+
+    #[test]
+    fn writer_keeps_timers_while_runtime_ends() {
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        let (task_alive, task_dropped) = tokio::sync::oneshot::channel::<()>();
+        let (progress, steps) = std::sync::mpsc::channel();
+        runtime.block_on(async {
+            tokio::spawn(async move {
+                let _alive = task_alive;
+                std::future::pending::<()>().await;
+            });
+            Tokio::spawn_writer(async move {
+                progress.send("began").unwrap();
+                task_dropped.await.unwrap_err();
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                progress.send("ended").unwrap();
+            });
+        });
+        assert_eq!(steps.recv(), Ok("began"));
+        drop(runtime);
+        assert_eq!(steps.recv(), Ok("ended"));
     }
 
     #[test]

@@ -107,6 +107,11 @@ fn stockroom_has_golden_bytes() {
 }
 
 #[test]
+fn skipped_downtime_has_golden_bytes() {
+    check_sealed(&Command::SkipDowntime(7), "102d07");
+}
+
+#[test]
 fn senders_have_golden_bytes() {
     check_sealed(&Command::BookUnknownSkus(7), "102b07");
     let noted = codec::decode(b"\x01t\x01\x01c\x01x\x01d\x02", "a refusal").unwrap();

@@ -55,6 +55,16 @@ pub(super) fn blank_purged(
             entry.payload = EntryPayload::Blank;
         }
     }
+    replace_record(engine, batch, entries)
+}
+
+/// Adds a write to a batch that replaces the record that begins with the first of these entries.
+pub(super) fn replace_record(
+    engine: &dyn Engine,
+    batch: &mut Batch,
+    entries: Vec<Entry>,
+) -> Result<()> {
+    let Some(first) = entries.first().map(|entry| entry.log_id.index) else { return Ok(()) };
     blob::put(engine, batch, Key::LogEntries(first), &Record::of(&Entries(entries.into())))
 }
 
@@ -150,7 +160,7 @@ fn check_follows(previous: Option<LogId>, id: LogId) -> Result<()> {
     Ok(())
 }
 
-fn get<T: HasRecord>(engine: &dyn Engine, key: Key) -> Result<Option<T>> {
+pub(super) fn get<T: HasRecord>(engine: &dyn Engine, key: Key) -> Result<Option<T>> {
     match blob::get(engine, key)? {
         Some(record) => Ok(Some(record.decode::<Decode<T>>(&format!("{key:?}"))?.0)),
         None => Ok(None),

@@ -8,6 +8,7 @@
 
 mod cache;
 mod damage;
+mod fallback;
 mod format;
 mod recent_syncs;
 mod sizes;
@@ -37,6 +38,7 @@ use pygmy_storage::{
 };
 use tokio::sync::{mpsc, oneshot};
 
+pub(crate) use self::fallback::Fallback;
 use self::{cache::Cache, writer::Op};
 use crate::{
     environment::Environment,

@@ -51,6 +51,8 @@ pub(super) enum Op<E: Environment> {
     Truncate { next: u64, done: Done },
     Purge { upto: LogId, done: Done },
     Sync { done: Done },
+    // Answered at once, with the key of the first copied record. A later sync makes it durable.
+    Copy { after: u64, done: oneshot::Sender<Result<u64>> },
 }
 
 type Done = oneshot::Sender<io::Result<()>>;
@@ -237,6 +239,7 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
                     self.waiters.push(Waiter::Other(done));
                     Ok(())
                 }
+                Op::Copy { after, done } => self.copy(after).map(|first| drop(done.send(first))),
             };
             failed = failed.or(result.err());
         }
@@ -336,6 +339,23 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
         format::put_purged(&mut self.batch, upto)
     }
 
+    /// Writes the records with entries after an index again. Returns the key of the first one, or
+    /// as the inner error the reason why one is unreadable, which must not stop the writer.
+    fn copy(&mut self, after: u64) -> Result<Result<u64>> {
+        self.close_record()?;
+        self.flush_batch()?;
+        let later = self.records.iter().rev().take_while(|(_, last)| **last > after);
+        let firsts: Vec<u64> = later.map(|(first, _)| *first).collect();
+        for first in &firsts {
+            match format::read_record(self.engine, *first) {
+                Ok(entries) => format::replace_record(self.engine, &mut self.batch, entries)?,
+                Err(error) => return Ok(Err(error)),
+            }
+            self.flush_batch()?;
+        }
+        Ok(Ok(firsts.last().copied().unwrap_or(after + 1)))
+    }
+
     /// Writes earlier operations, so that operations that read the engine see them.
     fn flush_batch(&mut self) -> Result<()> {
         self.batch_bytes = 0;
@@ -387,6 +407,7 @@ async fn acknowledge_and_wait<E: Environment>(
                 other @ (Op::Vote { .. }
                 | Op::Truncate { .. }
                 | Op::Purge { .. }
+                | Op::Copy { .. }
                 | Op::Sync { .. }) => {
                     urgent = true;
                     other

@@ -274,7 +274,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Stops the node, with a last checkpoint and a sync of the log. New reads and writes are
     /// refused. A leader should [transfer leadership](Self::transfer_leadership) first.
     pub async fn stop(&self) {
-        self.await_log_repair().await;
+        self.await_log_fallback().await;
         self.standing.stop();
         self.log.fail_when_full();
         let checkpoint = self

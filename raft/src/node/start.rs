@@ -28,7 +28,7 @@ use crate::{
     credentials::{Credentials, SecretProof},
     environment::{Environment, millis, random_id},
     identity::Identity,
-    log_store::{LOG_ENGINE, LogStore},
+    log_store::{Fallback, LOG_ENGINE, LogStore},
     log_throttle::LogThrottle,
     member::{ClusterId, NodeId},
     peer::{
@@ -57,7 +57,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             identify::<E, T>(volume.clone(), settings.clone(), transport.clone()).await?;
         let location = volume.location();
         let log = {
-            let engine = volume.open_journal(LOG_ENGINE);
+            let engine = Fallback::take(&*volume).and_then(|()| volume.open_journal(LOG_ENGINE));
             let opened = engine.and_then(|e| LogStore::<E>::open(e, settings.log_cache_bytes));
             opened.map_err(|source| match source.is_damage() {
                 true => StartError::LogDamaged { location: location.clone(), source },

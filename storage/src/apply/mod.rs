@@ -281,6 +281,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             Ok(Outcome::PurgeStarted(()))
         }
         Command::SkipTime(to_ms) => Ok(skip_time::skip(state, *to_ms)),
+        Command::SkipDowntime(to_ms) => Ok(skip_time::skip_downtime(state, *to_ms)),
         Command::Tick => {
             stock::sweep(state);
             Ok(Outcome::Ticked)

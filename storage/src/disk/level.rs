@@ -143,6 +143,9 @@ pub const POST_QUANTUM_KEYS: Level = Level(12);
 /// The leader announces a jump of log time, so that it ages no reservation and no key.
 #[doc(hidden)]
 pub const SKIPPED_TIME: Level = Level(15);
+/// The leader announces the time before its start, so that it ages no key.
+#[doc(hidden)]
+pub const SKIPPED_DOWNTIME: Level = Level(16);
 /// Every member accepts an item that is sent back with its unbooked units.
 #[doc(hidden)]
 pub const SHOWN_UNBOOKED: Level = Level(16);

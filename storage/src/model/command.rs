@@ -68,7 +68,7 @@ impl Proposal {
     #[doc(hidden)]
     pub fn end_ms(&self) -> LogTimeMs {
         match self.command {
-            Command::SkipTime(to_ms) => to_ms.max(self.stamp_ms),
+            Command::SkipTime(to_ms) | Command::SkipDowntime(to_ms) => to_ms.max(self.stamp_ms),
             _ => self.stamp_ms,
         }
     }
@@ -275,6 +275,10 @@ pub enum Command {
     /// Records requests that a member has refused, for the view of the channels.
     #[doc(hidden)]
     NoteRefusals(#[serde(with = "Added::<16>")] Vec<super::NotedRefusal>),
+    /// Moves log time forward to this time, at which the leader has started. Reservations age by
+    /// that, and idempotency keys do not.
+    #[doc(hidden)]
+    SkipDowntime(#[serde(with = "Added::<16>")] LogTimeMs),
 }
 
 impl Command {
@@ -291,6 +295,7 @@ impl Command {
             | Self::ChangeRegistry(_)
             | Self::SkipNumbers { .. }
             | Self::SkipTime(_)
+            | Self::SkipDowntime(_)
             | Self::Purge(())
             | Self::SetStockPolicy(_)
             | Self::NoteRefusals(_)

@@ -11,6 +11,9 @@ use crate::{
     },
 };
 
+/// How many retentions the time of the keys may lag behind log time when a downtime begins.
+const RETENTIONS_BEHIND_MAX: u64 = 6;
+
 /// All fields are in the [`Meta`] record, so this part has no pages and no sum.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Cluster {
@@ -111,6 +114,14 @@ impl State {
     /// Moves log time forward without ageing the keys.
     pub(crate) fn skip_time(&mut self, to_ms: LogTimeMs) {
         self.cluster.skipped = Some((self.key_time_ms(self.log_time_ms), to_ms));
+        self.log_time_ms = to_ms;
+    }
+
+    /// The same, but the keys of a store that is started each morning still expire.
+    pub(crate) fn skip_downtime(&mut self, to_ms: LogTimeMs) {
+        let behind_max_ms = self.policy().key_retention_ms.saturating_mul(RETENTIONS_BEHIND_MAX);
+        let earliest_ms = self.log_time_ms.saturating_sub(behind_max_ms);
+        self.cluster.skipped = Some((self.key_time_ms(self.log_time_ms).max(earliest_ms), to_ms));
         self.log_time_ms = to_ms;
     }
 }

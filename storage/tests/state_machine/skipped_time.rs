@@ -39,3 +39,30 @@ fn key_outlasts_two_skips() {
     assert!(!replays(&mut m, "new", 224 * HOUR));
     m.assert_consistent();
 }
+
+#[test]
+fn downtime_ages_reservation_but_no_key() {
+    let mut m = Machine::latest();
+    m.run(put(1, 500, 100));
+    m.apply(&keyed("sale", HOUR, order(&[(1, 1)])));
+    m.apply(&at(HOUR, reserve(&[(1, 1)], HOUR)));
+    m.apply(&at(HOUR, Command::SkipDowntime(60 * HOUR)));
+    let mut m = m.restarted();
+    assert!(m.apply(&keyed("sale", 83 * HOUR, order(&[(1, 1)]))).replayed);
+    assert_eq!(m.state().held_count(), 0);
+    assert!(!m.apply(&keyed("sale", 84 * HOUR, order(&[(1, 1)]))).replayed);
+    m.assert_consistent();
+}
+
+#[test]
+fn key_expires_despite_nightly_downtime() {
+    let mut m = Machine::latest();
+    m.run(put(1, 500, 100));
+    m.apply(&keyed("sale", 9 * HOUR, order(&[(1, 1)])));
+    for day in 0..9 {
+        let (evening_ms, morning_ms) = ((24 * day + 18) * HOUR, (24 * day + 32) * HOUR);
+        m.apply(&at(evening_ms, Command::SkipDowntime(morning_ms)));
+        let retry = m.apply(&keyed("sale", morning_ms, order(&[(1, 1)])));
+        assert_eq!(retry.replayed, day != 7, "day {day}");
+    }
+}

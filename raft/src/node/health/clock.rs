@@ -15,7 +15,8 @@
 //! 3. The times of entries never fall. If they are far ahead of the estimate, log time continues
 //!    with that *lead*, so that timeouts keep their length. The lead shrinks by [`SLOWDOWN`].
 //!    If the estimate jumps forward instead, timeouts keep their length because the leader puts a
-//!    `SkipTime` before its next entry.
+//!    `SkipTime` before its next entry. A start cannot tell such a jump from time that has passed,
+//!    so idempotency keys do not age by the [downtime](LogTime::downtime_end_ms) either.
 
 use std::pin::pin;
 
@@ -42,6 +43,8 @@ const GAIN_MAX_MS: u64 = 500;
 const STANDSTILL_MAX_MS: u64 = 2500;
 /// A lead loses 1 ms in this many. A reservation of one hour then expires 4 s late.
 const SLOWDOWN: u64 = 1000;
+/// A shorter time between the newest entry and a start is not worth an entry.
+const DOWNTIME_MIN_MS: u64 = 600_000;
 
 /// The log time of a node, for the entries that it proposes as the leader.
 #[derive(Debug)]
@@ -115,6 +118,15 @@ pub(in crate::node) struct LogTime {
     pub(in crate::node) now_ms: u64,
     /// The same without a forward jump that no entry has yet.
     pub(in crate::node) before_jump_ms: u64,
+    /// The log time at this node's start, if the newest entry is from long before.
+    pub(in crate::node) downtime_end_ms: Option<u64>,
+}
+
+impl LogTime {
+    /// Whether an entry can have this time without an announcement before it.
+    pub(in crate::node) fn is_announced(self) -> bool {
+        self.now_ms == self.before_jump_ms && self.downtime_end_ms.is_none()
+    }
 }
 
 /// The two clocks of this machine at one moment.
@@ -176,6 +188,8 @@ struct Estimate {
     lead: u64,
     /// How far log time has jumped forward since the newest entry.
     jump_ms: u64,
+    /// The first estimate since the start, unless a later one was earlier.
+    first_ms: u64,
     at: Reading,
 }
 
@@ -195,10 +209,11 @@ impl Estimate {
         let time_ms = self.log_time_ms(now);
         let (now_ms, before_ms) = (time_ms.max(applied_ms), time_ms.saturating_sub(self.jump_ms));
         let is_in_log = applied_ms > before_ms.saturating_add(STANDSTILL_MAX_MS);
-        LogTime {
-            now_ms,
-            before_jump_ms: if is_in_log { now_ms } else { before_ms.max(applied_ms) },
-        }
+        let before_jump_ms = if is_in_log { now_ms } else { before_ms.max(applied_ms) };
+        let started_ms = self.first_ms.min(before_jump_ms);
+        // A new store has no entry with a time.
+        let was_down = applied_ms > 0 && started_ms.saturating_sub(applied_ms) >= DOWNTIME_MIN_MS;
+        LogTime { now_ms, before_jump_ms, downtime_end_ms: was_down.then_some(started_ms) }
     }
 }
 
@@ -249,7 +264,8 @@ impl Clocks {
             .into_iter()
             .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
         // After a start it begins with the time that a majority has reached.
-        let first = Estimate { time_ms: earliest, lead: 0, jump_ms: 0, at: now };
+        let first =
+            Estimate { time_ms: earliest, lead: 0, jump_ms: 0, first_ms: earliest, at: now };
         let before = self.estimate.map_or(first, |estimate| estimate.advanced(now));
         // Bounds that a wrong clock holds far apart would not limit what the monotonic clock gains.
         let are_close = latest - earliest <= CLOCK_OFF_MS;
@@ -272,7 +288,8 @@ impl Clocks {
         if ahead_ms > lead / SLOWDOWN + STANDSTILL_MAX_MS {
             lead = ahead_ms.saturating_mul(SLOWDOWN);
         }
-        let after = Estimate { time_ms, lead, jump_ms: 0, at: now };
+        let first_ms = before.first_ms.min(time_ms);
+        let after = Estimate { time_ms, lead, jump_ms: 0, first_ms, at: now };
         let from_ms = before.log_time(now, applied_ms).before_jump_ms;
         let jump_ms = after.log_time_ms(now).saturating_sub(from_ms);
         self.estimate =
@@ -412,7 +429,7 @@ mod tests {
         machine.now.wall_ms += 60 * HOUR;
         assert_eq!(machine.survey_alone(), START + 60 * HOUR);
         let time = |applied_ms| machine.clocks.estimate.unwrap().log_time(machine.now, applied_ms);
-        assert_eq!(time(START), LogTime { now_ms: START + 60 * HOUR, before_jump_ms: START });
+        assert_eq!((time(START).now_ms, time(START).before_jump_ms), (START + 60 * HOUR, START));
         assert_eq!(time(START + 60 * HOUR - 900).before_jump_ms, START + 60 * HOUR);
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{
-    disk::level::SKIPPED_TIME,
+    disk::level::{SKIPPED_DOWNTIME, SKIPPED_TIME},
     model::{Command, Proposal},
 };
 
@@ -39,15 +39,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Box::pin(async { self.raft.client_write(EntryData(entry.into())).await.ok().map(drop) })
     }
 
-    /// The time for an entry, once the members' clocks were compared, and the log has their last
-    /// jump. Boxed, so that it does not enlarge the future of each write.
+    /// Announces the time before this node's start, as far as it is before `until_ms`. `None` if
+    /// the outcome is unknown.
+    pub(in crate::node) async fn skip_downtime(&self, time: LogTime, until_ms: u64) -> Option<()> {
+        let end_ms = time.downtime_end_ms.unwrap_or(0).min(until_ms);
+        if end_ms <= self.read_views.log_time_ms() || self.level() < SKIPPED_DOWNTIME {
+            return Some(());
+        }
+        self.write_at(0, &Command::SkipDowntime(end_ms)).await
+    }
+
+    /// The time for an entry, once the members' clocks were compared, and the log has the downtime
+    /// and their last jump. Boxed, so that it does not enlarge the future of each write.
     pub(in crate::node) fn prepare_log_time(
         &self,
         deadline: Duration,
     ) -> BoxFuture<'_, Result<u64, WriteError>> {
         let prepared = async {
             self.health.clock.wait_until_set().await;
-            let LogTime { now_ms, before_jump_ms } = self.log_time()?;
+            let time @ LogTime { now_ms, before_jump_ms, .. } = self.log_time()?;
+            self.skip_downtime(time, now_ms).await?;
             if before_jump_ms < now_ms && self.level() >= SKIPPED_TIME {
                 self.write_at(before_jump_ms, &Command::SkipTime(now_ms)).await?;
                 if self.refusals.due("a jump of log time").is_some() {

@@ -86,7 +86,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let Some(prepare) = state.prepare_restart.get() else {
                     return Err(format!("{name} was not started by `pygmy serve`"));
                 };
-                if self.has_log_damage() {
+                if self.lacks_log_fallback() {
                     return Err(format!(
                         "{name} would not start again until it has repaired its log"
                     ));

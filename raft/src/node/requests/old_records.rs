@@ -82,7 +82,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         until: InstantOf<TypeConfig<E>>,
     ) -> Result<Replays, WriteError> {
         let lock = self.begin_search(until).await?;
-        let now_ms = self.log_time().map_or(0, |time| time.before_jump_ms);
+        // No key ages by a downtime or a jump, and 0 stands for the time of the newest entry.
+        let time = self.log_time().filter(|time| time.downtime_end_ms.is_none());
+        let now_ms = time.map_or(0, |time| time.before_jump_ms);
         let search = {
             let given: Vec<KeyClaim> = claims.iter().flatten().copied().collect();
             let mut head = self.read_views.head().map_err(|_| WriteError::ShuttingDown)?;

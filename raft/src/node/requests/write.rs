@@ -326,7 +326,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let stamp_ms = match self.log_time() {
             _ if sabotage::active(sabotage::LEADER_CLOCK) => E::clock_ms(),
-            Some(time) if time.now_ms == time.before_jump_ms => time.now_ms,
+            Some(time) if time.is_announced() => time.now_ms,
             _ => self.prepare_log_time(deadline).await?,
         };
         let encoded = Proposal::encode_with(stamp_ms, key.as_ref(), command, author);

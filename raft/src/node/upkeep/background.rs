@@ -68,11 +68,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
             })
             .await;
         if let Ok(Err(error)) = driven {
-            // The log still has all entries. But a disk that fails for the state cannot be trusted
-            // with the log either.
-            tracing::error!(%error, "a checkpoint failed; this node must stop");
-            self.shut_down_core().await;
+            self.stop_after_checkpoint(&error).await;
         }
+    }
+
+    /// The log still has all entries. But a disk that fails for the state cannot be trusted with
+    /// the log either.
+    pub(super) async fn stop_after_checkpoint(&self, error: &std::io::Error) {
+        tracing::error!(%error, "a checkpoint failed; this node must stop");
+        self.shut_down_core().await;
     }
 
     /// Builds a snapshot after enough new entries, by number or by bytes, and purges the log up to
@@ -188,7 +192,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
             && TypeConfig::<E>::now() < until
             && self.check_disk_space().is_ok()
         {
-            let tick = self.write_at(due_ms, &Command::Tick);
+            let tick = async {
+                self.skip_downtime(time, due_ms).await?;
+                self.write_at(due_ms, &Command::Tick).await
+            };
             // After a failure the reservation is still held, so the next check retries this.
             if !matches!(TypeConfig::<E>::timeout(OWN_WRITE_TIMEOUT, tick).await, Ok(Some(()))) {
                 return tracing::debug!("advancing log time failed; retrying");

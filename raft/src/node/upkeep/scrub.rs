@@ -55,9 +55,15 @@ pub(super) struct Scrub<E: Environment> {
     /// The fault of the snapshot, until a check finds an intact one.
     snapshot_fault: Mutex<Option<String>>,
     /// The damage of the log, until it is repaired.
-    log_damage: Mutex<Option<String>>,
+    log_damage: Mutex<Option<LogDamage>>,
     /// Whether the last rebuild of the state has found no intact snapshot and log.
     lacks_source: AtomicBool,
+}
+
+pub(super) struct LogDamage {
+    pub(super) detail: String,
+    /// Whether a start could do without the damaged files.
+    pub(super) has_fallback: bool,
 }
 
 impl<E: Environment> Scrub<E> {
@@ -66,7 +72,7 @@ impl<E: Environment> Scrub<E> {
         Self { transfers, snapshot_fault, log_damage, lacks_source }
     }
 
-    pub(super) fn log_damage(&self) -> MutexGuard<'_, Option<String>> {
+    pub(super) fn log_damage(&self) -> MutexGuard<'_, Option<LogDamage>> {
         self.log_damage.lock()
     }
 }

@@ -187,3 +187,19 @@ fn glitch_after_start_leaves_nothing_in_log() {
         assert_eq!(cluster.node(0).unwrap().view().state.held_count(), 1);
     });
 }
+
+/// The members are restarted while they still doubt the weekend, and their sales have early dates.
+#[test]
+fn restart_after_pause_ages_no_key() {
+    check(Profile::quiet(3), |cluster| async move {
+        Runtime::sleep(2 * SECOND).await;
+        buy_many(&cluster, 0, "before the pause", 2).await;
+        cluster.slots().for_each(|slot| cluster.set_clock(slot, WEEKEND_MS));
+        hold(&cluster, 86_400).await;
+        let first = buy(&cluster, 0, "once").await.unwrap();
+        boot(&cluster, &[WEEKEND_MS; 3]).await;
+        assert_eq!(buy(&cluster, 0, "once").await.unwrap().outcome, first.outcome);
+        expect_time(&cluster, "after the restart", WEEKEND_MS).await;
+        assert_eq!(cluster.node(cluster.leader().unwrap()).unwrap().view().state.held_count(), 0);
+    });
+}

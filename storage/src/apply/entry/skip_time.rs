@@ -1,4 +1,5 @@
-//! A jump of log time that is no passed time: the clocks were behind, and have been corrected.
+//! Steps of log time that age no idempotency key: a correction of clocks that were behind, and the
+//! time before a start, which may include such a correction.
 
 use crate::{
     apply::sales::reservations::set_expiry,
@@ -21,6 +22,14 @@ pub(crate) fn skip(state: &mut State, to_ms: LogTimeMs) -> Outcome {
             let held = held.expect("expiries are derived from the reservations");
             set_expiry(state, &held, to_ms.saturating_add(due_ms - from_ms));
         }
+    }
+    Outcome::Ticked
+}
+
+/// Moves log time forward. The next entries end the reservations that are due by then.
+pub(crate) fn skip_downtime(state: &mut State, to_ms: LogTimeMs) -> Outcome {
+    if to_ms.saturating_sub(state.log_time_ms()) >= SKIP_MIN_MS {
+        state.skip_downtime(to_ms);
     }
     Outcome::Ticked
 }

@@ -109,6 +109,13 @@ pub trait Engine: Debug + Send + Sync {
         Ok(())
     }
 
+    /// Continues a log in a new file, and returns its number for
+    /// [`Volume::cut_journal`](super::Volume::cut_journal). `None` if it has no files. Internal.
+    #[doc(hidden)]
+    fn begin_file(&self) -> Result<Option<u64>> {
+        Ok(None)
+    }
+
     /// Approximate size on disk, in bytes.
     fn disk_bytes(&self) -> u64;
 }

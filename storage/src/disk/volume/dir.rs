@@ -205,6 +205,10 @@ impl Volume for DirVolume {
         Ok(Arc::new(WalEngine::open(&self.engine_path(name))?))
     }
 
+    fn cut_journal(&self, name: &str, first_file: u64) -> Result<()> {
+        WalEngine::cut(&self.engine_path(name), first_file)
+    }
+
     fn engines(&self) -> Result<Vec<String>> {
         names(&self.root.join(ENGINES))
     }

@@ -38,6 +38,12 @@ pub trait Volume: Debug + Send + Sync {
     fn open_journal(&self, name: &str) -> Result<Arc<dyn Engine>> {
         self.open_engine(name)
     }
+    /// Deletes all that a closed log has from before [this file](Engine::begin_file), without
+    /// reading it. Internal.
+    #[doc(hidden)]
+    fn cut_journal(&self, _name: &str, _first_file: u64) -> Result<()> {
+        Ok(())
+    }
     /// The names of the existing engines, sorted.
     fn engines(&self) -> Result<Vec<String>>;
     /// Deletes an engine with its content. Open handles stay readable.

@@ -210,6 +210,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ],
         // The first announcement of a jump changes each held reservation.
         SkipTime => [accepted("repeated", C::SkipTime(NOW_MS))],
+        SkipDowntime => [accepted("repeated", C::SkipDowntime(NOW_MS))],
         SetCountPart => [
             accepted("one line", count_part("main")),
             refused("unknown location", count_part("x")),

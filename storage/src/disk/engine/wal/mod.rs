@@ -80,6 +80,20 @@ impl WalEngine {
         Self::open_with(dir, SEGMENT_BYTES)
     }
 
+    /// Deletes the segments before one from a WAL that is not open.
+    pub(crate) fn cut(dir: &Path, first: u64) -> Result<()> {
+        let (numbers, _) = segment::list(dir)?;
+        if numbers.last().is_none_or(|last| *last < first) {
+            return Err(Error::corrupt("the journal", format!("segment {first} is missing")));
+        }
+        for number in numbers.into_iter().filter(|number| *number < first) {
+            let path = segment::path_of(dir, number);
+            fs::remove_file(&path)
+                .map_err(|e| Error::io(format!("removing {}", path.display()), e))?;
+        }
+        sync_dir(dir)
+    }
+
     fn open_with(dir: &Path, segment_bytes: u64) -> Result<Self> {
         fs::create_dir_all(dir).map_err(|e| Error::io(format!("creating {}", dir.display()), e))?;
         if let Some(parent) = dir.parent().filter(|parent| !parent.as_os_str().is_empty()) {
@@ -452,6 +466,16 @@ impl Engine for WalEngine {
             segment.check(number, end, continues)?;
         }
         Ok(())
+    }
+
+    fn begin_file(&self) -> Result<Option<u64>> {
+        self.failed.check()?;
+        // A file of its own, because the log writer may have reserved the spare ones.
+        let spare = Spare::create(&self.dir, self.segment_bytes, self.segment_bytes)?;
+        let mut inner = self.lock();
+        inner.spares.push(spare);
+        self.roll(&mut inner, 0).map_err(|e| self.failed.note(e))?;
+        Ok(inner.segments.last_key_value().map(|(number, _)| *number))
     }
 
     fn disk_bytes(&self) -> u64 {

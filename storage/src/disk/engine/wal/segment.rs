@@ -210,7 +210,7 @@ pub(super) fn list(dir: &Path) -> Result<(Vec<u64>, Vec<PathBuf>)> {
     Ok((numbers, spares))
 }
 
-fn path_of(dir: &Path, number: u64) -> PathBuf {
+pub(super) fn path_of(dir: &Path, number: u64) -> PathBuf {
     dir.join(format!("{number:016x}{SUFFIX}"))
 }
 
