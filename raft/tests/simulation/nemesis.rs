@@ -42,6 +42,10 @@ impl Nemesis {
         if profile.has(Kind::LateReplies) {
             hold_replies(self.cluster.clone()).await;
         }
+        if profile.has(Kind::LostDisk) {
+            let (nemesis, slot) = (self.clone(), chance.index(profile.nodes));
+            self.later(200, 3000, move |_| nemesis.inject(Kind::LostDisk, slot));
+        }
         loop {
             Runtime::sleep(chance.millis(50, 400)).await;
             let Some(kind) = profile.choose(chance).filter(|_| trace.is_before(self.until)) else {

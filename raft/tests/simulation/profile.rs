@@ -93,6 +93,8 @@ impl Profile {
         let is_chosen = |&(kind, _, needs_newest): &(Kind, usize, bool)| match kind {
             // Versions change at restarts, and a broken assumption shows in a crash.
             Kind::Crash | Kind::CrashAll if old_level.is_some() || fault != Fault::None => true,
+            // A join takes long, so few seeds have more than one.
+            Kind::LostDisk if fault == Fault::None && !seed.is_multiple_of(2) => true,
             _ => chance.percent(share) && !(needs_newest && old_level.is_some()),
         };
         let mut profile = Self {
