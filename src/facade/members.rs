@@ -127,10 +127,12 @@ impl Members {
         self.newest_seen().max(reported)
     }
 
-    /// Notes a failure that the replica itself may have caused, and polls the members.
+    /// Notes a failure that the replica itself may have caused. Only a new one polls the members,
+    /// or each failed poll of a dead member would request the next round.
     pub(super) fn note_failure(&self, replica: &Replica, failure: Failure) {
-        replica.note_failure(failure, self.backoff);
-        self.poll_now.notify_one();
+        if replica.note_failure(failure, self.backoff) {
+            self.poll_now.notify_one();
+        }
     }
 
     /// Notes that a health check of a replica failed.
@@ -243,6 +245,19 @@ mod tests {
         let tried = [replica(1), replica(2)];
         assert_eq!(members.pick(None, &tried).unwrap().address, "c1");
         assert!(members.pick(None, &[replica(0), replica(1), replica(2)]).is_none());
+    }
+
+    #[tokio::test]
+    async fn known_failure_requests_no_poll() {
+        use futures_util::FutureExt;
+        let members = shared(vec![member("c1", true, true)]);
+        let polls = [Failure::Ambiguous, Failure::Unavailable].map(|failure| {
+            [(); 2].map(|()| {
+                members.note_failure(&members.view().members[0].replica, failure);
+                members.poll_now.notified().now_or_never().is_some()
+            })
+        });
+        assert_eq!(polls, [[true, false]; 2]);
     }
 
     #[tokio::test]

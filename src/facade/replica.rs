@@ -111,9 +111,10 @@ impl Replica {
         }
     }
 
-    /// Notes a failure that the replica itself may have caused.
-    pub(super) fn note_failure(&self, failure: Failure, backoff: Backoff) {
+    /// Notes a failure that the replica itself may have caused. Returns whether that is news.
+    pub(super) fn note_failure(&self, failure: Failure, backoff: Backoff) -> bool {
         let mut record = self.record.lock();
+        let before = record.health;
         match (failure, record.health) {
             (Failure::Ambiguous, Health::Healthy(_)) => record.health = Health::Suspect,
             (Failure::Ambiguous, Health::Suspect | Health::Unavailable(_)) => {}
@@ -124,6 +125,7 @@ impl Replica {
                 Self::set_unavailable(&mut record, backoff);
             }
         }
+        record.health != before
     }
 
     /// Whether a health check is due. If so, the caller runs it and reports its result.
