@@ -6,12 +6,16 @@
 //!
 //! No stop is announced, because a restart in place must not look like one.
 
+#[cfg(target_os = "linux")]
+use std::os::linux::net::SocketAddrExt;
 use std::{
+    env,
+    ffi::OsStr,
     io::{self, IsTerminal},
+    os::unix::net::{SocketAddr, UnixDatagram},
     sync::atomic::{AtomicBool, Ordering},
 };
 
-use sd_notify::NotifyState;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// A program that embeds a server decides for itself when it has started.
@@ -29,8 +33,19 @@ pub(crate) fn attach() {
 /// Ends the start. `status` appears in `systemctl status`, and a later call replaces it.
 pub(crate) fn report_started(status: &str) {
     if IS_ATTACHED.load(Ordering::Relaxed)
-        && let Err(error) = sd_notify::notify(&[NotifyState::Ready, NotifyState::Status(status)])
+        && let Some(socket) = env::var_os("NOTIFY_SOCKET")
+        && let Err(error) = notify(&socket, &format!("READY=1\nSTATUS={status}\n"))
     {
         tracing::warn!(%error, "cannot report the start to the socket in NOTIFY_SOCKET");
     }
+}
+
+/// The crate sd-notify takes no abstract names, which the managers of containers use.
+fn notify(socket: &OsStr, message: &str) -> io::Result<usize> {
+    let address = match socket.as_encoded_bytes() {
+        #[cfg(target_os = "linux")]
+        [b'@', name @ ..] => SocketAddr::from_abstract_name(name),
+        _ => SocketAddr::from_pathname(socket),
+    };
+    UnixDatagram::unbound()?.send_to_addr(message.as_bytes(), &address?)
 }

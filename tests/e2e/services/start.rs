@@ -4,7 +4,13 @@ use std::{
     fs,
     io::{ErrorKind, Write},
     net::TcpStream,
-    os::unix::{fs::OpenOptionsExt, net::UnixDatagram},
+    os::{
+        linux::net::SocketAddrExt,
+        unix::{
+            fs::OpenOptionsExt,
+            net::{SocketAddr, UnixDatagram},
+        },
+    },
     path::{Path, PathBuf},
     process::Command,
 };
@@ -73,6 +79,20 @@ async fn server_reports_start_without_other_machines() {
         TcpStream::connect(address).unwrap();
         server.kill().await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn start_is_reported_to_abstract_socket() {
+    let cluster = Cluster::prepare(Spec::three());
+    let name = cluster.directory().to_str().unwrap();
+    let socket = UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(name).unwrap()).unwrap();
+    socket.set_nonblocking(true).unwrap();
+    let manager = Manager(socket, format!("@{name}").into());
+    let command = manager.command("facade", &cluster.config("facade"));
+    let mut server = spawn(command, &cluster.directory().join("server.log"));
+    let message = until("the start is reported", async || manager.message()).await;
+    assert!(message.starts_with("READY=1\n"), "{message}");
+    server.kill().await.unwrap();
 }
 
 /// The mistake shows only after the ports are bound and the data directory is open.
