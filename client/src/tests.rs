@@ -43,6 +43,17 @@ async fn client(mock: &Mock, timeouts: Timeouts) -> Client {
 }
 
 #[tokio::test]
+async fn name_that_urls_change_is_refused() {
+    let mock = Mock::start(|_| MockReply::json(200, json!({}))).await;
+    let client = client(&mock, long()).await;
+    for name in [".", "..", "web:\t1", "web:1\n"] {
+        let error = client.execute(request::GetChannelOrder::new(name)).await.unwrap_err();
+        assert_eq!(error.refusal().map(|problem| problem.code.as_str()), Some("invalid"));
+    }
+    assert!(mock.seen().is_empty());
+}
+
+#[tokio::test]
 async fn write_retries_with_one_key() {
     let mock = Mock::script(vec![
         MockReply::problem(503, "no_leader", Some("not_applied"), true).with("retry-after", 0),

@@ -145,6 +145,8 @@ impl Client {
         resumed: Option<&Pending>,
     ) -> Result<R::Reply, RequestError> {
         let parts = request.into_parts();
+        let key = parts.key.as_deref();
+        parts.check_path().map_err(|error| self.not_sent(error, key))?;
         let (read_reply, call) = (parts.decode, parts.into_call(self));
         let (url, key) = (call.url.clone(), call.key.clone());
         let reply = self.send(call, resumed).await?;

@@ -8,8 +8,8 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::Request;
 use crate::{
-    Client, Precondition, SourceFilter,
-    api::header,
+    Client, ClientError, Precondition, SourceFilter,
+    api::{ProblemDetails, WriteOutcome, header},
     send::{Call, Reply},
 };
 
@@ -97,6 +97,28 @@ impl<T> Parts<T> {
     /// A write, whatever its method.
     pub(crate) fn writing(self) -> Self {
         Self { kind: Kind::Write, ..self }
+    }
+
+    /// Refuses a name that a URL would drop or change, because the request would then reach another
+    /// object.
+    pub(super) fn check_path(&self) -> Result<(), ClientError> {
+        let is_lost = |name: &&String| {
+            matches!(name.as_str(), "." | "..") || name.contains(['\t', '\n', '\r'])
+        };
+        let Some(name) = self.segments.iter().find(is_lost) else { return Ok(()) };
+        let problem = ProblemDetails {
+            kind: "about:blank#invalid".to_owned(),
+            title: "Invalid value".to_owned(),
+            status: 422,
+            detail: format!(
+                "{name:?} cannot be part of a path, because URLs drop tabs, line ends and the \
+                 names . and .. without notice. The request was not sent. Use another name."
+            ),
+            code: "invalid".to_owned(),
+            outcome: matches!(self.kind, Kind::Write).then_some(WriteOutcome::NotApplied),
+            ..ProblemDetails::default()
+        };
+        Err(ClientError::Refused(Box::new(problem.into())))
     }
 
     pub(super) fn into_call(self, client: &Client) -> Call {
