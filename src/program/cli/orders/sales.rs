@@ -38,6 +38,7 @@ const COLUMNS: [&str; 17] = [
 pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandError> {
     let by: Vec<_> = args.by.iter().map(String::as_str).collect();
     let client = args.reading.remote.client()?;
+    let date = format!("date ({})", args.rows.time_zone.as_deref().unwrap_or("UTC"));
     let mut report = client.execute(GetSales::new(&args.rows.into(), &by)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&report, Exit::Ok));
@@ -69,7 +70,8 @@ pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandE
     }
     let has_unpriced = report.totals.iter().any(|it| it.unpriced_sold + it.unpriced_returned > 0);
     let rows = report.rows.into_iter().chain(report.totals).map(cells);
-    let text = show::sparse_table(&[], &COLUMNS, rows);
+    let columns = COLUMNS.map(|name| if name == "date" { date.as_str() } else { name });
+    let text = show::sparse_table(&[], &columns, rows);
     let note = with_remark(has_unpriced.then_some(UNPRICED), report.next_cursor.as_deref());
     Ok(CommandOutput { text, note, exit: Exit::Ok })
 }

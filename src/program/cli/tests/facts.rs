@@ -131,6 +131,16 @@ async fn sales_show_totals_and_stock() {
 }
 
 #[tokio::test]
+async fn days_of_sales_name_their_zone() {
+    let (mut report, row) = <(crate::api::SalesReport, crate::api::SalesRow)>::default();
+    report.totals.push(row);
+    for (flag, zone) in [("", "UTC"), (" --time-zone Asia/Tokyo", "Asia/Tokyo")] {
+        let (ran, _) = run(&format!("sales --by day{flag}"), MockReply::json(200, &report)).await;
+        assert!(ran.out.contains(&format!("date ({zone})")), "{}", ran.out);
+    }
+}
+
+#[tokio::test]
 async fn empty_reorder_list_explains_reorder_points() {
     let store = Mock::start(|seen| match seen.line.as_str() {
         GET_MONEY => MockReply::json(200, json!({"currency": "EUR", "decimals": 2})),
