@@ -48,4 +48,10 @@ async fn feed_and_large_import_pass_nginx() {
     let reply = import.header("content-type", "text/csv").body(body).send().await.unwrap();
     let report = reply.text().await.unwrap();
     assert!(report.contains(r#""created":1000"#), "{report}");
+
+    let delivery = format!("{url}/v1/deliveries?dry_run=true");
+    let delivery = cluster.http.request(Method::POST, &delivery);
+    let body = format!(r#"{{"lines": [{{"item": 5, "quantity": 1}}]{}}}"#, " ".repeat(2_000_000));
+    let reply = delivery.header("content-type", "application/json").body(body).send().await;
+    assert_eq!(reply.unwrap().status(), 200);
 }
