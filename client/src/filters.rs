@@ -5,7 +5,7 @@
 pub struct ItemQuery {
     /// Only items of this topic.
     pub topic: Option<String>,
-    /// Only items with words that begin with each of these, in any order, in title or topic.
+    /// Only items with words that begin with each of these, in title, topic or SKU.
     pub q: Option<String>,
     /// Only available items, or only sold-out ones.
     pub in_stock: Option<bool>,

@@ -129,8 +129,8 @@ parameters! {
         query("active", "Only items that are for sale, or only the others.", flag()),
         query(
             "q",
-            "Only items whose title or topic has words that begin with these, in any order. Case \
-             and accents are ignored. Also the item with exactly this SKU or code.",
+            "Only items whose title, topic or SKU has words that begin with these, in any order. \
+             Case and accents are ignored. Also the item with exactly this code.",
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
         query("reorder", "Only items at or below their reorder point, or only the others.", flag()),

@@ -261,8 +261,8 @@ impl Catalog {
         }
         self.stocked.update(before.as_deref(), Some(&item));
         let is_listed_as = |before: &Item| {
-            (before.price_cents, &before.title, &before.topic)
-                == (item.price_cents, &item.title, &item.topic)
+            (before.price_cents, &before.title, &before.topic, &before.sku)
+                == (item.price_cents, &item.title, &item.topic, &item.sku)
         };
         if !before.as_deref().is_some_and(is_listed_as) {
             self.changed_items.push(id);

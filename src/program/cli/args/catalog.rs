@@ -51,7 +51,7 @@ pub(in crate::cli) struct Items {
     /// Only items of this topic
     #[arg(long)]
     pub(in crate::cli) topic: Option<String>,
-    /// Only items with words that start with these, in title or topic, or with this SKU or code
+    /// Only items with words that start with these, in title, topic or SKU, or with this code
     #[arg(long, value_name = "WORDS")]
     pub(in crate::cli) q: Option<String>,
     /// Only available items

@@ -28,8 +28,8 @@ pub enum QueryError {
     TooManyWords,
 }
 
-/// The normalized words of a query. An item matches if its title or topic has, for each of them, a
-/// word that begins with it.
+/// The normalized words of a query. An item matches if its title, topic or SKU has, for each of
+/// them, a word that begins with it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Words(Vec<QueryWord>);
 
@@ -66,7 +66,7 @@ impl Words {
             return false;
         }
         let mut missing: Vec<&QueryWord> = self.0.iter().collect();
-        for text in [&item.title, &item.topic] {
+        for text in searched_texts(item) {
             each_word(text, |word| missing.retain(|wanted| !wanted.begins(word)));
         }
         missing.is_empty()
@@ -74,7 +74,7 @@ impl Words {
 
     /// A quick test that splits no words: each word of an ASCII text is a part of its letters.
     fn may_be_in(&self, item: &Item) -> bool {
-        let mut letters = [item.title.as_bytes(), item.topic.as_bytes()].concat();
+        let mut letters = searched_texts(item).map(str::as_bytes).concat();
         if !letters.is_ascii() {
             return true;
         }
@@ -83,6 +83,11 @@ impl Words {
         let letters = String::from_utf8(letters).expect("it is ASCII");
         self.0.iter().all(|word| word.beginnings().any(|beginning| letters.contains(beginning)))
     }
+}
+
+/// The texts in which a query finds its words.
+pub(super) fn searched_texts(item: &Item) -> [&str; 3] {
+    [&item.title, &item.topic, item.sku.as_deref().unwrap_or_default()]
 }
 
 /// The sort criterion. Items with equal values are sorted by number.

@@ -6,6 +6,7 @@ use super::{
     bits::Bits,
     dictionary::{Dictionary, Numbering, Rows, to_u32, to_usize},
     fold::{QueryWord, each_word, stem},
+    listing::searched_texts,
 };
 use crate::model::{Item, ItemId};
 
@@ -57,7 +58,7 @@ impl Segment {
         let (mut ids, mut by_item, mut topic_of) = (Vec::new(), Rows::default(), Vec::new());
         for (id, item) in items {
             ids.push(id);
-            for text in item.iter().flat_map(|item| [&item.title, &item.topic]) {
+            for text in item.into_iter().flat_map(searched_texts) {
                 each_word(text, |word| by_item.values.push(words.number(stem(word))));
             }
             by_item.end_row();

@@ -46,7 +46,8 @@ const WORDS: [&str; 26] = [
 ];
 /// The last one has no word.
 const TOPICS: [&str; 5] = ["Misc", "Reisen über Land", "東京", "Études", "-"];
-const QUERIES: [&str; 29] = [
+const QUERIES: [&str; 30] = [
+    "sku 1",
     "s",
     "str",
     "ober stra",
@@ -227,7 +228,8 @@ impl Store {
 /// The positions of the expected items, by reading every item.
 pub(super) fn places(state: &State, listing: &Listing, query: Option<&str>) -> Vec<Position> {
     let matches = |item: &Item| {
-        let text = fold(&format!("{} {}", item.title, item.topic));
+        let sku = item.sku.as_deref().unwrap_or_default();
+        let text = fold(&format!("{} {} {sku}", item.title, item.topic));
         // The words, and once more without apostrophes.
         let text = format!("{text} {}", text.replace('\'', ""));
         let runs: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).collect();
