@@ -60,11 +60,17 @@ groups:
         annotations: {summary: "Over 80 % of the file descriptors are in use"}
       - alert: PygmyRequestsFail
         # Without health checks and polls, which fail during a drain, and without maintenance.
+        # The last minute must have failures, too, or the alert would follow an outage that is over.
+        # `irate` serves scrapes that are too rare for that minute.
         expr: >-
           sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
             route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m]))
           / sum by (instance) (rate(pygmy_http_requests_total{
             route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0.01
+          and sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
+              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[1m])
+            or irate(pygmy_http_requests_total{status=~"5..",
+              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0
           unless on () max_over_time(pygmy_maintenance[5m]) == 1
         for: 5m
         labels: {severity: critical}

@@ -130,6 +130,15 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
         eval_time: 30m
         exp_samples: [{labels: '{alertname="PygmyRequestsFail",instance="bad"}', value: 1}]
+  # An outage of three minutes raises no alert after its end.
+  - interval: 15s
+    input_series:
+      - {series: 'pygmy_http_requests_total{instance="a",status="503"}', values: 0+100x12 1200+0x60}
+      - {series: 'pygmy_http_requests_total{instance="a",status="200"}', values: 0+0x12 100+100x60}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="PygmyRequestsFail",alertstate="firing"}[15m])
+        eval_time: 15m
+        exp_samples: []
   - interval: 1m
     input_series:
       - {series: 'pygmy_last_backup_timestamp_seconds{instance="bad"}', values: -20000+0x30}
