@@ -13,7 +13,8 @@ use http::{
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
 };
 use pygmy_client::api::{
-    FieldError, ImportColumn, LineProblem, Problem, ProblemDetails, WriteOutcome, header,
+    Advice, FieldError, FieldLimit, ImportColumn, LineProblem, Problem, ProblemDetails,
+    WriteOutcome, header,
 };
 
 pub use self::codes::{AddedCode, Code};
@@ -50,6 +51,8 @@ struct Fields {
     index: Option<u64>,
     errors: Vec<FieldError>,
     columns: Vec<ImportColumn>,
+    limits: Vec<FieldLimit>,
+    advice: Vec<Advice>,
     retry_after_s: Option<u64>,
     allow: Option<HeaderValue>,
 }
@@ -75,6 +78,8 @@ impl ApiError {
             index: None,
             errors: Vec::new(),
             columns: Vec::new(),
+            limits: Vec::new(),
+            advice: Vec::new(),
             retry_after_s: None,
             allow: None,
         }))
@@ -232,7 +237,20 @@ impl ApiError {
         let mut details =
             ProblemDetails::new(self.to_problem(), self.0.price_cents, self.0.lines.clone());
         details.columns.clone_from(&self.0.columns);
+        details.limits.clone_from(&self.0.limits);
+        details.advice.clone_from(&self.0.advice);
+        details.advice.extend(self.advice_for_programs());
         details
+    }
+
+    /// The sentences after the first that quote a field, a route or a command, unless another
+    /// advice has them. A person at a form cannot follow them.
+    fn advice_for_programs(&self) -> impl Iterator<Item = Advice> {
+        let sentences = self.0.detail.split_inclusive(". ").skip(1).map(str::trim_end);
+        sentences
+            .filter(|text| ["`", " /v1/", " --"].iter().any(|mark| text.contains(mark)))
+            .filter(|text| !self.0.advice.iter().any(|named| named.text.contains(text)))
+            .map(|text| Advice::new("for_programs", text))
     }
 
     /// The problem document. `instance` is the id of the current request, if there is one.
@@ -279,6 +297,20 @@ impl From<&ApiError> for Problem {
 pub fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
     let mut error = ApiError::new(code.like, detail);
     error.0.added_code = Some(code);
+    error
+}
+
+/// Adds the ranges of fields that are outside them.
+#[must_use]
+pub fn limited(mut error: ApiError, limits: impl IntoIterator<Item = FieldLimit>) -> ApiError {
+    error.0.limits.extend(limits);
+    error
+}
+
+/// Names parts of the detail.
+#[must_use]
+pub fn advised(mut error: ApiError, advice: impl IntoIterator<Item = Advice>) -> ApiError {
+    error.0.advice.extend(advice);
     error
 }
 
@@ -365,6 +397,14 @@ mod tests {
                 "line": 0, "item": 5, "requested": 2, "available": 1,
             })
         );
+    }
+
+    #[test]
+    fn advice_names_each_sentence_once() {
+        let error = ApiError::new(Code::Invalid, "`a` is bad. Send `b`. Wait. Or send `c`.");
+        let advice = advised(error, [Advice::new("named", "Or send `c`.")]).to_details().advice;
+        let expected = [("named", "Or send `c`."), ("for_programs", "Send `b`.")];
+        assert_eq!(advice, expected.map(|(code, text)| Advice::new(code, text)));
     }
 
     #[test]

@@ -54,8 +54,9 @@ impl Amounts {
             );
         }
         let of_lines = tax_of(lines).unwrap_or(0);
-        validator.check(
-            self.tax_cents.is_none_or(|cents| cents >= of_lines),
+        validator.check_range(
+            self.tax_cents.unwrap_or(of_lines).min(of_lines),
+            of_lines..=AMOUNT_MAX.max(of_lines),
             format_args!("{place}/tax_cents"),
             format_args!("must be at least {of_lines}, the sum of the taxes of the lines"),
         );
@@ -95,7 +96,7 @@ pub(super) fn check_amount(
     validator: &mut Validator,
 ) {
     let detail = format_args!("must be at most {AMOUNT_MAX}");
-    validator.check(cents.unwrap_or(0) <= AMOUNT_MAX, pointer, detail);
+    validator.check_range(cents.unwrap_or(0), 0..=AMOUNT_MAX, pointer, detail);
 }
 
 /// Checks the amounts of an order. `place` is its JSON pointer in the body.

@@ -1,7 +1,7 @@
 //! Errors of the node and refusals of the store, as HTTP errors.
 
 use axum::response::{IntoResponse, Response};
-use pygmy_client::api::{LineProblem, WriteOutcome};
+use pygmy_client::api::{Advice, FieldLimit, LineProblem, WriteOutcome};
 use pygmy_http::{
     problem::{self, AddedCode, ApiError, Code},
     request_id,
@@ -121,6 +121,9 @@ fn capitalized(mut text: String) -> String {
     text
 }
 
+const REPLACE_DELIVERY: &str = "A further delivery needs another reference. If the first one was a \
+                                mistake, send all of its lines again with `replace`.";
+
 /// Why a write was refused and, where that is not obvious, what to do next.
 fn detail(rejection: &Rejection) -> String {
     let next = match rejection {
@@ -172,8 +175,7 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::Location(why) => &format!(" Nothing was changed.{}", advice(why)),
         Rejection::AlreadyBooked(()) => " Nothing was changed.",
         Rejection::BookedOtherwise { delivered_ms: Some(_), .. } => {
-            " Nothing was changed. A further delivery needs another reference. If the first one \
-             was a mistake, send all of its lines again with `replace`."
+            &format!(" Nothing was changed. {REPLACE_DELIVERY}")
         }
         Rejection::BookedOtherwise { .. } => {
             " Nothing was changed. Give a new count or transfer another reference. To correct a \
@@ -443,7 +445,30 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::Invalid, detail).error("/metadata", rejection.to_string())
         }
     };
+    let is_delivery = matches!(rejection, Rejection::BookedOtherwise { delivered_ms: Some(_), .. });
+    let advice = is_delivery.then(|| Advice::new("replace_delivery", REPLACE_DELIVERY));
+    let error = problem::advised(problem::limited(error, limit(rejection)), advice);
     problem::recorded(not_applied(error), rejection.is_recorded())
+}
+
+/// The range that the store would have accepted.
+fn limit(rejection: &Rejection) -> Option<FieldLimit> {
+    let (pointer, min, max) = match *rejection {
+        Rejection::TtlTooLong { max_ms, .. } => ("/ttl_seconds", 1, max_ms / 1000),
+        Rejection::RefundTooHigh { left_cents, .. } => ("/refund_cents", 0, left_cents),
+        Rejection::RefundUnclear { least_cents, most_cents } => {
+            ("/refund_cents", least_cents, most_cents)
+        }
+        Rejection::TaxTooHigh { item: None, amount_cents, .. } => ("/tax_cents", 0, amount_cents),
+        Rejection::DiscountTooHigh { item: None, amount_cents, .. } => {
+            ("/discount_cents", 0, amount_cents)
+        }
+        Rejection::TotalMismatch { total_cents, .. } => {
+            ("/expected_total_cents", total_cents, total_cents)
+        }
+        _ => return None,
+    };
+    Some(FieldLimit::new(pointer, min, max))
 }
 
 /// One of several refused lines.

@@ -1,12 +1,12 @@
 //! Collects all invalid values of a request, each with its place in the body.
 
-use std::fmt::Display;
+use std::{fmt::Display, ops::RangeInclusive};
 
 use pygmy_client::api::{
-    FieldError, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
+    FieldError, FieldLimit, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
     METADATA_VALUE_BYTES_MAX, Metadata, MetadataPatch,
 };
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::problem::{self, ApiError, Code};
 
 // The store checks the result of a patch with limits of its own.
 const _: () = assert!(
@@ -16,7 +16,10 @@ const _: () = assert!(
 
 /// The invalid values found so far.
 #[derive(Default)]
-pub(super) struct Validator(Vec<FieldError>);
+pub(super) struct Validator {
+    errors: Vec<FieldError>,
+    limits: Vec<FieldLimit>,
+}
 
 impl Validator {
     /// Records an error if the value is not valid. Pass `format_args!` for `pointer` and `detail`:
@@ -24,7 +27,21 @@ impl Validator {
     pub(super) fn check(&mut self, is_valid: bool, pointer: impl Display, detail: impl Display) {
         if !is_valid {
             let (pointer, detail) = (pointer.to_string(), detail.to_string());
-            self.0.push(FieldError { pointer, detail });
+            self.errors.push(FieldError { pointer, detail });
+        }
+    }
+
+    /// [`Self::check`] for a number, whose range the error then has as a field.
+    pub(super) fn check_range(
+        &mut self,
+        number: u64,
+        range: RangeInclusive<u64>,
+        pointer: impl Display,
+        detail: impl Display,
+    ) {
+        if !range.contains(&number) {
+            self.limits.push(FieldLimit::new(pointer.to_string(), *range.start(), *range.end()));
+            self.check(false, pointer, detail);
         }
     }
 
@@ -38,7 +55,10 @@ impl Validator {
         };
         let detail =
             format_args!("must be {min} to {max} bytes without control characters, but {cause}");
-        self.check(false, pointer, detail);
+        match (min..=max).contains(&text.len()) {
+            true => self.check(false, pointer, detail),
+            false => self.check_range(text.len() as u64, min as u64..=max as u64, pointer, detail),
+        }
     }
 
     /// Checks metadata against its limits.
@@ -96,31 +116,35 @@ impl Validator {
         name: &str,
         check: impl FnOnce(&mut Self) -> T,
     ) -> T {
-        let (earlier, result) = (self.0.len(), check(self));
-        for error in &mut self.0[earlier..] {
-            error.pointer = error.pointer.replacen("lines", name, 1);
+        let (errors, limits, result) = (self.errors.len(), self.limits.len(), check(self));
+        let errors = self.errors[errors..].iter_mut().map(|error| &mut error.pointer);
+        for pointer in errors.chain(self.limits[limits..].iter_mut().map(|it| &mut it.pointer)) {
+            *pointer = pointer.replacen("lines", name, 1);
         }
         result
     }
 
     /// The number of errors found so far.
     pub(super) fn error_count(&self) -> usize {
-        self.0.len()
+        self.errors.len()
     }
 
     /// The first error.
     pub(super) fn first_error(self) -> Option<FieldError> {
-        self.0.into_iter().next()
+        self.errors.into_iter().next()
     }
 
     /// Returns an error that lists all invalid values, if there are any.
     pub(super) fn finish(self) -> Result<(), ApiError> {
-        match self.0.first() {
+        match self.errors.first() {
             None => Ok(()),
             Some(first) => {
                 let place = if first.pointer.is_empty() { "The body" } else { &first.pointer };
                 let detail = format!("{place} {}.", first.detail);
-                Err(ApiError::new(Code::Invalid, detail).errors(self.0))
+                Err(problem::limited(
+                    ApiError::new(Code::Invalid, detail).errors(self.errors),
+                    self.limits,
+                ))
             }
         }
     }

@@ -49,11 +49,11 @@ mod xlsx;
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
-use pygmy_client::api::ImportColumn;
+use pygmy_client::api::{Advice, ImportColumn};
 
 pub use self::{
     amount::DecimalMark,
-    columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS},
+    columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS, advice_of_note},
     fields::{
         HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
         check_code, parse_switch,
@@ -115,11 +115,13 @@ pub struct Refusal {
     pub detail: String,
     /// If the header is unclear: its columns, with the fields that are clear.
     pub columns: Vec<ImportColumn>,
+    /// The parts of `detail` that a page replaces with controls.
+    pub advice: Vec<Advice>,
 }
 
 impl Refusal {
     fn malformed(detail: impl Into<String>) -> Self {
-        Self { is_too_large: false, detail: detail.into(), columns: Vec::new() }
+        Self { is_too_large: false, detail: detail.into(), columns: Vec::new(), advice: Vec::new() }
     }
 
     fn too_large(detail: impl Into<String>) -> Self {

@@ -81,7 +81,7 @@ pub use past_orders::{
     PastOrdersReport, PastRefund, PastReturnLine,
 };
 pub use prices::{Price, PricesDetails};
-pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
+pub use problem::{Advice, FieldError, FieldLimit, LineProblem, ProblemDetails, WriteOutcome};
 pub use purge::{MemberPurge, Purge, PurgeStatus};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{

@@ -82,6 +82,50 @@ pub struct ProblemDetails {
     /// fields that are certain.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub columns: Vec<ImportColumn>,
+    /// `invalid`: the allowed range of fields that are outside it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limits: Vec<FieldLimit>,
+    /// The parts of `detail` that say what to do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<Advice>,
+}
+
+/// The range of a number, or of the bytes of a text.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct FieldLimit {
+    /// As in `errors`.
+    pub pointer: String,
+    /// Inclusive.
+    pub min: u64,
+    /// Inclusive.
+    pub max: u64,
+}
+
+impl FieldLimit {
+    #[doc(hidden)]
+    pub fn new(pointer: impl Into<String>, min: u64, max: u64) -> Self {
+        Self { pointer: pointer.into(), min, max }
+    }
+}
+
+/// A part of a message, which a program can replace with its own words or with a button.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Advice {
+    /// A stable name. Later versions may add names.
+    pub code: String,
+    /// As it stands in the message.
+    pub text: String,
+}
+
+impl Advice {
+    #[doc(hidden)]
+    pub fn new(code: &str, text: impl Into<String>) -> Self {
+        Self { code: code.to_owned(), text: text.into() }
+    }
 }
 
 /// A refused line of an order or a reservation.

@@ -15,6 +15,9 @@ pub struct SalesReport {
     pub totals: Vec<SalesRow>,
     /// The `cursor` of the next page; null on the last.
     pub next_cursor: Option<String>,
+    /// The channel orders that have sold units, of all pages. Missing if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub channel_orders: u64,
 }
 
 /// The sums of one group in one currency.

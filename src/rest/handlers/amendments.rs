@@ -325,9 +325,10 @@ pub(super) async fn refund(
         let mut validator = Validator::default();
         let lines = line_names::with_units(&body.lines, &mut validator);
         let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
-        let is_enough = refund.cents.map_or(has_shipping || !lines.is_empty(), |cents| cents > 0);
+        // The lines and the shipping have amounts of their own.
+        let cents = refund.cents.unwrap_or(u64::from(has_shipping || !lines.is_empty()));
         let detail = "must be at least 1; it may be left out with `lines` or `shipping`";
-        validator.check(is_enough, "/refund_cents", detail);
+        validator.check_range(cents.min(1), 1..=api::AMOUNT_MAX, "/refund_cents", detail);
         check_refund(refund, reason.as_deref(), &mut validator);
         let fact = Fact::check(
             &reference,

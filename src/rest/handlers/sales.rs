@@ -63,8 +63,9 @@ pub(super) async fn get(
     params.finish()?;
     let reply = api.read(freshness).await?;
     api.require_stock_and_money(Some(&reply.view))?;
-    let groups = request.groups(&reply.view).await?;
+    let (groups, channel_orders) = request.groups(&reply.view).await?;
     let mut report = api::SalesReport::default();
+    report.channel_orders = channel_orders;
     report.rows =
         groups.iter().skip(first).take(limit).map(|group| group.row(&reply.view)).collect();
     report.totals = totals(&groups).iter().map(|group| group.row(&reply.view)).collect();
@@ -110,20 +111,26 @@ impl SalesRequest {
         Self { query, zone, by: GROUPINGS.map(|known| names.split(',').any(|name| name == known)) }
     }
 
-    /// The rows of the report, sorted.
-    pub(super) async fn groups(self, view: &Arc<View>) -> Result<Vec<Group>, ApiError> {
+    /// The rows of the report, sorted, and the number of its channel orders.
+    pub(super) async fn groups(self, view: &Arc<View>) -> Result<(Vec<Group>, u64), ApiError> {
         let view = Arc::clone(view);
-        let groups = scan(move || self.add_up(&view)).await?;
+        let (groups, channel_orders) = scan(move || self.add_up(&view)).await?;
         if groups.len() <= GROUPS_MAX {
-            return Ok(groups);
+            return Ok((groups, channel_orders));
         }
         let detail = format!("The report has more than {GROUPS_MAX} rows. Shorten the period.");
         Err(ApiError::new(Code::Malformed, detail))
     }
 
-    fn add_up(&self, view: &View) -> pygmy_storage::Result<Vec<Group>> {
+    fn add_up(&self, view: &View) -> pygmy_storage::Result<(Vec<Group>, u64)> {
         let mut found: HashMap<Key, (SalesSums, Option<String>)> = HashMap::new();
+        // The facts of an order follow each other.
+        let (mut channel_orders, mut last) = (0, None);
         view.walk_sales(&self.query, &mut |of, sums| {
+            let [sold, _] = sums.unpriced;
+            if sold > 0 && last.replace(of.order.id) != Some(of.order.id) {
+                channel_orders += 1;
+            }
             if found.len() <= GROUPS_MAX {
                 let sku = || of.line.and_then(OrderLine::sku).map(str::to_owned);
                 found
@@ -135,7 +142,7 @@ impl SalesRequest {
         let mut groups: Vec<_> =
             found.into_iter().map(|(key, (sums, sku))| Group { key, sums, sku }).collect();
         groups.sort_unstable_by(|one, other| one.rank().cmp(&other.rank()));
-        Ok(groups)
+        Ok((groups, channel_orders))
     }
 
     fn key(

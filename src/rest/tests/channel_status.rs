@@ -97,6 +97,7 @@ async fn sales_have_unpriced_units_apart() {
     ok(&store, sale(1, "L", 1)).await;
     let report = store.get("/v1/sales").await.json();
     assert_eq!(table(&report["totals"], "sold unpriced_sold unpriced_returned"), ["3 1 null"]);
+    assert_eq!(report["channel_orders"], 1);
     let lines: Vec<_> = export().await.lines().map(str::to_owned).collect();
     assert!(lines[0].ends_with(",unpriced_sold,unpriced_returned") && lines[1].ends_with(",1,0"));
 }

@@ -1,7 +1,7 @@
 //! Invalid requests: each error names its place, and none makes a log entry.
 
 use http::header::{ACCEPT, ALLOW, CONTENT_TYPE};
-use pygmy_client::api::{WriteOutcome, header};
+use pygmy_client::api::{TITLE_BYTES_MAX, WriteOutcome, header};
 use pygmy_http::problem::Code;
 use serde_json::json;
 
@@ -24,6 +24,21 @@ async fn expect(
     assert_eq!(pointers, at, "{problem:?}");
     assert!(problem.errors.iter().all(|error| !error.detail.is_empty()), "{problem:?}");
     assert_eq!(store.position(), before, "the log has a new entry: {problem:?}");
+}
+
+#[tokio::test]
+async fn exceeded_limit_is_a_field() {
+    let store = Store::start().await;
+    let item = |title: &str| json!({"title": title, "topic": "T", "price_cents": 5, "stock": 1});
+    store.send(put("/v1/items/900", &item("Lamp"))).await;
+    let hold = json!({"lines": [{"item": 900, "quantity": 1}], "ttl_seconds": 30_000_000});
+    for (request, pointer, max) in [
+        (put("/v1/items/900", &item(&"x".repeat(9999))), "/title", TITLE_BYTES_MAX),
+        (post("/v1/reservations", &hold), "/ttl_seconds", 86_400),
+    ] {
+        let limits = &store.send(request).await.json()["limits"];
+        assert_eq!(*limits, json!([{"pointer": pointer, "min": 1, "max": max}]));
+    }
 }
 
 #[tokio::test]

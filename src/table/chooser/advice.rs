@@ -6,7 +6,7 @@
 //! An answer can raise another question. So the header is read again with the answers so far, until
 //! it is clear, or has only questions that no guess answers.
 
-use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
+use pygmy_client::api::{self, IMPORT_MAP_BYTES_MAX};
 
 use super::map::{Map, Target};
 use crate::short;
@@ -24,12 +24,20 @@ pub(crate) struct Question {
     answer: Vec<(String, &'static str)>,
     /// Whether the user must choose, so that the answer only serves to find further questions.
     is_choice: bool,
+    /// The parts of the text that a page replaces with controls.
+    pub(crate) advice: Vec<api::Advice>,
+}
+
+impl From<String> for Question {
+    fn from(text: String) -> Self {
+        Self::new(text)
+    }
 }
 
 impl Question {
     /// A question that only the user can answer.
     pub(crate) fn new(text: String) -> Self {
-        Self { text, answer: Vec::new(), is_choice: false }
+        Self { text, answer: Vec::new(), is_choice: false, advice: Vec::new() }
     }
 
     /// A question whose text has the maps of all answers.
@@ -40,6 +48,13 @@ impl Question {
     /// Adds a column to the answer. An empty field leaves it out.
     pub(crate) fn guess(mut self, column: &str, field: &'static str) -> Self {
         self.answer.push((column.to_owned(), field));
+        self
+    }
+
+    /// Appends sentences, which begin with a space, and names them.
+    pub(crate) fn advise(mut self, code: &str, text: &str) -> Self {
+        self.text += text;
+        self.advice.push(api::Advice::new(code, text.trim_start()));
         self
     }
 
@@ -83,7 +98,7 @@ impl<T: Target> Advice<T> {
         let mut bytes = 0;
         for _ in 0..ROUNDS_MAX {
             let before = bytes;
-            for Question { text, answer, is_choice } in questions {
+            for Question { text, answer, is_choice, .. } in questions {
                 if advice.texts.contains(&text) || advice.texts.len() == QUESTIONS_MAX {
                     continue;
                 }

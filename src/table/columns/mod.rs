@@ -10,6 +10,8 @@ mod stock_files;
 #[cfg(test)]
 mod tests;
 
+use pygmy_client::api;
+
 use self::names::CODE_NAMES;
 pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
 use crate::{
@@ -275,10 +277,7 @@ impl Columns {
         let left_out = left_out.map(|names| format!("These columns were left out: {names}."));
         let topic = self.lacks_only_topic().then(|| match self.has_default_topic {
             true => format!("No column has the topic, so new items get {TOPIC_DEFAULT}."),
-            false => format!(
-                "No column has the topic, so only existing items are changed. To create the others \
-                 with the topic {TOPIC_DEFAULT}, add map='{NO_COLUMN}=topic'."
-            ),
+            false => without_topic(),
         });
         let titles = self.keeps_titles.then(|| {
             let name = crate::short(self.name("/title"));
@@ -294,4 +293,22 @@ impl Columns {
         let missing = fields.filter(|column| !self.has(column.pointer));
         missing.map(|column| column.name.to_owned()).collect()
     }
+}
+
+fn without_topic() -> String {
+    format!(
+        "No column has the topic, so only existing items are changed. To create the others with \
+         the topic {TOPIC_DEFAULT}, add map='{NO_COLUMN}=topic'."
+    )
+}
+
+/// Names a note of an import that says what to do.
+pub fn advice_of_note(note: &str) -> Option<api::Advice> {
+    let code = match note {
+        STOCK_COMMANDS => "stock_file",
+        DELIVERY_WARNING => "may_be_delivery",
+        _ if note == without_topic() => "without_topic",
+        _ => return None,
+    };
+    Some(api::Advice::new(code, note))
 }

@@ -113,13 +113,15 @@ impl Columns {
         });
         let known: Vec<String> = known.take(COLUMNS.len()).collect();
         let mut detail = advice.message(" ", "map=");
-        if let Some(commands) = answered.stock_commands() {
+        let commands = answered.stock_commands();
+        if let Some(commands) = &commands {
             detail = format!("{commands} {detail}");
         }
         if !known.is_empty() {
             detail += &format!(" These columns are clear: {}.", known.join(", "));
         }
-        self.all.refusal(detail)
+        let advice = Vec::from_iter(commands.as_deref().and_then(super::advice_of_note));
+        Refusal { advice, ..self.all.refusal(detail) }
     }
 
     /// Asks about the columns that look like misspelled fields, whose values would be lost.

@@ -60,14 +60,14 @@ impl Columns<'_> {
                 Some(Ok(column)) => layout.places[field as usize] = Some(column.at),
                 // A store with one location only notes that it adds them up.
                 Some(Err(_)) if field == Field::Location && !self.options.has_locations => {}
-                Some(Err(columns)) => questions.push(Question::new(self.ask(field, &columns))),
+                Some(Err(columns)) => questions.push(self.ask(field, &columns)),
                 None => {}
             }
             self.give(field, layout.place(field).as_slice());
         }
         match self.choose_units() {
             Ok(units) => layout.units = units,
-            Err(question) => questions.push(Question::new(question)),
+            Err(question) => questions.push(question),
         }
         self.give(Field::Quantity, &Vec::from_iter(layout.units.iter().map(|(at, _)| *at)));
         if !self.options.has_locations {
@@ -78,7 +78,9 @@ impl Columns<'_> {
             return Ok(layout);
         }
         // Units are never guessed, so there are no answers that could raise further questions.
-        Err(self.all.refusal(Advice::new(questions, map, |_| Vec::new()).message(" ", "map=")))
+        let advice = questions.iter().flat_map(|question| question.advice.clone()).collect();
+        let detail = Advice::new(questions, map, |_| Vec::new()).message(" ", "map=");
+        Err(Refusal { advice, ..self.all.refusal(detail) })
     }
 
     fn choose_sku(&self) -> Option<Choice<'_>> {
@@ -94,8 +96,7 @@ impl Columns<'_> {
         }
     }
 
-    /// Errors: the question.
-    fn choose_units(&self) -> Result<Vec<UnitsColumn>, String> {
+    fn choose_units(&self) -> Result<Vec<UnitsColumn>, Question> {
         let is_transfer = self.purpose == Purpose::Transfer;
         let located = |column: &StockColumn| {
             (column.at, self.location_in(column).filter(|_| !is_transfer).map(|it| it.0))
@@ -114,7 +115,7 @@ impl Columns<'_> {
         let is_added = |it: &&StockColumn| it.role.is_none() && !it.has_new_units();
         let units = match self.choose_quantity() {
             Err(_) if self.is_inventory() && self.purpose == Purpose::Count => {
-                return Err(export::NEEDS_ALL_STATES.to_owned());
+                return Err(export::NEEDS_ALL_STATES.to_owned().into());
             }
             Ok(column) if wide.is_empty() || wide == [column] => vec![located(column)],
             Ok(column) if !self.is_of_shop() || wide.iter().all(is_added) => {
@@ -128,7 +129,8 @@ impl Columns<'_> {
                     column.shown(),
                     column.map_to("quantity"),
                     each.unwrap_or_default()
-                ));
+                )
+                .into());
             }
             choice if is_stock && !wide.is_empty() => {
                 // Beside the columns of locations, a further one of numbers may be misspelled.
@@ -150,29 +152,29 @@ impl Columns<'_> {
     }
 
     /// Beside the size of a pack, a quantity can mean packs or single units.
-    fn ask_about_packs(&self, units: &[UnitsColumn]) -> Option<String> {
+    fn ask_about_packs(&self, units: &[UnitsColumn]) -> Option<Question> {
         if !self.with(Field::Pack).is_empty() {
             return None;
         }
         if let Some(pack) = self.pack_size() {
-            return Some(format!(
-                "It is unclear what {} counts. If it is single units, add map={}. If it is packs \
-                 of {}, add map={}.",
-                self.all[units.first()?.0].shown(),
+            let text = format!("It is unclear what {} counts.", self.all[units.first()?.0].shown());
+            let answers = format!(
+                " If it is single units, add map={}. If it is packs of {}, add map={}.",
                 pack.map_to(""),
                 pack.shown(),
                 pack.map_to("pack")
-            ));
+            );
+            return Some(Question::new(text).advise("pack_size", &answers));
         }
         let is_pack = |value: &String| is_in(PACK_WORDS, &folded(value));
         let measures = self.unmapped(|it| it.is(MEASURE_NAMES));
         let measure = measures.iter().find(|it| it.values.first.iter().any(is_pack))?;
-        Some(format!(
+        Some(Question::new(format!(
             "By {}, a quantity may count packs. If it counts the items of your catalog, add \
              map={}. Otherwise add a column Pack size to the file.",
             measure.shown(),
             measure.map_to("")
-        ))
+        )))
     }
 
     fn choose_quantity(&self) -> Choice<'_> {
@@ -211,7 +213,7 @@ impl Columns<'_> {
         }
     }
 
-    fn ask(&self, field: Field, columns: &[&StockColumn]) -> String {
+    fn ask(&self, field: Field, columns: &[&StockColumn]) -> Question {
         let what = match (field, self.purpose) {
             (Field::Sku, _) => "the SKUs of this store",
             (Field::Quantity, Purpose::Delivery) => "the single units that were delivered",
@@ -223,32 +225,41 @@ impl Columns<'_> {
             (Field::To, _) => "the locations that get the units",
             (Field::Pack, _) => "the size of a pack",
         };
-        let mut text = match columns {
+        let mut question = Question::new(match columns {
             [] => format!("No column has {what}. Add one with the name {}.", field.name()),
             _ => format!("It is unclear which one column has {what}."),
-        };
+        });
         for column in columns.iter().take(CHOICES_MAX) {
-            text += &match self.all.select(|other| other.folded == column.folded).len() {
-                1 => column.offer("it", field.name()),
-                _ => format!(" If it is {}, give that column a name of its own.", column.shown()),
+            question = match self.all.select(|other| other.folded == column.folded).len() {
+                1 => question.advise("choose_column", &column.offer("it", field.name())),
+                _ => {
+                    let shown = column.shown();
+                    let text = format!(" If it is {shown}, give that column a name of its own.");
+                    question.advise("rename_column", &text)
+                }
             };
         }
         // The log of a scanner has a row for each unit.
         let may_be_log =
             self.purpose != Purpose::Safety && columns.iter().all(|it| it.units().is_none());
-        let otherwise = match (field, self.pack_size()) {
+        let (code, otherwise) = match (field, self.pack_size()) {
             (Field::Location, _) => {
-                format!(" If none has them, add map={}.", quoted(&leave_out(columns)))
+                let map = quoted(&leave_out(columns));
+                ("choose_column", format!(" If none has them, add map={map}."))
             }
             (Field::Quantity, Some(pack)) => {
                 let (shown, map) = (pack.shown(), pack.map_to("pack"));
-                format!(" If that column counts packs of {shown}, also add map={map}.")
+                (
+                    "pack_size",
+                    format!(" If that column counts packs of {shown}, also add map={map}."),
+                )
             }
-            (Field::Quantity, None) if may_be_log => {
-                format!(" If each row is one unit, add map='{NO_COLUMN}=quantity'.")
-            }
-            _ => String::new(),
+            (Field::Quantity, None) if may_be_log => (
+                "unit_per_row",
+                format!(" If each row is one unit, add map='{NO_COLUMN}=quantity'."),
+            ),
+            _ => return question,
         };
-        text + &otherwise
+        question.advise(code, &otherwise)
     }
 }

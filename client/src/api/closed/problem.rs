@@ -78,6 +78,8 @@ impl ProblemDetails {
             state: problem.state,
             order: None,
             columns: Vec::new(),
+            limits: Vec::new(),
+            advice: Vec::new(),
             oldest_after: problem.oldest_after,
             errors: problem.errors,
         }

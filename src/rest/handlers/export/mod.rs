@@ -157,7 +157,7 @@ pub(super) async fn export(
         differences::check_exists(Arc::clone(&view), reference).await?;
     }
     if let Some(report) = report {
-        source = Box::new(sales::Sales::new(report.groups(&view).await?));
+        source = Box::new(sales::Sales::new(report.groups(&view).await?.0));
     }
     let export = Export { view, source, format, table, has_begun: false, _permit: permit };
     let chunks = stream::try_unfold(Some(export), async |export| {

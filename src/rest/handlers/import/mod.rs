@@ -40,7 +40,9 @@ use pygmy_storage::{
     disk::level::STOCK_AND_MONEY,
     model::{Currency, ImportStock, PutItemsRow},
 };
-use pygmy_table::{DELIVERY_WARNING, HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS};
+use pygmy_table::{
+    DELIVERY_WARNING, HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS, advice_of_note,
+};
 use tokio::sync::mpsc;
 
 pub use self::late_fields::LateFields;
@@ -273,6 +275,7 @@ async fn run(
     if may_be_delivery && !report.notes.iter().any(|note| note == STOCK_COMMANDS) {
         report.notes.push(STOCK_COMMANDS.to_owned());
     }
+    report.advice = report.notes.iter().filter_map(|note| advice_of_note(note)).collect();
     report.source = Some(source.to_owned());
     (report.columns, report.fields_without_column) = (columns, fields_without_column);
     if let Some(view) = dry_run_view {
