@@ -4,29 +4,41 @@
 #
 #   scripts/ui-check.sh             takes about a minute after the build
 #   scripts/ui-check.sh --record    also writes the pictures docs/ui-*.png
+#   scripts/ui-check.sh --firefox   only the scans, with real keys in a window of Firefox
 #
 # Needs node, npm, python3, and chromium-headless-shell or chromium; --record needs pngquant, and
-# uses the font Inter if it is installed. The servers listen on free ports of loopback, store their
-# data in a temporary directory, and stop with this script. PYGMY_BIN names another binary and skips
-# the build.
+# uses the font Inter if it is installed; --firefox needs firefox-esr, xvfb-run and xdotool. The
+# servers listen on free ports of loopback, store their data in a temporary directory, and stop with
+# this script. PYGMY_BIN names another binary and skips the build.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly PACKAGES=(
     playwright-core@1.64.1 axe-core@4.14.1 eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1
+    typescript@5.9.3
 )
 
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh
 
-[[ $* == "" || $* == --record ]] || die "usage: scripts/ui-check.sh [--record]"
-for command in npm python3 ${1:+pngquant}; do
+display=()
+case $* in
+'') needed=() ;;
+--record) needed=(pngquant) ;;
+--firefox) needed=(firefox-esr xvfb-run xdotool) display=(xvfb-run --auto-servernum) ;;
+*) die "usage: scripts/ui-check.sh [--record|--firefox]" ;;
+esac
+for command in npm python3 "${needed[@]}"; do
     command -v "$command" >/dev/null ||
-        die "$command is missing; on Debian: apt-get install $command"
+        die "$command is missing; on Debian: apt-get install ${command%-run}"
 done
-browser=$(command -v chromium-headless-shell || command -v chromium) ||
-    die "Chromium is missing; on Debian: apt-get install chromium-headless-shell"
+if [[ $* == --firefox ]]; then
+    browser=$(command -v firefox-esr)
+else
+    browser=$(command -v chromium-headless-shell || command -v chromium) ||
+        die "Chromium is missing; on Debian: apt-get install chromium-headless-shell"
+fi
 # shellcheck source=scripts/lib/throwaway-cluster.sh
 source scripts/lib/throwaway-cluster.sh
 
@@ -38,6 +50,9 @@ npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${P
 NODE_PATH="$WORK/node_modules" "$WORK/node_modules/.bin/eslint" \
     --config scripts/check/ui/eslint.config.cjs src/http/ui scripts/check/ui ||
     die "ESLint has findings"
+# It checks the files that ask for it with @ts-check.
+"$WORK/node_modules/.bin/tsc" --allowJs --noEmit --strict false --target esnext --module esnext \
+    src/http/ui/*.js || die "tsc has findings"
 
 cluster
 # This shell owns the processes, so the scenario prints the nodes to kill and to start.
@@ -53,7 +68,7 @@ while read -r word rest; do
     @passed) passed=1 ;;
     *) say "$word $rest" ;;
     esac
-done < <(node scripts/check/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
+done < <("${display[@]}" node scripts/check/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
 all_alive
 [[ -n $passed ]] || die "failed; $WORK/failure.png and failure-phone.png show the pages"
 say "passed in $SECONDS s"

@@ -8,21 +8,21 @@ import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-export const [origin, executablePath, work, isRecording] = process.argv.slice(2);
+export const [origin, executablePath, work, mode] = process.argv.slice(2);
+export const isFirefox = mode === "--firefox";
 const require = createRequire(resolve(work, "package.json"));
-const { chromium } = require("playwright-core");
+const { chromium, firefox } = require("playwright-core");
 const axe = require("axe-core");
 
 /** Only a failing check waits this long. */
 const TIMEOUT_MS = 60_000;
-const DESKTOP = { width: 1180, height: 800 };
-const PHONE = { width: 390, height: 780 };
+const DESKTOP = { width: 1366, height: 768 };
+const PHONE = { width: 390, height: 844 };
 const NARROW = { width: 320, height: 700 };
 
-export const browser = await chromium.launch({
-  executablePath,
-  args: ["--disable-gpu", "--disable-lcd-text"],
-});
+export const browser = isFirefox
+  ? await firefox.launch({ executablePath, channel: "moz-firefox", headless: false })
+  : await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-lcd-text"] });
 /** Errors of scripts, and violations of the content security policy, in any window. */
 export const faults = [];
 
@@ -44,8 +44,11 @@ async function newWindow(options) {
 }
 
 export const page = await newWindow();
-export const second = await newWindow();
-export const phone = await newWindow({ viewport: PHONE, hasTouch: true, timezoneId: "Asia/Tokyo" });
+// Real keys go to the window with the focus, so Firefox has only one.
+export const second = isFirefox ? page : await newWindow();
+export const phone = isFirefox
+  ? page
+  : await newWindow({ viewport: PHONE, hasTouch: true, timezoneId: "Asia/Tokyo" });
 
 export async function until(what, condition) {
   const deadline = Date.now() + TIMEOUT_MS;
@@ -106,16 +109,40 @@ let keyMs = Date.now() + 3_600_000;
  * events carry these times, so they are the same on a busy machine.
  */
 export async function type(page, keys, gapsMs = [150]) {
-  const session = await page.context().newCDPSession(page);
   keyMs += 2000;
-  for (const [place, key] of [...keys].entries()) {
-    keyMs += gapsMs[place % gapsMs.length];
-    const event = { key, windowsVirtualKeyCode: KEY_CODES[key] ?? 0, timestamp: keyMs / 1000 };
+  const timed = [...keys].map((key, place) => [key, (keyMs += gapsMs[place % gapsMs.length])]);
+  await (isFirefox ? typeOnDisplay : typeInProtocol)(page, timed);
+}
+
+async function typeInProtocol(page, keys) {
+  const session = await page.context().newCDPSession(page);
+  for (const [key, ms] of keys) {
+    const event = { key, windowsVirtualKeyCode: KEY_CODES[key] ?? 0, timestamp: ms / 1000 };
     const text = key.length === 1 ? key : { Enter: "\r" }[key];
     await session.send("Input.dispatchKeyEvent", { type: "keyDown", text, ...event });
     await session.send("Input.dispatchKeyEvent", { type: "keyUp", ...event });
   }
   await session.detach();
+}
+
+/** The keys of a driver would pass by the browser's own shortcuts. */
+async function typeOnDisplay(page, keys) {
+  const names = { Enter: "Return", Tab: "Tab", ArrowLeft: "Left" };
+  await page.evaluate((keys) => (window.expectedKeys = keys), keys);
+  for (const [key] of keys) {
+    execFileSync("xdotool", key in names ? ["key", names[key]] : ["type", "--", key]);
+  }
+  await until("the page has all keys", () => page.evaluate(() => !window.expectedKeys.length));
+}
+
+if (isFirefox) {
+  await page.addInitScript(() => {
+    function stamp(event) {
+      if (event.key !== window.expectedKeys?.[0]?.[0]) return;
+      Object.defineProperty(event, "timeStamp", { value: window.expectedKeys.shift()[1] });
+    }
+    addEventListener("keydown", stamp, { capture: true });
+  });
 }
 
 export const scan = (page, code) => type(page, [...code, "Enter"], [1]);
@@ -134,6 +161,8 @@ export async function openForm(page, name) {
 
 /** For steps that expect a refusal in an open form, which an unknown outcome would close. */
 export const hideTimeouts = (page) =>
+  // The driver of Firefox cannot read the body of a request.
+  isFirefox ||
   page.route(/\/v1\/(orders|items|reservations)/, async (route) => {
     let response;
     const isAnswered = async () => (response = await route.fetch()).status() < 500;
@@ -178,6 +207,7 @@ export async function drop(page, name, bytes) {
 
 /** Checks accessibility, and then contrast and width in a dark, narrow window. */
 export async function audit(page) {
+  if (isFirefox) return;
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
   const violations = (rules) =>
     page.evaluate(async (rules) => {
@@ -204,7 +234,7 @@ export async function audit(page) {
 }
 
 export async function picture(page, name, colorScheme = "light") {
-  if (!isRecording) return;
+  if (mode !== "--record") return;
   await page.emulateMedia({ colorScheme });
   await page.evaluate(() => {
     document.querySelector(".notice.good button")?.click();

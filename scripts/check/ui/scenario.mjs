@@ -2,12 +2,13 @@
 // output that begin with `@` are commands for that script.
 
 import assert from "node:assert/strict";
-import { browser, faults, page, phone, work } from "./browser.mjs";
+import { browser, faults, isFirefox, page, phone, work } from "./browser.mjs";
 import * as channels from "./steps/channels.mjs";
 import * as cluster from "./steps/cluster.mjs";
 import * as files from "./steps/files.mjs";
 import * as forms from "./steps/forms.mjs";
 import * as items from "./steps/items.mjs";
+import * as layout from "./steps/layout.mjs";
 import * as locations from "./steps/locations.mjs";
 import * as pickup from "./steps/pickup.mjs";
 import * as orders from "./steps/orders.mjs";
@@ -18,6 +19,15 @@ import * as sheets from "./steps/sheets.mjs";
 import * as shop from "./steps/shop.mjs";
 import * as stockroom from "./steps/stockroom.mjs";
 import * as tokens from "./steps/tokens.mjs";
+
+const SCANS = [
+  scans.scanEditsNoFieldOfDraft,
+  scans.scanMatchesSkusOnly,
+  scans.fastTypingIsKept,
+  scans.scanChangesNoDialog,
+  scans.scanChangesNoFilter,
+  scans.slashOpensNoSearch,
+];
 
 const STEPS = [
   serving.pagesAreSmall,
@@ -50,11 +60,7 @@ const STEPS = [
   orders.importedOrderIsMarked,
   sales.salesAreChartedAndExported,
   orders.amountsFollowTheDecimals,
-  scans.scanEditsNoFieldOfDraft,
-  scans.scanMatchesSkusOnly,
-  scans.fastTypingIsKept,
-  scans.scanChangesNoDialog,
-  scans.scanChangesNoFilter,
+  ...SCANS,
   forms.orderFormsSendTheirVersion,
   forms.stockFormsSendTheirVersion,
   forms.retryKeepsItsVersion,
@@ -111,11 +117,14 @@ const STEPS = [
   stockroom.deliveryIsClosedAndUndone,
   stockroom.partsOfCountAddUp,
   channels.unknownSkuIsGivenToItem,
+  layout.phoneShowsSixItems,
+  layout.phoneShowsScannedLines,
+  layout.tablesFitLaptop,
   serving.facadeServesPagesWithoutNodes,
 ];
 
 try {
-  for (const step of STEPS) {
+  for (const step of isFirefox ? [scans.storeIsFilled, ...SCANS] : STEPS) {
     const began = Date.now();
     await step();
     await page.unrouteAll({ behavior: "ignoreErrors" });

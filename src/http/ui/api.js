@@ -6,8 +6,6 @@ const TIMEOUT_MS = 20_000;
 /** The headers of a refusal that holds for all attempts. Earlier versions send only the second. */
 const RECORDED = ["Pygmy-Recorded", "Idempotent-Replayed"];
 export const KEY_FORGOTTEN = "idempotency_key_forgotten";
-/** The sentences of a detail that hold for one attempt only, or that the page says itself. */
-const ABOUT_ONE_ATTEMPT = / (Nothing was|[^.]*Pygmy-Retry-Since of this reply)[^.]*\./g;
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/gi;
 
 /** A failed request, with the fields of its problem document if the store sent one. */
@@ -175,7 +173,8 @@ function attempts(send) {
       if (isRefused && isDated && problem.code === KEY_FORGOTTEN) return attempt(false);
       if (isRefused || problem.outcome === "applied") throw problem;
       isUnknown = true;
-      const detail = problem.detail?.replace(ABOUT_ONE_ATTEMPT, "");
+      // The detail may say that nothing was changed, which holds for this attempt only.
+      const detail = problem.title && `${problem.title}.`;
       throw new Problem({ ...problem, detail, outcome: "unknown" });
     }
   }

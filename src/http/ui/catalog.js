@@ -74,7 +74,7 @@ export function catalog(context, render, furtherFilter) {
       getMoney(signal).then(storeCurrency),
     ]);
     patch(topic.control, [...topicSelect(topics, topic.control.value).control.options]);
-    const reason = topics.length ? "No item matches." : "No items yet. Add some on the Stock page.";
+    const reason = topics.length ? "No item matches." : "No items yet. Create or import some.";
     const shown = rows.length ? render(rows, currency, topics, valuesOf(form)) : empty(reason);
     patch(results, shown, hasMore && more);
     patch(summary, `${count(rows.length, "item")} shown`);

@@ -75,7 +75,7 @@ export function ask(form) {
     // A further Enter must not confirm what the clerk has not read.
     result.tabIndex = -1;
     result.focus();
-    const advice = problem.advice ?? form.advice ?? "Check above whether this is still needed.";
+    const advice = problem.question ?? form.advice ?? "Check above whether this is still needed.";
     return `${conflict} ${advice}`;
   }
 

@@ -124,7 +124,9 @@ export function table(label, rows, columns) {
     columns.map(([title, cell, style = ""]) => {
       const value = cell(row);
       const classes = isShown(value) ? style : `${style} missing`;
-      return h("td", { class: classes, "data-title": title }, value ?? "–");
+      const element = h("td", { class: classes, "data-title": title }, value ?? "–");
+      if (element.matches(".clipped:not(.missing)")) element.title = element.textContent;
+      return element;
     });
   const body = rows.map((row) => h("tr", { key: row.id }, cells(row)));
   // The focus lets the keyboard scroll a table that is wider than the window.

@@ -13,7 +13,7 @@ export const number = (value) => format(Intl.NumberFormat, { maximumFractionDigi
 export const signed = (value) => (value > 0 ? "+" : "") + number(value);
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
 /** The name of an item, or of a line of an order. */
-export const withSku = ({ title, sku }) => (sku ? `${title} (${sku})` : title);
+export const withSku = ({ title, sku }) => (sku && sku !== title ? `${title} (${sku})` : title);
 export const millis = (value) => `${number(value)} ms`;
 
 // A `currency` below is an object with the optional fields `currency` and `currency_decimals`: an
@@ -64,4 +64,13 @@ export function time(value) {
   const date = new Date(value);
   const day = date.toDateString() === new Date().toDateString() ? {} : { dateStyle: "medium" };
   return format(Intl.DateTimeFormat, { timeStyle: "medium", ...day }, date);
+}
+
+/** The same without seconds, and with the year only if it is another one. */
+export function shortTime(value) {
+  const [date, now] = [new Date(value), new Date()];
+  const year = date.getFullYear() === now.getFullYear() ? undefined : "2-digit";
+  const isToday = date.toDateString() === now.toDateString();
+  const day = isToday ? {} : { day: "numeric", month: "short", year };
+  return format(Intl.DateTimeFormat, { hour: "2-digit", minute: "2-digit", ...day }, date);
 }

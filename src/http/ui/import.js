@@ -4,6 +4,7 @@ import { KEY_FORGOTTEN, prepareFile } from "./api.js";
 import { button, card, field, h, link, patch, select, stats, table, valuesOf } from "./dom.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, money, number } from "./format.js";
+import { advises, messageOf } from "./refusal.js";
 import { openItem, takeScans } from "./scanner.js";
 
 const rowColumns = (report) => [
@@ -73,11 +74,14 @@ function changeColumns(report) {
   ];
 }
 
-/** A button takes the place of this advice. */
-const isAboutNewItems = (note) => note.includes("(none)=topic");
+/** A button and links take the place of this advice. */
+const FOR_CONTROLS = { without_topic: "", stock_file: "" };
 
-/** Links take the place of the advice for the command line. */
-const isAboutStockFiles = (text) => text.includes("pygmy receive");
+function notesOf({ notes = [], advice = [] }) {
+  const replaced = advice.filter(({ code }) => code in FOR_CONTROLS).map(({ text }) => text);
+  return notes.filter((note) => !replaced.includes(note));
+}
+
 const stockPages = () => [
   " To add the units of the file, use ",
   link("/receive", "Receive a delivery"),
@@ -91,7 +95,7 @@ function describe(report) {
     rows?.length > 0 && [h("h3", title), table(title, rows, columns)];
   const notes = [
     SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
-    ...(report.notes ?? []).filter((note) => !isAboutNewItems(note) && !isAboutStockFiles(note)),
+    ...notesOf(report),
     report.repeated && `${count(report.repeated, "row")} for items that the file has already.`,
     report.fields_without_column?.length &&
       `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
@@ -168,11 +172,11 @@ export function importer(signal) {
     const start =
       rows > 0 && button(`Import ${count(rows, "row")}`, () => confirm(report), { primary: true });
     const unused = report.stock_kept > 0 && h("strong", ` ${unusedStock(report)}`);
-    const advice = (unused || report.notes?.some(isAboutStockFiles)) && [unused, stockPages()];
+    const advice = (unused || advises(report, "stock_file")) && [unused, stockPages()];
     const message = [warning ?? "This is a preview. Nothing is stored yet.", advice];
     const create =
       report.refused > 0 &&
-      report.notes?.some(isAboutNewItems) &&
+      advises(report, "without_topic") &&
       button("Create new items without a topic", columns.allowNewItems);
     show(warning || advice ? "warn" : "plain", message, report, [create, start]);
   }
@@ -187,8 +191,8 @@ export function importer(signal) {
       if (own !== checks) return;
       if (!problem.columns) return offerCheck("bad", problem.message, warning);
       columns.show(problem.columns);
-      const message = [h("strong", "Choose the columns above. "), problem.message];
-      if (isAboutStockFiles(problem.message)) message.unshift(stockPages(), " ");
+      const message = [h("strong", "Choose the columns above. "), messageOf(problem, FOR_CONTROLS)];
+      if (advises(problem, "stock_file")) message.unshift(stockPages(), " ");
       show("warn", message, null, button("Use these columns", columns.leaveOutOthers));
     }
   }

@@ -24,7 +24,7 @@ import { shelfOf, titleOf } from "./locations.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
 import { sourceColumns, sourceFilter, usedColumns } from "./source.js";
-import { stockActions } from "./stock.js";
+import { stockActions } from "./stock-actions.js";
 import { can, canAt } from "./token.js";
 
 const PAGE_ROWS = 50;
@@ -64,16 +64,16 @@ const reasonOf = ({ reason, delta, other_location: other }) =>
 
 const ledgerTable = (rows, balanceName) =>
   table("Ledger", rows, [
-    ["Time", (row) => time(row.at)],
-    ["Reason", reasonOf],
-    ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
-    ["Reference", (row) => row.reference],
-    ...sourceColumns(rows),
+    ["Time", (row) => time(row.at), "wraps"],
+    ["Reason", reasonOf, "wraps"],
     ...usedColumns(rows, [
       ["Counted", (row) => ("counted" in row ? number(row.counted) : null), "right"],
       ["Change", (row) => signed(row.delta), "right"],
-      [balanceName, (row) => ("balance" in row ? number(row.balance) : null), "right"],
+      [balanceName, (row) => ("balance" in row ? number(row.balance) : null), "right wraps"],
     ]),
+    ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
+    ["Reference", (row) => row.reference, "clipped"],
+    ...sourceColumns(rows),
   ]);
 
 export function page(context) {

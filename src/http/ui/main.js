@@ -8,26 +8,28 @@ import { isClerk, isConfined, setToken, token } from "./token.js";
 
 /** The pattern of the path, the module, and the entry of the navigation. */
 const ROUTES = [
-  [/^(?:\/|\/shop)?$/, "./shop.js", "Shop"],
-  [/^\/items\/(\d+)$/, "./item.js", "Shop"],
+  [/^(?:\/|\/stock)?$/, "./stock.js", "Stock"],
+  [/^\/items\/(\d+)$/, "./item.js", "Stock"],
   [/^\/orders$/, "./orders.js", "Orders"],
   [/^\/orders\/new$/, "./new-order.js", "Orders"],
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
   [/^\/reservations$/, "./reservation-list.js", "Orders"],
-  [/^\/channels$/, "./channels.js", "Orders"],
-  [/^\/stock$/, "./stock.js", "Stock"],
+  [/^\/channels$/, "./channels.js", "Channels"],
   [/^\/(receive|count|move)$/, "./sheet.js", "Stock"],
   [/^\/(deliveries|counts|transfers)$/, "./papers.js", "Stock"],
   [/^\/files$/, "./files.js", "Stock"],
   [/^\/sales$/, "./sales.js", "Sales"],
   [/^\/cluster$/, "./cluster.js", "Cluster"],
   [/^\/numbers$/, "./numbers.js", "Numbers"],
+  [/^\/shop$/, "./shop.js", "Shop"],
 ];
 const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
 /** The pages that show more than one channel. */
 const STORE_WIDE = ["/channels", "/files", "/sales", "/cluster", "/numbers"];
+/** The pages that sell, and that of the API. */
+const NOT_FOR_CLERKS = /^\/(orders|shop|docs)/;
 const isClosed = (path) =>
-  (isConfined() && STORE_WIDE.includes(path)) || (isClerk() && path.startsWith("/orders"));
+  (isConfined() && STORE_WIDE.includes(path)) || (isClerk() && NOT_FOR_CLERKS.test(path));
 
 let needsToken = false;
 /** Ends the requests and listeners of the current page. */
@@ -56,9 +58,9 @@ async function show() {
 
   const id = pattern?.exec(path)[1];
   document.title = `${[section ?? "Not found", id].join(" ").trim()} · Pygmy`;
-  for (const link of document.querySelectorAll("nav a")) {
+  for (const link of document.querySelectorAll("header a")) {
     link.ariaCurrent = link.textContent === section ? "page" : null;
-    link.hidden = isClosed(link.hash.slice(1));
+    link.hidden = isClosed(link.hash.slice(1) || link.pathname);
   }
   document.querySelector("dialog")?.close();
   const signOut = token && button(`Sign out ${token.name}`, () => setToken(null));

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 59] = files![
+static FILES: [File; 60] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -91,6 +91,7 @@ static FILES: [File; 59] = files![
     "today.js",
     "source.js",
     "stock.js",
+    "stock-actions.js",
     "sheet.js",
     "sheet-draft.js",
     "sheet-place.js",

@@ -167,6 +167,8 @@ function createDraft(currency, status, canRecord) {
     if (!lines.length) return complain("The order has no lines. Add an item first.");
     if (!forms().every((form) => form.reportValidity())) return;
     const body = orderBody(lines, details, currency);
+    const free = lines[body.lines.findIndex((line) => lineTotal(line) < 0)];
+    if (free) return complain(`The discount on “${free.item.title}” exceeds its price.`);
     if (body.expected_total_cents < 0) return complain("The discounts exceed the total.");
     element.inert = true;
     patch(status, h("p.muted", "Sending…"));

@@ -169,9 +169,7 @@ async function refundForm(order, change) {
       if (!lines.length && !shipping) return change("POST", "/return", body);
       return change("POST", "/refund", { ...body, lines, shipping });
     },
-    explain: (problem) =>
-      (isAboutLines(problem) || problem.errors?.[0]?.detail.startsWith("must be at least")) &&
-      `“Amount” must be at least ${money(1, order)}.`,
+    explain: (problem) => isAboutLines(problem) && `“Amount” must be at least ${money(1, order)}.`,
     done: refunded("refund"),
   };
 }

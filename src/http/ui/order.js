@@ -17,7 +17,10 @@ function state(order) {
   if (!order.lines.some(uncancelled)) return badge("All units cancelled", "bad");
   const at = order.pickup_location ? ` at ${titleOf(order.pickup_location)}` : "";
   if (order.fulfillment === "waiting") return badge(`Waiting for stock${at}`, "warn");
-  if (order.fulfillment === "ready") return badge(at ? `To collect${at}` : "Ready to ship", "good");
+  if (order.fulfillment === "ready" && at) return badge(`To collect${at}`, "good");
+  // It is no work for this office, so "To ship" does not count it.
+  if (order.fulfillment === "ready" && order.stock_only) return badge("Its shop ships it");
+  if (order.fulfillment === "ready") return badge("Ready to ship", "good");
   if (order.lines.some((line) => line.returned)) {
     return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
   }
@@ -31,7 +34,6 @@ export const status = (order) => [
   state(order),
   isPartlyCancelled(order) && [" ", badge(order.additions ? "Edited" : "Partly cancelled")],
   order.imported && [" ", badge("Imported")],
-  order.stock_only && [" ", badge("Stock only")],
 ];
 
 /** The system of a channel order keeps its money. */

@@ -15,15 +15,16 @@ import {
   table,
   valuesOf,
 } from "./dom.js";
-import { count, time, withSku } from "./format.js";
+import { count, shortTime, withSku } from "./format.js";
 import { listing } from "./listing.js";
+import { titleOf } from "./locations.js";
 import { shipButton } from "./order-actions.js";
 import { PAGE_ORDERS, orderSearch } from "./order-search.js";
 import { uncancelled } from "./order-units.js";
 import { amountOf, status } from "./order.js";
 import { pickupFilter } from "./pickup.js";
-import { sourceFilter, sourceOf, usedColumns } from "./source.js";
-import { can, isConfined } from "./token.js";
+import { sourceFilter, usedColumns } from "./source.js";
+import { can } from "./token.js";
 
 const STATES = {
   "": "Any",
@@ -62,21 +63,21 @@ function contents({ lines }) {
   ];
 }
 
-const placed = (order) => [
-  time(order.placed_at),
-  sourceOf(order).map((text) => text && h("p.muted", text)),
-];
+/** A token is often named after its channel. */
+const sourceOf = ({ channel, actor, location }) =>
+  [...new Set([channel, actor, titleOf(location)])].filter(Boolean).join(" · ") || null;
 
 const COLUMNS = [
   ["Order", ({ id }) => link(`/orders/${id}`, `Order ${id}`)],
-  ["Placed", placed, "wraps"],
-  ["Items", contents, "wide"],
-  ["Customer", (order) => order.customer],
-  ["Reference", (order) => order.reference],
-  ["Label", (order) => order.label],
-  ["Status", status, "wraps"],
+  ["Time", (order) => shortTime(order.happened_at ?? order.placed_at)],
+  ["Items", contents, "wide clipped"],
+  ["Customer", (order) => order.customer, "clipped"],
+  ["From", sourceOf, "clipped"],
+  ["Reference", (order) => order.reference, "clipped"],
+  ["Label", (order) => order.label, "clipped"],
+  ["Status", status],
   ["Total", (order) => amountOf(order, order.total_cents), "right"],
-  ["Actions", (order) => (order.fulfillment === "ready" ? shipButton(order) : null), "actions"],
+  ["Actions", (order) => (order.fulfillment === "ready" && shipButton(order)) || null, "actions"],
 ];
 
 export function page(context) {
@@ -96,7 +97,7 @@ export function page(context) {
     source.fields,
   );
   const search = orderSearch(context.signal);
-  const results = h("div.card");
+  const results = h("div.card.orders");
   const summary = h("p.muted", { role: "status" });
 
   async function whyEmpty(values, signal) {
@@ -124,7 +125,6 @@ export function page(context) {
       "Orders",
       "Live, with their shipments and refunds.",
       linkButton("/reservations", "Reservations"),
-      !isConfined() && linkButton("/channels", "Channels"),
       linkButton("/orders?state=ready", "Ready to ship"),
       can("order") && h("a.button.primary", { href: "#/orders/new" }, "New order"),
     ),

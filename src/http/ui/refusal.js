@@ -1,17 +1,37 @@
-// Rewords a refusal of the API for a clerk: with the labels of the form, and in its currency.
+// @ts-check
+// Words a refusal for a clerk: with the labels of the form, and in its currency.
+//
+// The store's sentences may change, so they are shown, but only its fields decide anything.
 
 import { labelOf } from "./dom.js";
-import { money } from "./format.js";
+import { money, number, toCents } from "./format.js";
 
-/** A sentence of advice that names a field or a route of the API. */
-const FOR_PROGRAMS = /(?<=\.) [^.]*(`\w+`|\/v1\/|_cents)[^.]*\./g;
-const CENTS = /(\d+) cents/g;
-const TOO_LONG = /must be \d+ to (\d+) bytes .*, but has \d+ bytes/;
-/** The advice for a delivery note that is booked with another quantity. */
-const FOR_COMMAND_LINE = /A further delivery .* `replace`\./;
+/** What is wrong with a line of an order, by its code. */
+const LINE_FAULTS = {
+  out_of_stock: ({ requested, available }) =>
+    `is out of stock: ${number(requested)} requested, ${number(available)} available`,
+  customer_limit_exceeded: ({ available }) =>
+    `has a limit, and this customer can buy ${number(available)} more`,
+  not_for_sale: () => "is not for sale",
+  not_found: () => "no longer exists",
+};
 
 export const furtherPallet = (reference) =>
   `A further pallet needs its own reference, such as “${reference.trim()}/2”.`;
+
+/** Whether a problem or the report of an import has this advice. */
+export const advises = ({ advice = [] }, wanted) => advice.some(({ code }) => code === wanted);
+
+/** The message of a problem, with the page's own words for each advice that `words` has. */
+export function messageOf({ message, advice = [] }, words = {}) {
+  const own = { for_programs: "", ...words };
+  const known = advice.filter(({ code }) => code in own);
+  return known.reduce((all, { code, text }) => all.replace(text, () => own[code]), message).trim();
+}
+
+/** The allowed range of a field that is outside it. */
+export const limitOf = ({ limits = [] }, wanted) =>
+  limits.find(({ pointer }) => pointer === wanted);
 
 /** An input has the name of its field in the API, and that of an amount is without `_cents`. */
 function inputOf(pointer, form, lines) {
@@ -19,32 +39,35 @@ function inputOf(pointer, form, lines) {
   return name && (lines[line]?.element ?? form).elements.namedItem(name);
 }
 
+function ruleOf({ currency, type, value }, { min, max }) {
+  if (!currency && type !== "number") {
+    return value ? `is too long: it takes ${max} letters, or fewer with accents` : "is missing";
+  }
+  const shown = (limit) => (currency ? money(limit, currency) : number(limit));
+  if (!value) return `is unclear. Enter the amount, from ${shown(min)} to ${shown(max)}`;
+  const entered = currency ? toCents(value, currency) : Number(value);
+  return entered < min ? `must be at least ${shown(min)}` : `must be at most ${shown(max)}`;
+}
+
 /** `lines` has the `item` and the form `element` of each line that has a form of its own. */
 export function reword(problem, form, lines = []) {
-  const currency = [...form.elements].find((input) => input.currency)?.currency;
-  const amount = (text, cents) => (currency ? money(cents, currency) : text);
-  const title = (text, id) => {
-    const line = lines.find(({ item }) => String(item.id) === id);
-    return line ? `“${line.item.title}”` : text;
-  };
-  const plain = (text) => text.replace(CENTS, amount).replace(/\bitem (\d+)/gi, title);
-
-  function describe({ pointer, detail }) {
-    const input = inputOf(pointer, form, lines);
+  function describeField({ pointer, detail }) {
+    const [input, limit] = [inputOf(pointer, form, lines), limitOf(problem, pointer)];
     if (!input) return null;
     const name = [labelOf(input), input.form.ariaLabel].filter(Boolean).join("” of “");
-    const advice = input.currency && !input.value ? " Enter the amount." : "";
-    if (!detail.startsWith("must ")) return `“${name}”: ${plain(detail)}.${advice}`;
-    const rule = input.currency
-      ? detail.replace(/(\d+)/g, amount)
-      : detail.replace(TOO_LONG, "is too long: it takes $1 letters, or fewer with accents");
-    return `“${name}” ${rule}.`;
+    return limit ? `“${name}” ${ruleOf(input, limit)}.` : `“${name}”: ${detail}.`;
   }
 
-  const named = (problem.errors ?? []).map(describe).filter(Boolean);
-  const forClerk = () =>
-    `${furtherPallet(form.elements.reference.value)} If the first number was a mistake, enter ` +
-    "all lines, and choose “Replaces the earlier one”.";
-  const message = problem.message.replace(FOR_COMMAND_LINE, forClerk).replace(FOR_PROGRAMS, "");
-  return named.join(" ") || plain(message);
+  function describeLine(fault) {
+    const [line, describe] = [lines[fault.line], LINE_FAULTS[fault.code]];
+    return line && describe && `“${line.item.title}” ${describe(fault)}.`;
+  }
+
+  const fields = (problem.errors ?? []).map(describeField).filter(Boolean);
+  const faults = (problem.lines ?? [problem]).map(describeLine);
+  const replace_delivery =
+    `${furtherPallet(form.elements.reference?.value ?? "")} If the first number was a mistake, ` +
+    "enter all lines, and choose “Replaces the earlier one”.";
+  if (fields.length) return fields.join(" ");
+  return faults.every(Boolean) ? faults.join(" ") : messageOf(problem, { replace_delivery });
 }

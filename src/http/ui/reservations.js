@@ -5,6 +5,7 @@ import { ask, askAbout, units } from "./dialog.js";
 import { badge, button, card, h, table } from "./dom.js";
 import { money, number, time, withSku } from "./format.js";
 import { pickupColumn } from "./pickup.js";
+import { limitOf } from "./refusal.js";
 import { placed, sale, saleFields } from "./shop.js";
 import { sourceColumns, usedColumns } from "./source.js";
 import { can, canAt } from "./token.js";
@@ -27,9 +28,9 @@ export function reserve(item, currency) {
         ttl_seconds: values.minutes * 60,
       }),
     explain: (problem) => {
-      const [, seconds] = /may last (\d+) seconds/.exec(problem.message) ?? [];
-      if (!seconds) return explain(problem);
-      return `“Minutes” must be at most ${number(Math.floor(seconds / 60))}.`;
+      const limit = limitOf(problem, "/ttl_seconds");
+      if (!limit) return explain(problem);
+      return `“Minutes” must be at most ${number(Math.floor(limit.max / 60))}.`;
     },
     done: ({ id, expires_at }) => `Reservation ${id} is held until ${time(expires_at)}.`,
   });

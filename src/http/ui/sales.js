@@ -1,6 +1,6 @@
-// The sales of a period: its money by day from the journal, what has sold, and its exports.
+// The sales of a period: its units, its money by day from the journal, and its exports.
 
-import { hasFacts, list, url } from "./api.js";
+import { get, hasFacts, list, url } from "./api.js";
 import {
   addDays,
   isMonth,
@@ -37,6 +37,7 @@ import { sourceFilter } from "./source.js";
 /** The store adds up the whole period for each request, so this page does not follow changes. */
 const POLL_MS = 30_000;
 const FIRST_ITEMS = 20;
+const CHANNELS_MAX = 1000;
 /** The chart of a longer period leaves out the days without sales. */
 const CHART_DAYS_MAX = 1000;
 const DATE = { type: "date", min: "1970-01-02", max: "9998-12-31", required: true };
@@ -49,22 +50,42 @@ const EXPORTS = [
 ];
 
 const UNPRICED =
-  "Channel orders are unpriced, because their own systems keep their money. " +
-  "Their units are in the tables, but no amount and no number of orders includes them.";
+  "No amount includes channel orders, because their own systems keep their money. " +
+  "Their units are marked as unpriced.";
+
+/** A bar for each day of the period. `values` has those with sales. */
+function dayBars(name, period, values, format) {
+  const length = lengthOf(period);
+  const dateAt = (_, place) => addDays(period.from, place);
+  const dates = length > CHART_DAYS_MAX ? [...values.keys()] : Array.from({ length }, dateAt);
+  const point = (date) => [day(startOf(date)), values.get(date) ?? 0];
+  return bars(name, dates.map(point), format);
+}
+
+/** The units of all channels, and the orders of both kinds. */
+function renderUnits(period, { totals, channel_orders = 0 }, days, journalDays) {
+  const sum = (rows, name) => rows.reduce((sum, row) => sum + row[name], 0);
+  const ofDays = [...Map.groupBy(days, ({ date }) => date)];
+  const sold = new Map(ofDays.map(([date, rows]) => [date, sum(rows, "sold")]));
+  return [
+    stats({
+      "Units sold": number(sum(totals, "sold")),
+      "Units returned": number(sum(totals, "returned")),
+      Orders: number(channel_orders + sum(journalDays, "sales")),
+      "Of them channel orders": channel_orders ? number(channel_orders) : null,
+    }),
+    days.length > 0 && card("Units by day of sale", dayBars("Units", period, sold, number)),
+  ];
+}
 
 /** The sums and the days of one currency. */
 function render(period, days) {
   const amount = (cents) => money(cents, days[0]);
   const sum = (name) => days.reduce((sum, row) => sum + BigInt(row[name]), 0n);
   const sales = new Map(days.map((row) => [row.date, Number(row.sales_cents)]));
-  const length = lengthOf(period);
-  const dateAt = (_, place) => addDays(period.from, place);
-  const dates = length > CHART_DAYS_MAX ? [...sales.keys()] : Array.from({ length }, dateAt);
-  const points = dates.map((date) => [day(startOf(date)), sales.get(date) ?? 0]);
   const ordersOf = ({ date }) => link(url("/orders", { from: date, to: date }), day(startOf(date)));
   return [
     stats({
-      Orders: number(sum("sales")),
       Sales: amount(sum("sales_cents")),
       Refunds: amount(sum("refunds_cents")),
       Total: amount(sum("amount_cents")),
@@ -72,7 +93,7 @@ function render(period, days) {
     }),
     card(
       `Money by day of booking${days[0].currency ? `, in ${days[0].currency}` : ""}`,
-      bars("Sales", points, amount),
+      dayBars("Sales", period, sales, amount),
       table("Days", days, [
         ["Day", ordersOf, "wide"],
         ["Orders", (row) => number(row.sales), "right"],
@@ -127,9 +148,12 @@ export function page({ query, signal }) {
     const hasReport = await hasFacts(signal);
     const report = (by, count) =>
       hasReport ? list("/v1/sales", "rows", { ...parameters(), by }, count, signal) : { rows: [] };
-    const [days, channels, places, items] = await Promise.all([
+    const [days, channels, units, places, items] = await Promise.all([
       list("/v1/journal/days", "days", parameters(), Infinity, signal),
-      report("channel", Infinity),
+      hasReport
+        ? get("/v1/sales", { ...parameters(), by: "channel", limit: CHANNELS_MAX }, signal)
+        : { rows: [] },
+      report("day", Infinity),
       hasLocations() ? report("location", Infinity) : { rows: [] },
       report("item", wanted),
     ]);
@@ -139,15 +163,15 @@ export function page({ query, signal }) {
     const booked = [...currencies.values()].map((days) => render(valuesOf(form), days));
     patch(
       view,
+      hasReport && renderUnits(valuesOf(form), channels, units.rows, days.rows),
       channels.rows.some(hasUnpriced) && h("p.note.plain", UNPRICED),
-      booked.map(([sums]) => sums),
       byChannel(channels.rows),
       byLocation(places.rows),
       byItem(items.rows, items.hasMore && button("Show more", showMore)),
-      booked.map(([, days]) => days),
+      booked,
     );
   });
-  const about = `Sums by day of booking, items and channels by day of sale (${timeZone()}).`;
+  const about = `Units by day of sale, and money by day of booking (${timeZone()}).`;
   return [
     heading("Sales", about, step("Earlier", -1), step("Later", 1)),
     form,

@@ -69,7 +69,10 @@ export function watchKeys(onScan) {
       // taken back with the choice, so no character chooses an option there.
       const presses = key === " " && run && !target.matches(":read-write");
       const chooses = key !== " " && target.options && (target.onchange || target.form?.onchange);
-      if ((presses || chooses) && !event.ctrlKey && !event.metaKey) event.preventDefault();
+      // Firefox would open its quick search, which takes all further keys.
+      const searches = "/'".includes(key) && !target.matches(":read-write");
+      const isShortcut = event.ctrlKey || event.metaKey;
+      if ((presses || chooses || searches) && !isShortcut) event.preventDefault();
       return add(event);
     }
     const keys = run;

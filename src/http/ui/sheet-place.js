@@ -16,7 +16,7 @@ export function placeOf({ isTransfer }, query) {
     location.hash = url(location.hash.split("?")[0], valuesOf(form));
   }
   const form = h(
-    "form.columns",
+    "form.filters.even",
     { onchange },
     locationSelect(isTransfer ? "From" : "Location", at),
     isTransfer && locationSelect("To", to, { name: "to", none: "Choose a location" }),

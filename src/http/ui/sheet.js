@@ -8,7 +8,7 @@ import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
 import { refillLines } from "./refill.js";
-import { furtherPallet, reword } from "./refusal.js";
+import { advises, furtherPallet, messageOf, reword } from "./refusal.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
@@ -52,11 +52,12 @@ const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units", pack: "Size of a
 
 const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
 
-/** The selects take the place of the store's advice about `map`. */
-const withoutMaps = (text) =>
-  text
-    .replace(/If it is (.*?), add map=.*?=\w*['"]?\./g, "Is it $1?")
-    .replace(/ If (each row|that column).*? map=.*?=\w+'\./, "");
+/** The selects and a button take the place of the store's advice about `map`. */
+const FOR_SELECTS = {
+  choose_column: "",
+  unit_per_row: "",
+  pack_size: "If they are packs, choose the column with their size, and otherwise leave it out.",
+};
 
 /** What a count includes depends on the stock policy. */
 function countingRule(page) {
@@ -144,8 +145,8 @@ export function page({ id, query, signal }) {
   const inputs = h(
     "div.stack",
     place.chooser,
-    h("div.card", draft.details),
     h("div.columns", typed, dropped),
+    h("div.card", draft.details),
   );
   const status = h("div", { role: "status", tabindex: -1 });
   const outcome = h("div.stack");
@@ -265,8 +266,8 @@ export function page({ id, query, signal }) {
     const again = ["Check again", check];
     if (problem.columns?.length) {
       columns.show(problem.columns);
-      const message = [h("strong", "Choose the columns above. "), withoutMaps(problem.message)];
-      const isLog = problem.message.includes("(none)=quantity");
+      const message = [h("strong", "Choose the columns above. "), messageOf(problem, FOR_SELECTS)];
+      const isLog = advises(problem, "unit_per_row");
       const eachRow = isLog && button("Each row is one unit", () => columns.without("quantity"));
       return show("warn", message, eachRow && h("div.row", eachRow), again);
     }

@@ -5,7 +5,6 @@ import { availability, catalog } from "./catalog.js";
 import { ask, units } from "./dialog.js";
 import { button, field, h, heading, link } from "./dom.js";
 import { money, withSku } from "./format.js";
-import { today } from "./today.js";
 import { can } from "./token.js";
 
 /** The number of `hue` classes in style.css. */
@@ -77,9 +76,5 @@ export function page(context) {
       "ul.tiles",
       items.map((item) => tile(item, currency, topics)),
     );
-  return [
-    heading("Shop", "Today’s work, and the catalog with live prices and stock."),
-    today(context.signal),
-    catalog(context, tiles),
-  ];
+  return [heading("Shop", "The catalog, with live prices and stock."), catalog(context, tiles)];
 }

@@ -10,8 +10,9 @@ export const usedColumns = (rows, columns) => columns.filter(([, cell]) => rows.
 
 export const sourceColumns = (rows) =>
   usedColumns(rows, [
-    ["Happened", (row) => row.happened_at && time(row.happened_at)],
-    ["Actor", (row) => row.actor],
+    ["Happened", (row) => row.happened_at && time(row.happened_at), "wraps"],
+    // A token is often named after its channel.
+    ["Actor", (row) => (row.actor === row.channel ? null : row.actor)],
     ["Channel", (row) => row.channel],
     ["Location", (row) => titleOf(row.location)],
   ]);

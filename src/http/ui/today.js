@@ -1,3 +1,4 @@
+// @ts-check
 // Today's work at a glance: how many orders and items need a clerk, with links to their lists.
 
 import { get, hasFacts, hasSenders, hasWithheld, list, storeTime } from "./api.js";
@@ -36,14 +37,14 @@ async function ofChannels(signal) {
   ].map(([name, number, noun]) => [name, number ? linked(name, count(number, noun)) : null]);
 }
 
-const linked = (name, text, href = "#/channels") =>
-  h("a", { href, "aria-label": `${name}: ${text}` }, text);
+const linked = (name, text, href = "#/channels", isDone = false) =>
+  h(isDone ? "a.done" : "a", { href, "aria-label": `${name}: ${text}` }, text);
 
 export function today(page) {
   const all = token?.location ? [...WORK, ...workAt(token.location)] : WORK;
   const work = all.filter(([, noun]) => noun !== "order" || !isClerk());
   const unknown = Object.fromEntries(work.map(([name]) => [name, "…"]));
-  const view = h("section", { "aria-label": "Today’s work" }, stats(unknown));
+  const view = h("section.today", { "aria-label": "Today’s work" }, stats(unknown));
   poll(page, POLL_MS, async (signal) => {
     async function tile([name, noun, filter, href]) {
       if (filter.reorder && !(await hasFacts(signal))) return [name, null];
@@ -51,7 +52,7 @@ export function today(page) {
       if (isNewer && !(await hasWithheld(signal))) return [name, null];
       const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
       const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
-      return [name, linked(name, text, href)];
+      return [name, linked(name, text, href, !rows.length)];
     }
     const tiles = await Promise.all([Promise.all(work.map(tile)), ofChannels(signal)]);
     patch(view, stats(Object.fromEntries(tiles.flat())));

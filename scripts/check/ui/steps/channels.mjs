@@ -159,7 +159,8 @@ export async function channelOrderHasNoActions() {
   const lines = [{ sku: "TUNIC-M", quantity: 1, shipped: 1 }];
   const { order } = await api("PUT", "/v1/channel-orders/north:1", { revision: 1, lines });
   await open(page, `/orders/${order}`);
-  await see(page, ".heading", /Shipped.*Stock only/);
+  await see(page, ".heading", "Shipped");
+  await see(page, ".note", "Change this order in the system that has sold it");
   assert.equal(await countButtons(/Return|Cancel|swap/), 0);
 }
 
@@ -168,7 +169,7 @@ export async function unknownSkuIsGivenToItem() {
   await api("PUT", item, { title: "Tin cup", topic: "Home", price_cents: 300, stock: 9 });
   const lines = [{ sku: "CUP1", quantity: 2, shipped: 2 }];
   await api("PUT", "/v1/channel-orders/north:2", { revision: 1, lines });
-  await open(page, "/shop");
+  await open(page, "/");
   await page.getByRole("link", { name: "Unknown SKUs: 1 order" }).click();
   await page.locator("[data-title=Orders] a").click();
   await see(page, "tr", /CUP1.*Unknown SKU.*Unpriced/);
@@ -182,5 +183,6 @@ export async function unknownSkuIsGivenToItem() {
   await press(dialog, "Add code");
   await until("the sale is booked", async () => (await api("GET", item)).stock === 7);
   await open(page, "/sales");
-  await see(page, ".note", "Channel orders are unpriced");
+  await see(page, ".note", "No amount includes channel orders");
+  await see(page, ".stats", /^Units sold.*Of them channel orders2$/);
 }

@@ -110,7 +110,7 @@ export async function refusalsUseLabelsAndCurrency() {
     await act(page, name, values, `${expected}. Nothing was changed.`);
     await press(page, "Close");
   }
-  const tooHigh = "“Amount”: the refund is €99.00, and €21.20 of the payment are left";
+  const tooHigh = "“Amount” must be at most €21.20";
   await openOrder();
   await refuse(/^Refund/, { Amount: "99" }, tooHigh);
   await refuse(/^Refund/, { Amount: "0" }, "“Amount” must be at least €0.01");
@@ -128,7 +128,7 @@ export async function refusalsUseLabelsAndCurrency() {
   await fill(page.locator(".line"), { Discount: "6" });
   await fill(page, { Shipping: "5" });
   await press(page, "Place order");
-  await settle(page, "The discount on “Green tea 32” is €6.00, of only €5.32.");
+  await settle(page, "The discount on “Green tea 32” exceeds its price.");
 }
 
 export async function unclearRefundIsEntered() {
@@ -137,7 +137,7 @@ export async function unclearRefundIsEntered() {
   await api("POST", `${path}/ship`, units(2));
   await api("POST", `${path}/refund`, units(1));
   await act(page, "Cancel order", {}, "Enter the amount");
-  await see(page, "dialog .note", /€10\.60 are due.*€5\.30 if/);
+  await see(page, "dialog .note", "from €5.30 to €10.60");
   await fill(dialog, { Refund: "5.30" });
   await sendAgain("is cancelled: refund €5.30");
 }

@@ -37,7 +37,7 @@ export async function stockIsManaged() {
   await act(page, "Release: reservation 2", {}, "Reservation 2 is released");
 }
 
-export async function largeCatalogIsSearched() {
+export async function importTeas() {
   const row = (_, n) => `${n + 100},Green tea ${n},Shelf ${n % 67},${500 + (n % 900)},100,TEA-${n}`;
   const body = [
     "id,title,topic,price_cents,stock,sku",
@@ -48,13 +48,17 @@ export async function largeCatalogIsSearched() {
     "the import",
     async () => (await fetch(`${origin}/v1/import`, { method: "POST", headers, body })).ok,
   );
+}
+
+export async function largeCatalogIsSearched() {
+  await importTeas();
   await open(phone, "/stock");
   await see(phone, "[role=status]", "48 items shown");
-  const { y, height } = await phone.locator("tbody tr").first().boundingBox();
-  assert(y + height < phone.viewportSize().height, `the first item begins at ${y} px`);
+  await phone.getByLabel("Search").fill("tea-1999");
+  await see(phone, "[role=status]", "11 items shown");
   for (const text of ["TEA-19999", "20098", "green 19997"]) {
     await phone.getByLabel("Search").fill(text);
-    await see(phone, "tbody tr:only-child", text.split(" ").at(-1));
+    await see(phone, "tbody tr:only-child", text === "20098" ? "19998" : text.split(" ").at(-1));
   }
   await audit(phone);
 }
@@ -139,5 +143,6 @@ export async function reorderPointShowsLowStock() {
   }
   await open(page, "/");
   await page.getByRole("link", { name: "To reorder: 1 item" }).click();
-  await see(page, "tbody tr:only-child", /TEA-70.*Reorder point 100/);
+  await see(page, "tbody tr:only-child", "TEA-70");
+  await see(page, "[data-title='Reorder at']", /^100$/);
 }

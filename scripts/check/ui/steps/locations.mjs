@@ -80,7 +80,7 @@ export async function draftStaysAtItsBranch() {
   await open(page, "/stock");
   await see(page, "h1", /^Stock/);
   await choice(page).selectOption("town");
-  await see(page, "tbody tr:only-child [data-title='At High Street']", /^6$/);
+  await see(page, "tbody tr:only-child [data-title='High Street']", /^6$/);
   await page.getByRole("link", { name: "Count the stock" }).click();
   await preview("5");
   await see(page, "[data-title=Difference]", /^-1$/);

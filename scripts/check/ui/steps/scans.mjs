@@ -14,6 +14,7 @@ import {
   settle,
   type,
 } from "../browser.mjs";
+import { importTeas } from "./items.mjs";
 
 const valueOf = (label) => page.getByLabel(label, { exact: true }).first().inputValue();
 const ignored = (code) => see(page, ".notice, .note", `The scan “${code}” is ignored`);
@@ -23,6 +24,13 @@ async function openDraft() {
   await page.reload();
   await hideTimeouts(page);
   await page.locator("[type=search]:focus").waitFor();
+}
+
+/** What the earlier steps leave behind, for a run without them. */
+export async function storeIsFilled() {
+  await api("PUT", "/v1/policy/currency", { currency: "EUR" });
+  await api("PUT", "/v1/policy/stock", { commit_until_shipped: true });
+  await importTeas();
 }
 
 export async function scanEditsNoFieldOfDraft() {
@@ -111,4 +119,19 @@ export async function scanChangesNoFilter() {
     await press(page, "Dismiss");
   }
   assert.match(page.url(), /orders\?from=2020-01-02$/);
+}
+
+/** Outside a field, both characters would open the quick search of Firefox. */
+export async function slashOpensNoSearch() {
+  for (const [id, code] of [
+    [123, "CUP/BLUE"],
+    [124, "CUP'S"],
+  ]) {
+    await api("POST", `/v1/items/${id}/codes`, { codes: [code] });
+  }
+  await open(page, "/count");
+  await page.getByRole("heading", { name: "Count the stock" }).click();
+  for (const code of ["CUP/BLUE", "CUP'S", "TEA-25"]) await scan(page, code);
+  await see(page, ".sheet", /TEA-25.*TEA-24.*TEA-23/);
+  for (let line = 0; line < 3; line++) await press(page, "Remove");
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { act, api, audit, open, origin, page, picture, second, see, stat } from "../browser.mjs";
+import { act, api, audit, open, origin, page, second, see, stat } from "../browser.mjs";
 
 const COMPRESSED_BYTES_MAX = 200_000;
 
@@ -24,12 +24,12 @@ export async function pagesAreSmall() {
   assert(bytes < COMPRESSED_BYTES_MAX, `${bytes} bytes`);
   await page.addInitScript(() => {
     new MutationObserver(() => {
-      if (document.querySelector(".tile")) window.shownMs ??= performance.now();
+      if (document.querySelector("tbody tr")) window.shownMs ??= performance.now();
     }).observe(document, { childList: true, subtree: true });
   });
   for (const visit of ["first", "second"]) {
     await page.goto(`${origin}/ui/`);
-    await see(page, ".tile", "€19.95");
+    await see(page, "tbody tr", "€19.95");
     const [loaded, shown] = await page.evaluate(() =>
       [performance.getEntriesByType("navigation")[0].loadEventStart, window.shownMs].map(
         Math.round,
@@ -38,13 +38,15 @@ export async function pagesAreSmall() {
     console.log(`${visit} visit: loaded after ${loaded} ms, items shown after ${shown} ms`);
   }
   console.log(`all files: ${bytes} bytes compressed`);
-  await picture(page, "shop");
+  await audit(page);
+  await open(page, "/shop");
+  await see(page, ".tile", "€19.95");
   await audit(page);
 }
 
 export async function nodeServesPagesWithPolicy() {
   const { members } = await api("GET", "/v1/cluster");
-  const response = await second.goto(`http://${members[0].api}/ui`);
+  const response = await second.goto(`http://${members[0].api}/ui#/shop`);
   assert.match(
     response.headers()["content-security-policy"],
     /^default-src 'none'; script-src 'self';/,

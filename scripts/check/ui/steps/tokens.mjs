@@ -16,6 +16,10 @@ export async function tokenDecidesTheButtons() {
     const body = { name: `till-${Date.now()}`, scopes: [], channel: "pier", channel_only: true };
     return (tokens.till = await api("POST", "/v1/tokens", body).catch(() => null));
   });
+  await until("a token", async () => {
+    const body = { name: `clerk-${Date.now()}`, scopes: ["clerk"], location: "main" };
+    return (tokens.clerk = await api("POST", "/v1/tokens", body).catch(() => null));
+  });
   const [, node] = (await api("GET", "/v1/cluster")).members;
   const secured = `http://${node.api}`;
   console.log(`@kill ${node.name}`);
@@ -43,6 +47,10 @@ export async function tokenDecidesTheButtons() {
   await see(page, ".stats", "To ship0 orders");
   await page.goto(`${secured}/ui/#/sales`);
   await see(page, ".heading", "the orders of the channel pier");
+  await press(page, "Sign out");
+  await signIn(tokens.clerk.secret);
+  await see(page, ".heading", "the stock of its location");
+  assert.deepEqual(await page.locator("header a:visible").allTextContents(), ["Stock"]);
   await press(page, "Sign out");
   for (const [scope, expected] of [
     ["read", [false, false, false]],

@@ -1,0 +1,206 @@
+// @ts-check
+// The forms that receive, write off, count and price one item.
+
+import { Problem, get, hasFacts, hasShipments, list, prepare, readAt } from "./api.js";
+import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
+import { button, field, h } from "./dom.js";
+import { count, money, number, signed, time, toCents, withSku } from "./format.js";
+import { MAIN, hasLocations, locationSelect, onHandAt, ownLocation, titleOf } from "./locations.js";
+import { can, canAt } from "./token.js";
+import { notify } from "./write.js";
+
+/** Unbooked and withheld units count as back-ordered, but no customer waits for them. */
+export const awaited = ({ backordered = 0, unbooked = 0, withheld = 0 }) =>
+  Math.max(0, backordered - unbooked - withheld);
+
+function describeStock(item) {
+  const { stock, reserved, committed = 0, available } = item;
+  const parts = [
+    `${number(stock)} on hand`,
+    `${number(committed)} committed`,
+    reserved && `${number(reserved)} reserved`,
+    `${number(available)} available`,
+    awaited(item) && `customers wait for ${number(awaited(item))}`,
+  ];
+  return parts.filter(Boolean).join(", ");
+}
+
+const referenceField = () => field("Reference (optional)", "reference");
+const locationField = (item, chosen) =>
+  locationSelect("Location", chosen || ownLocation(), {
+    textOf: (name) => `${titleOf(name)} (${number(onHandAt(item, name))} on hand)`,
+  });
+const onHand = ({ title, stock, ...item }) =>
+  `“${title}” has ${count(stock, "unit")} on hand${hasLocations() ? " in all locations" : ""}.` +
+  (awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : "");
+/** The moment at which a form has read its item, or false if the store takes no times. */
+async function openedAt(item) {
+  const at = new Date(readAt(item)).toISOString();
+  return (await hasFacts()) && at;
+}
+
+const MOVEMENTS_SHOWN = 3;
+
+/** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
+async function lastMovements(item) {
+  if (!can("read")) return null;
+  const filter = (await hasFacts()) ? { sales: false } : {};
+  const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
+  const movement = ({ at, delta, reason, reference, location }) =>
+    h(
+      "li",
+      [`${signed(delta)} ${reason} `, location && `at ${titleOf(location)} `],
+      h("span.muted", time(at)),
+      h("p", reference),
+    );
+  return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
+}
+
+const USED_NOTE = {
+  reference_taken: "This delivery note is booked already for this item.",
+  reference_reused: "This delivery note has booked another quantity of this item.",
+};
+
+/** It sends no version, which each sale would change. The reference prevents a double entry. */
+async function deliveryForm({ id }, place) {
+  const path = `/v1/items/${id}`;
+  const [item, isUnique] = await Promise.all([get(path), hasFacts()]);
+  const fact = { reason: "received", unique_reference: isUnique || undefined };
+  return {
+    action: "Receive",
+    subject: withSku(item),
+    hint: describeStock(item),
+    state: await lastMovements(item),
+    fields: [
+      locationField(item, place),
+      units("Received units", "delta", { value: null }),
+      field("Reference of the delivery note", "reference", { required: true }),
+    ],
+    request: ({ delta, reference, location }) => {
+      const body = { ...fact, delta: +delta, reference: reference.trim(), location };
+      return prepare("POST", `${path}/stock`, body);
+    },
+    explain: ({ code }) =>
+      code in USED_NOTE && `${USED_NOTE[code]} A further pallet needs its own reference.`,
+    done: onHand,
+  };
+}
+
+/** The write-offs that were booked after this version of the item. */
+async function writeOffsSince({ id, version }, cursor) {
+  if (!can("read")) return [];
+  const page = await get(`/v1/items/${id}/ledger`, { sales: false, cursor });
+  const newer = page.rows.filter(({ index }) => index > version);
+  const hasMore = newer.length === page.rows.length && page.next_cursor;
+  const others = hasMore ? await writeOffsSince({ id, version }, page.next_cursor) : [];
+  return [...newer.filter(({ reason }) => reason === "damaged"), ...others];
+}
+
+/** Takes the place of the version. A retry does not look again, or it would find its own row. */
+function unlessWrittenOff(item, place, send) {
+  const isHere = ({ location = MAIN }) => !place || location === place;
+  const writeOffs = async () => (await writeOffsSince(item)).filter(isHere);
+  const refuse = (fields) => Promise.reject(new Problem({ ...fields, outcome: "not_applied" }));
+  async function check() {
+    const [row] = await writeOffs().catch(({ detail }) => refuse({ detail }));
+    if (!row) return;
+    const who = row.actor ?? "Someone";
+    const lost = count(-row.delta, "unit");
+    const question = `${who} has written off ${lost}. Is yours a further loss?`;
+    return refuse({ code: "version_mismatch", question });
+  }
+  // A colleague can still come between the check and the write, above all before a retry.
+  function warn(rows) {
+    const text = `“${item.title}” has another new write-off. If it is the same loss, use “Count”.`;
+    if (rows.length > 1) notify("warn", text);
+  }
+  let checked;
+  return async () => {
+    const stored = await (checked ??= check()).then(send);
+    await writeOffs().then(warn, () => {});
+    return stored;
+  };
+}
+
+async function writeOffForm(item, change, place) {
+  const at = await openedAt(item);
+  function request({ delta, reference, location }) {
+    const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
+    if (!at) return change("POST", "/stock", body);
+    body.location = place = location;
+    body.unique_reference = Boolean(body.reference);
+    // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
+    if (+delta <= onHandAt(item, place)) body.happened_at = at;
+    return unlessWrittenOff(item, place, prepare("POST", `/v1/items/${item.id}/stock`, body));
+  }
+  function explain({ code, available }) {
+    if (code === "reference_taken") return "This reference is written off already for this item.";
+    if (code === "reference_reused") {
+      return "This reference has written off another quantity. A further loss needs its own.";
+    }
+    if (code !== "out_of_stock") return null;
+    const most = number(at ? onHandAt(item, place) : available);
+    return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;
+  }
+  return {
+    action: "Write off",
+    subject: withSku(item),
+    hint: describeStock(item),
+    state: await lastMovements(item),
+    fields: [
+      locationField(item, place),
+      units("Damaged units", "delta", { value: null }),
+      referenceField(),
+    ],
+    request,
+    explain,
+    done: onHand,
+  };
+}
+
+async function countForm(item, change, place) {
+  const at = await openedAt(item);
+  const rule = (await hasShipments()) ? "Include" : "Leave out";
+  const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
+  const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
+  function request({ set, reference, location }) {
+    const body = { set: Number(set), reason: "count", reference, location };
+    if (!at) return change("POST", "/stock", body);
+    return prepare("POST", `/v1/items/${item.id}/stock`, { ...body, happened_at: at });
+  }
+  return {
+    action: "Count",
+    subject: withSku(item),
+    hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
+    state: asOf && h("p.note.plain", asOf, " Later sales are subtracted from your number."),
+    advice: `It has ${describeStock(item)}. Count it again.`,
+    fields: [locationField(item, place), counted, referenceField()],
+    request,
+    done: (stored) => [onHand(stored), asOf && ` ${asOf}`],
+  };
+}
+
+function setPrice(item, currency) {
+  ask({
+    action: "Set price",
+    subject: withSku(item),
+    hint: `It costs ${money(item.price_cents, currency)} now.`,
+    fields: amount("New price", "price", currency, { required: true }),
+    request: ({ price }) =>
+      prepare("PATCH", `/v1/items/${item.id}`, { price_cents: toCents(price, currency) }),
+    done: ({ title, price_cents }) => `“${title}” costs ${money(price_cents, currency)}.`,
+  });
+}
+
+/** The forms propose the location `place`, if there is one. */
+export function stockActions(item, currency, place) {
+  if (!canAt("stock")) return null;
+  const about = item.title;
+  const open = (formOf) => askAbout("item", item.id, (...parts) => formOf(...parts, place));
+  return [
+    button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
+    button("Write off", () => open(writeOffForm), { about }),
+    button("Count", () => open(countForm), { about }),
+    can("stock") && button("Set price", () => setPrice(item, currency), { about }),
+  ];
+}
