@@ -26,10 +26,12 @@ IMAGE ?= localhost/pygmy
 	image image-check guide-check msrv-check api-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
-	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check
+	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check demo \
+	kubernetes-check
 
 help:
 	@echo "Run a cluster:"
+	@echo "make demo                               build quickly, and start an invented business"
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
 	@echo "make cluster-status                     show the processes and the members"
 	@echo "make cluster-down                       stop all processes; the data stays"
@@ -80,8 +82,9 @@ help:
 	@echo "make medusa-check [ARGS=kit]            run a Medusa shop and a till on one stock, with faults"
 	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
 	@echo "make released-plugins-check             play the scenes of the last released plugins"
-	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
+	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium; --firefox: scan there"
 	@echo "make image-check                        check the image, compose file and manifests; as root"
+	@echo "make kubernetes-check                   apply the manifests to a real API server"
 	@echo "make systemd-check                      try the package on an emulated Debian machine; as root"
 	@echo
 	@echo "Measure:"
@@ -108,6 +111,9 @@ image:
 
 image-check:
 	scripts/check/image-check.sh
+
+kubernetes-check:
+	scripts/check/kubernetes-check.sh
 
 systemd-check:
 	scripts/check/systemd-check.sh
@@ -240,6 +246,9 @@ endurance:
 
 followers:
 	scripts/measure/followers.sh
+
+demo:
+	@scripts/cluster.sh demo
 
 cluster-up:
 	@scripts/cluster.sh up $(PROFILE)

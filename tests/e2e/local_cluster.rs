@@ -191,3 +191,56 @@ fn process_with_reused_pid_is_not_stopped() {
     other.kill().unwrap();
     other.wait().unwrap();
 }
+
+#[tokio::test]
+async fn demo_is_booked_once_and_offers_one_lamp() {
+    let local = Local::new();
+    local.ok(&["up", "--demo"], "sales of two weeks");
+    let read = async |path: &str| local.0.http.get(&local.0.facade(path)).await.json();
+    let rows = async |path: &str, name: &str| read(path).await[name].as_array().unwrap().clone();
+    let items = rows("/v1/items", "items").await;
+    assert!(items.iter().all(|item| item["codes"][0].is_string()), "{items:?}");
+    assert_eq!(items[0]["available"], 1, "{}", items[0]);
+    assert_eq!(rows("/v1/items?below_zero=true", "items").await.len(), 0);
+    assert_eq!(rows("/v1/orders?unknown_sku=*", "orders").await.len(), 1);
+    assert_eq!(rows("/v1/deliveries?open=true", "papers").await.len(), 1);
+    assert_eq!(rows("/v1/channels", "channels").await.len(), 3);
+    assert!(rows("/v1/sales?by=day", "rows").await.len() >= 14);
+
+    local.ok(&["down"], "stopping node3");
+    local.ok(&["status"], "up --demo");
+    assert!(!local.ok(&["up", "--demo"], "One brass lamp").contains("booking"));
+    assert_eq!(rows("/v1/items", "items").await, items);
+}
+
+#[test]
+fn demo_refuses_directory_of_another_store() {
+    let local = Local::new();
+    local.ok(&["up", "--example"], "7 items created");
+    local.fails(&["up", "--demo"], "has the data of another store");
+}
+
+/// Without `--dir`, the demo lies below the other cluster, whose data must survive its deletion.
+#[test]
+fn commands_address_cluster_started_last() {
+    let local = Local::new();
+    let root = local.0.directory();
+    let profile = root.join("run/demo/config/cluster");
+    fs::create_dir_all(&profile).unwrap();
+    for file in fs::read_dir(root.join("config/cluster")).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), profile.join(file.file_name())).unwrap();
+    }
+    let run = |args: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_pygmy"));
+        command.env_clear().current_dir(root).args(args).output().unwrap()
+    };
+    let ok = |args: &[&str]| successful(args, run(args));
+    ok(&["up", "--example"]);
+    assert!(String::from_utf8_lossy(&run(&["up", "--demo"]).stderr).contains("Stop it first"));
+    ok(&["down"]);
+    let outputs = [&["up", "--demo"][..], &["up"], &["kill", "node1"], &["down"]].map(run);
+    assert_eq!(outputs.map(|output| output.status.success()), [true, false, true, true]);
+    assert!(ok(&["down", "--delete"]).contains("deleted run/demo/run/node1"));
+    ok(&["down", "--delete"]);
+    assert!(ok(&["up"]).contains(" buy 5; "));
+}

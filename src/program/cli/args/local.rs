@@ -12,7 +12,8 @@ pub(in crate::cli) const PROFILES: [&str; 2] = ["cluster", "seed"];
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Local {
     /// Directory of the cluster, with config/ and run/ [default: the current one if it has a
-    /// cluster's configuration, else pygmy-cluster]
+    /// cluster's configuration, else pygmy-cluster; from `up --demo` until the next `up`, that of
+    /// the demo]
     #[arg(long)]
     pub(in crate::cli) dir: Option<PathBuf>,
     /// Name the targets of `make` in messages
@@ -22,6 +23,10 @@ pub(in crate::cli) struct Local {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Up {
+    /// Start an invented business with two branches, a web shop and two weeks of sales, in a
+    /// directory of its own
+    #[arg(long, conflicts_with_all = ["example", "catalog", "restore", "profile"])]
+    pub(in crate::cli) demo: bool,
     /// Load the built-in sample items
     #[arg(long, conflicts_with = "catalog")]
     pub(in crate::cli) example: bool,

@@ -70,7 +70,7 @@ Exit codes:
   3  the store is unreachable or cannot reply now; nothing was changed
   4  the outcome of a write is unknown; the message says how to find out
 
-Start: pygmy up --example        Then: pygmy shop";
+Start: pygmy up --demo";
 
 /// Parses a duration of at most a day; a longer one is probably a typing error.
 fn seconds() -> RangedU64ValueParser {
@@ -97,6 +97,7 @@ pub struct Cli {
 pub(super) enum Command {
     /// Start three nodes and a facade in the background of this machine
     #[command(after_help = "Examples:
+  pygmy up --demo
   pygmy up --example
   pygmy up --dir shop --catalog items.csv
   pygmy up --dir copy --restore store.backup

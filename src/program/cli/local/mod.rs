@@ -2,6 +2,7 @@
 //! The targets of `make` for clusters call these commands.
 
 mod access;
+mod demo;
 mod process;
 mod process_table;
 mod profile;
@@ -19,7 +20,7 @@ use rustix::process::Signal;
 
 use self::{
     process::{POLL_INTERVAL, Process, STOP_TIMEOUT},
-    profile::{Directory, SAMPLE_ITEMS},
+    profile::{DEMO_ITEMS, Directory, SAMPLE_ITEMS},
 };
 use super::{
     CommandError, CommandOutput,
@@ -39,7 +40,22 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Local {
     fn directory(&self) -> Directory {
-        Directory::new(self.dir.clone())
+        self.dir.clone().map_or_else(Directory::last_started, Directory)
+    }
+
+    /// The directory for `up`. By default the demo and the other cluster have the same addresses.
+    fn directory_to_start(&self, is_demo: bool) -> Result<Directory, CommandError> {
+        if let Some(dir) = &self.dir {
+            return Ok(Directory(dir.clone()));
+        }
+        let other = Directory::by_default(!is_demo);
+        if other.running()?.is_none() {
+            return Ok(Directory::by_default(is_demo));
+        }
+        // So that the named command stops that cluster.
+        Directory::choose(!is_demo)?;
+        let (shown, down) = (other.shown(), self.command("down", ""));
+        Err(no(format!("the cluster in {shown} uses the same addresses. Stop it first: {down}")))
     }
 
     /// A command as the user types it: with `make`, or with this program and the same directory.
@@ -57,11 +73,13 @@ impl Local {
     }
 
     fn nothing_runs(&self) -> String {
-        format!(
-            "nothing is running in {}; {} starts it",
-            self.directory().shown(),
-            self.command("up", "")
-        )
+        let directory = self.directory();
+        let up = match (directory.is_demo(), self.make) {
+            (true, true) => "make demo".to_owned(),
+            (true, false) => self.command("up", "--demo"),
+            (false, _) => self.command("up", ""),
+        };
+        format!("nothing is running in {}; {up} starts it", directory.shown())
     }
 }
 
@@ -80,8 +98,12 @@ fn client(process: &Process) -> Result<Client, CommandError> {
 }
 
 pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
-    let (local, directory) = (&args.local, args.local.directory());
+    let (local, directory) = (&args.local, args.local.directory_to_start(args.demo)?);
     let _lock = directory.lock()?;
+    directory.dedicate(args.demo)?;
+    if local.dir.is_none() {
+        Directory::choose(args.demo)?;
+    }
     let file = if args.example { Some(directory.provide(SAMPLE_ITEMS)?) } else { args.catalog };
     let catalog = match file {
         Some(file) => Some(load::read(&file, &FileForm::default())?),
@@ -112,6 +134,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         (Client::new(&url)?.with_token(processes.first().and_then(access::token)), program());
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
+        None if args.demo => demo::book(&store, &url, &directory.provide(DEMO_ITEMS)?).await?,
         None if args.restore.is_some() => {}
         None => say(format!("{} --example loads sample items", local.command("up", ""))),
     }
@@ -119,6 +142,12 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     output.text += &format!("\n\nThe store is at {url}, the nodes at:\n");
     for node in processes.iter().filter(|process| !process.is_facade()) {
         output.text += &format!("  {}  {}\n", node.name, node.url()?);
+    }
+    if args.demo {
+        let [kill, status, down] = [("kill", "leader"), ("status", ""), ("down", "")]
+            .map(|(verb, name)| local.command(verb, name));
+        output.text += &format!("\n{}", demo::suggestions(&url, &kill, &status, &down));
+        return Ok(CommandOutput::ok(output.text));
     }
     // Of the sample items, this finds the one that the tutorial buys.
     let first = store.items(&ItemQuery { limit: Some(5), ..ItemQuery::default() }).await;
@@ -166,8 +195,7 @@ async fn start_and_wait(
     let last = processes.last().ok_or_else(|| no("the profile has no processes".into()))?;
     let down = local.command("down", "");
     check_startable(local, processes)?;
-    let has_data =
-        processes.iter().any(|p| p.data_dir().is_some_and(|path| p.root.join(path).exists()));
+    let has_data = processes.iter().any(Process::has_data);
     let mut started = Vec::new();
     for (at, process) in processes.iter().enumerate() {
         let (name, log) = (&process.name, process.log());

@@ -74,6 +74,10 @@ impl Process {
         Some(self.settings().ok()?.get("node")?.get("data_dir")?.as_str()?.into())
     }
 
+    pub(super) fn has_data(&self) -> bool {
+        self.data_dir().is_some_and(|path| self.root.join(path).exists())
+    }
+
     /// The `listen` addresses in its file, that of the REST interface first.
     fn addresses(&self) -> Result<Vec<String>, CommandError> {
         let table = self.settings()?;

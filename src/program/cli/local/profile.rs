@@ -17,7 +17,12 @@ use crate::{
 
 /// The sample items, below the directory.
 pub(super) const SAMPLE_ITEMS: &str = "config/catalog.csv";
+pub(super) const DEMO_ITEMS: &str = "config/demo.csv";
+/// Exists in a directory whose data is that of the demo.
+const DEMO: &str = "run/.demo";
 const DEFAULT_DIRECTORY: &str = "pygmy-cluster";
+/// Exists in the default directory of the demo while that is the last cluster that was started.
+const CHOSEN: &str = "chosen";
 
 macro_rules! built_in {
     ($($path:literal),+) => {
@@ -25,8 +30,9 @@ macro_rules! built_in {
     };
 }
 
-const BUILT_IN: [(&str, &str); 11] = built_in!(
+const BUILT_IN: [(&str, &str); 12] = built_in!(
     "catalog.csv",
+    "demo.csv",
     "cluster/facade.toml",
     "cluster/node1.toml",
     "cluster/node2.toml",
@@ -43,10 +49,54 @@ const BUILT_IN: [(&str, &str); 11] = built_in!(
 pub(super) struct Directory(pub(super) PathBuf);
 
 impl Directory {
-    pub(super) fn new(given: Option<PathBuf>) -> Self {
+    /// The directory of the cluster that `up` has started last.
+    pub(super) fn last_started() -> Self {
+        let demo = Self::by_default(true);
+        if demo.0.join(CHOSEN).exists() { demo } else { Self::by_default(false) }
+    }
+
+    pub(super) fn by_default(is_demo: bool) -> Self {
         let is_here =
             PROFILES.iter().any(|p| Path::new(&format!("config/{p}/{FACADE}.toml")).exists());
-        Self(given.unwrap_or_else(|| if is_here { "." } else { DEFAULT_DIRECTORY }.into()))
+        Self(PathBuf::from(match (is_demo, is_here) {
+            (false, true) => ".",
+            (false, false) => DEFAULT_DIRECTORY,
+            (true, true) => "run/demo",
+            (true, false) => "pygmy-demo",
+        }))
+    }
+
+    /// Decides what [`last_started`](Self::last_started) returns.
+    pub(super) fn choose(is_demo: bool) -> Result<(), CommandError> {
+        let path = Self::by_default(true).0.join(CHOSEN);
+        let changed = match (is_demo, path.exists()) {
+            (true, false) => fs::write(&path, ""),
+            (false, true) => fs::remove_file(&path),
+            (true, true) | (false, false) => Ok(()),
+        };
+        Ok(changed.map_err(|error| cannot("change", &path, &error))?)
+    }
+
+    pub(super) fn is_demo(&self) -> bool {
+        self.0.join(DEMO).exists()
+    }
+
+    /// Notes whose the data is, while there is none. Refuses the demo if it is another store's.
+    pub(super) fn dedicate(&self, is_demo: bool) -> Result<(), CommandError> {
+        let (path, has_data) = (self.0.join(DEMO), self.all()?.iter().any(Process::has_data));
+        let changed = match (is_demo, path.exists(), has_data) {
+            (true, false, true) => {
+                return Err(no(format!(
+                    "{} has the data of another store, so the demo was not started; name an empty \
+                     --dir",
+                    self.shown()
+                )));
+            }
+            (true, false, false) => fs::write(&path, ""),
+            (false, true, false) => fs::remove_file(&path),
+            _ => Ok(()),
+        };
+        Ok(changed.map_err(|error| cannot("change", &path, &error))?)
     }
 
     /// Its absolute path, for messages.
