@@ -94,6 +94,9 @@ spec:
           env:
             - name: PYGMY_NODE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+          # For the archive and for backups.
+          envFrom:
+            - secretRef: { name: pygmy-s3, optional: true }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -118,9 +121,11 @@ spec:
             - { name: data, mountPath: /var/lib/pygmy }
             - { name: config, mountPath: /etc/pygmy, readOnly: true }
             - { name: secret, mountPath: /run/pygmy, readOnly: true }
+            - { name: public-ca, mountPath: /etc/ssl/certs, readOnly: true }
       volumes:
         - { name: config, configMap: { name: pygmy-nodes } }
         - { name: secret, secret: { secretName: pygmy } }
+        - { name: public-ca, secret: { secretName: pygmy-public-ca, optional: true } }
   volumeClaimTemplates:
     - metadata:
         name: data

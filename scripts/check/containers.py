@@ -149,6 +149,8 @@ def pods(file, kind):
     configs = {objects["ConfigMap"]["metadata"]["name"]: objects["ConfigMap"]["data"]}
     files = {}
     for volume in spec["template"]["spec"]["volumes"]:
+        if volume.get("secret", {}).get("optional"):
+            continue
         data = {"secret": SECRET} if "secret" in volume else configs[volume["configMap"]["name"]]
         files |= {f"{mounts[volume['name']]}/{key}": text for key, text in data.items()}
     volumes = [mounts[claim["metadata"]["name"]] for claim in spec.get("volumeClaimTemplates", [])]
