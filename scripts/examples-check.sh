@@ -26,6 +26,9 @@ failed=0
 # Each document has a new store.
 for document in README.md docs/internals/tour.md docs/api; do
     cluster
+    # The README's examples are for the demo.
+    [[ $document != README.md ]] || "$BIN" create-item --url "$URL" --sku LAMP-BRASS --stock 1 \
+        --title 'Brass desk lamp' --topic Light --price 89.00 >/dev/null
     python3 -B scripts/check/documents/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1
     end_cluster

@@ -1,6 +1,6 @@
 """Books the sales, returns and refunds of a till or a marketplace, each one once.
 
-docs/recipes/second-channel.md explains it.
+docs/api/receipts.md explains it.
 """
 
 import argparse

@@ -24,7 +24,7 @@ from pages import Block, Mismatch, blocks
 ROOT = Path(__file__).resolve().parents[3]
 # It installs the client from the network, and leaves the shell in a directory with the programs.
 SETUP = ROOT / "docs/recipes/README.md"
-PATTERNS = ("docs/start.md", "docs/concepts/*.md", "docs/recipes/*.md")
+PATTERNS = ("docs/start.md", "docs/concepts/*.md", "docs/recipes/*.md", "docs/api/receipts.md")
 REFUSED = re.compile(r"^(.*?) +# exits with (\d+).*", re.MULTILINE)
 TIME = re.compile(r"\d{4}-\d\d-\d\d([T ][\d:.]+Z)?")
 VOLATILE_COLUMNS = ("version", "index")

@@ -10,7 +10,6 @@ import {
   origin,
   page,
   phone,
-  picture,
   press,
   scan,
   see,
@@ -33,7 +32,6 @@ export async function stockIsManaged() {
   await page.getByRole("img", { name: "committed: between 72 and 140, last 72." }).waitFor();
   await page.getByRole("img", { name: "Price: between €14.90 and €17.25" }).waitFor();
   await audit(page);
-  await picture(page, "item");
   await act(page, "Release: reservation 2", {}, "Reservation 2 is released");
 }
 
