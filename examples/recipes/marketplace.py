@@ -4,26 +4,49 @@ import argparse
 import csv
 import sys
 from collections import defaultdict
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 
 from connection import store
 from pygmy_client import PygmyError, Refused
 from pygmy_client.types import ChannelOrder, ChannelReportLine
 
 COLUMNS = ["order", "updated_at", "sku", "quantity", "shipped_at"]
+CLOCK_ERROR = timedelta(minutes=5)
 Row = dict[str, str]
 
 
-def report(reference: str, rows: list[Row]) -> ChannelOrder:
-    lines: list[ChannelReportLine] = []
-    for row in rows:
-        line = ChannelReportLine(sku=row["sku"], quantity=int(row["quantity"]))
-        if row["shipped_at"]:
-            line["shipped"], line["happened_at"] = line["quantity"], row["shipped_at"]
-        lines.append(line)
-    updated = max(datetime.fromisoformat(row["updated_at"]) for row in rows)
-    revision = int(updated.timestamp() * 1000)
-    return store.report_channel_order(reference, revision=revision, lines=lines)
+def time_of(row: Row, column: str) -> datetime:
+    time = datetime.fromisoformat(row[column])
+    if time.tzinfo is None or time > datetime.now(UTC) + CLOCK_ERROR:
+        raise ValueError(f"{column} is {row[column]}, but must have an offset and be in the past")
+    return time
+
+
+def line_of(row: Row) -> ChannelReportLine:
+    line = ChannelReportLine(sku=row["sku"], quantity=int(row["quantity"]))
+    if row["shipped_at"]:
+        if line["quantity"] == 0:
+            raise ValueError(f"{row['sku']} has left, so it must keep its quantity")
+        line["shipped"] = line["quantity"]
+        line["happened_at"] = time_of(row, "shipped_at").isoformat()
+    return line
+
+
+def report(reference: str, rows: list[Row]) -> str:
+    revisions = {int(time_of(row, "updated_at").timestamp() * 1000) for row in rows}
+    if len(revisions) > 1:
+        raise ValueError("the file has several states of this order; report each export alone")
+    revision, lines = revisions.pop(), [line_of(row) for row in rows if row["sku"]]
+    stored = store.report_channel_order(reference, revision=revision, lines=lines)
+    if stored["revision"] > revision:
+        return "ignored, because a later state is booked"
+    return describe(stored)
+
+
+def describe(stored: ChannelOrder) -> str:
+    short = [line for line in stored["lines"] if line["waiting"]]
+    notes = [f"{line['waiting']} {line['sku']} missing" for line in short]
+    return ", ".join(["booked", *notes, *(f"{sku} is unknown" for sku in stored["unknown_skus"])])
 
 
 def read_orders(path: str) -> dict[str, list[Row]]:
@@ -32,7 +55,8 @@ def read_orders(path: str) -> dict[str, list[Row]]:
         rows = csv.DictReader(file, restval="")
         if not set(COLUMNS) <= set(rows.fieldnames or []):
             raise ValueError(f"the header must have {','.join(COLUMNS)}, with commas")
-        for row in rows:
+        for cells in rows:
+            row = {column: cells[column].strip() for column in COLUMNS}
             if row["order"]:
                 orders[row["order"]].append(row)
             elif any(row.values()):
@@ -52,15 +76,10 @@ has_refusals = False
 for number, order_rows in exported.items():
     name = f"{given.name}:{number}"
     try:
-        booked = report(name, order_rows)
+        print(f"{name}: {report(name, order_rows)}", flush=True)
     except (Refused, ValueError) as error:
         print(f"{name}: NOT booked: {error}")
         has_refusals = True
-        continue
     except PygmyError as error:
         sys.exit(f"{name}: {error}\nReport the whole file again.")
-    short = [line for line in booked["lines"] if line["waiting"]]
-    notes = [f"{line['waiting']} {line['sku']} missing" for line in short]
-    notes += [f"{sku} is unknown" for sku in booked["unknown_skus"]]
-    print(f"{name}: {', '.join(['booked', *notes])}", flush=True)
 sys.exit(has_refusals)
