@@ -196,7 +196,10 @@ fn process_with_reused_pid_is_not_stopped() {
 async fn demo_is_booked_once_and_offers_one_lamp() {
     let local = Local::new();
     local.ok(&["up", "--demo"], "sales of two weeks");
-    let read = async |path: &str| local.0.http.get(&local.0.facade(path)).await.json();
+    // After the restart, the first attempt takes a closed connection.
+    let read = async |path: &str| {
+        until(path, async || local.0.http.try_get(&local.0.facade(path)).await).await.json()
+    };
     let rows = async |path: &str, name: &str| read(path).await[name].as_array().unwrap().clone();
     let items = rows("/v1/items", "items").await;
     assert!(items.iter().all(|item| item["codes"][0].is_string()), "{items:?}");
@@ -207,10 +210,31 @@ async fn demo_is_booked_once_and_offers_one_lamp() {
     assert_eq!(rows("/v1/channels", "channels").await.len(), 3);
     assert!(rows("/v1/sales?by=day", "rows").await.len() >= 14);
 
+    pygmy_ok(&[
+        "receive",
+        "--expected",
+        "--undo",
+        "--reference",
+        "PO-1042",
+        "--yes",
+        "--url",
+        &local.0.facade(""),
+    ])
+    .await;
+    let items = rows("/v1/items", "items").await;
     local.ok(&["down"], "stopping node3");
     local.ok(&["status"], "up --demo");
     assert!(!local.ok(&["up", "--demo"], "One brass lamp").contains("booking"));
     assert_eq!(rows("/v1/items", "items").await, items);
+}
+
+#[test]
+fn node_without_data_joins_again() {
+    let local = Local::new();
+    local.ok(&["up", "--example"], "7 items created");
+    local.ok(&["kill", "node2"], "killed");
+    fs::remove_dir_all(local.0.directory().join("run/node2/data")).unwrap();
+    local.ok(&["start", "node2", "--join"], "is ready");
 }
 
 #[test]
@@ -240,6 +264,7 @@ fn commands_address_cluster_started_last() {
     ok(&["down"]);
     let outputs = [&["up", "--demo"][..], &["up"], &["kill", "node1"], &["down"]].map(run);
     assert_eq!(outputs.map(|output| output.status.success()), [true, false, true, true]);
+    assert!(!run(&["up", "--catalog", "missing.csv"]).status.success());
     assert!(ok(&["down", "--delete"]).contains("deleted run/demo/run/node1"));
     ok(&["down", "--delete"]);
     assert!(ok(&["up"]).contains(" buy 5; "));

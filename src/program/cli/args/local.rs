@@ -65,3 +65,12 @@ pub(in crate::cli) struct LocalProcess {
     #[command(flatten)]
     pub(in crate::cli) local: Local,
 }
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Start {
+    #[command(flatten)]
+    pub(in crate::cli) process: LocalProcess,
+    /// Let a node that has lost its data replace its former member
+    #[arg(long)]
+    pub(in crate::cli) join: bool,
+}

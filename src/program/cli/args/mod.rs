@@ -36,7 +36,7 @@ pub(super) use self::{
     flag_names::FlagNames,
     item_name::ItemName,
     join::{Init, Invitation, JoinCommand, MachineFlags, NewMember, StartMember, UpdateMember},
-    local::{Down, Local, LocalProcess, PROFILES, Up},
+    local::{Down, Local, LocalProcess, PROFILES, Start, Up},
     locations::{LocationCommand, SetLocation},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
@@ -120,7 +120,7 @@ The first start writes the configuration files. A later one starts the missing p
     /// Start one process of `pygmy up` again
     #[command(after_help = "Example:
   pygmy start node2")]
-    Start(LocalProcess),
+    Start(Start),
     /// Run a node
     #[command(after_help = "Examples:
   pygmy serve --single --data shop-data

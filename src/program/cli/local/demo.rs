@@ -15,7 +15,7 @@ use crate::{
     client::{
         Bearer, Client,
         request::{
-            BookStock, BookTransfer, GetItems, IssueToken, ListPapers, ListTokens, PutStockPolicy,
+            BookStock, BookTransfer, GetItems, IssueToken, ListTokens, PutStockPolicy,
             ReportChannelOrder, RevokeToken, SetCurrency, SetLocation,
         },
     },
@@ -25,7 +25,7 @@ const DAYS: i64 = 14;
 const LOCATIONS: [(&str, &str); 3] = [("main", "Depot"), ("town", "Town"), ("port", "Port")];
 /// The item of which one unit is left.
 const LAST: &str = "LAMP-BRASS";
-/// The order at a supplier, which is booked last.
+/// The order at a supplier.
 const EXPECTED: &str = "PO-1042";
 
 /// What sells each day, with the units that each location has left. Towels and candles run low.
@@ -99,13 +99,7 @@ fn body<T: DeserializeOwned>(json: Value) -> Result<T, CommandError> {
     serde_json::from_value(json).map_err(|error| no(format!("cannot book the demo: {error}")))
 }
 
-/// Does nothing if the business is booked already.
 pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), CommandError> {
-    let mut expected = ListPapers::deliveries();
-    expected.reference = Some(EXPECTED.to_owned());
-    if !store.execute(expected).await?.papers.is_empty() {
-        return Ok(());
-    }
     say("booking a depot, two branches and their goods");
     store.execute(SetCurrency::new(&body(json!({"currency": "EUR"}))?)).await?;
     store.execute(PutStockPolicy::new(&body(json!({"commit_until_shipped": true}))?)).await?;

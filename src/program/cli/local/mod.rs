@@ -24,7 +24,7 @@ use self::{
 };
 use super::{
     CommandError, CommandOutput,
-    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Restore, Up, Wait},
+    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Restore, Start, Up, Wait},
     check::wait,
     cluster::members,
     files::load,
@@ -54,8 +54,20 @@ impl Local {
         }
         // So that the named command stops that cluster.
         Directory::choose(!is_demo)?;
-        let (shown, down) = (other.shown(), self.command("down", ""));
-        Err(no(format!("the cluster in {shown} uses the same addresses. Stop it first: {down}")))
+        let (shown, down, up) =
+            (other.shown(), self.command("down", ""), self.up_command(!is_demo));
+        Err(no(format!(
+            "the cluster in {shown} uses the same addresses. Stop it first: {down}\nIf you mean \
+             that cluster, {up} starts its missing processes."
+        )))
+    }
+
+    fn up_command(&self, is_demo: bool) -> String {
+        match (is_demo, self.make) {
+            (true, true) => "make demo".to_owned(),
+            (true, false) => self.command("up", "--demo"),
+            (false, _) => self.command("up", ""),
+        }
     }
 
     /// A command as the user types it: with `make`, or with this program and the same directory.
@@ -74,11 +86,7 @@ impl Local {
 
     fn nothing_runs(&self) -> String {
         let directory = self.directory();
-        let up = match (directory.is_demo(), self.make) {
-            (true, true) => "make demo".to_owned(),
-            (true, false) => self.command("up", "--demo"),
-            (false, _) => self.command("up", ""),
-        };
+        let up = self.up_command(directory.is_demo());
         format!("nothing is running in {}; {up} starts it", directory.shown())
     }
 }
@@ -101,9 +109,6 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let (local, directory) = (&args.local, args.local.directory_to_start(args.demo)?);
     let _lock = directory.lock()?;
     directory.dedicate(args.demo)?;
-    if local.dir.is_none() {
-        Directory::choose(args.demo)?;
-    }
     let file = if args.example { Some(directory.provide(SAMPLE_ITEMS)?) } else { args.catalog };
     let catalog = match file {
         Some(file) => Some(load::read(&file, &FileForm::default())?),
@@ -123,6 +128,15 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         say(&restored.text);
         restored.note.iter().for_each(|note| print_error(note));
     }
+    if local.dir.is_none() && local.directory().0 != directory.0 {
+        // Only a start may change the cluster that `down --delete` means.
+        check_startable(local, &processes)?;
+        Directory::choose(args.demo)?;
+        if !args.demo {
+            let (shown, demo) = (directory.shown(), local.up_command(true));
+            say(format!("starting the cluster in {shown}; {demo} would start the demo"));
+        }
+    }
     let url = start_and_wait(local, &processes, false).await.map_err(|mut error| {
         if args.restore.is_some() {
             error.message +=
@@ -134,7 +148,11 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         (Client::new(&url)?.with_token(processes.first().and_then(access::token)), program());
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
-        None if args.demo => demo::book(&store, &url, &directory.provide(DEMO_ITEMS)?).await?,
+        None if args.demo && directory.is_demo_booked() => {}
+        None if args.demo => {
+            demo::book(&store, &url, &directory.provide(DEMO_ITEMS)?).await?;
+            directory.note_demo_booked()?;
+        }
         None if args.restore.is_some() => {}
         None => say(format!("{} --example loads sample items", local.command("up", ""))),
     }
@@ -164,10 +182,15 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     Ok(CommandOutput { text: output.text, note: None, exit: restored.exit })
 }
 
-pub(super) async fn start(args: LocalProcess) -> Result<CommandOutput, CommandError> {
+pub(super) async fn start(
+    Start { process: args, join }: Start,
+) -> Result<CommandOutput, CommandError> {
     let directory = args.local.directory();
     let process = directory.find(&args.name)?;
     let _lock = directory.lock()?;
+    if join && !process.is_facade() && !process.is_running() {
+        process.mark_as_joining()?;
+    }
     start_and_wait(&args.local, &[process], true).await?;
     Ok(CommandOutput::ok(""))
 }
@@ -175,7 +198,9 @@ pub(super) async fn start(args: LocalProcess) -> Result<CommandOutput, CommandEr
 /// Refuses processes whose addresses are in use.
 fn check_startable(local: &Local, processes: &[Process]) -> Result<(), CommandError> {
     let is_other = |running: &Process| processes.iter().any(|p| p.profile != running.profile);
-    if let Some(other) = local.directory().running()?.filter(is_other) {
+    let directory =
+        processes.first().map_or_else(|| local.directory(), |p| Directory(p.root.clone()));
+    if let Some(other) = directory.running()?.filter(is_other) {
         return Err(no(format!(
             "the profile {:?} is running, and both use the facade's address. Stop it first: {}",
             other.profile,

@@ -48,9 +48,15 @@ impl Process {
         self.directory().join("log")
     }
 
-    /// While this file exists, the node joins a restored one and does not bootstrap a cluster.
+    /// While this file exists, the node joins the others and does not bootstrap a cluster.
     pub(super) fn join_marker(&self) -> PathBuf {
         self.directory().join("join")
+    }
+
+    pub(super) fn mark_as_joining(&self) -> Result<(), CommandError> {
+        let marker = self.join_marker();
+        let created = fs::create_dir_all(self.directory()).and_then(|()| fs::write(&marker, ""));
+        Ok(created.map_err(|error| cannot("create", &marker, &error))?)
     }
 
     pub(super) fn config(&self) -> String {

@@ -18,7 +18,7 @@ use crate::{
 /// The sample items, below the directory.
 pub(super) const SAMPLE_ITEMS: &str = "config/catalog.csv";
 pub(super) const DEMO_ITEMS: &str = "config/demo.csv";
-/// Exists in a directory whose data is that of the demo.
+/// Exists in a directory whose data is that of the demo. It is empty until all of that is booked.
 const DEMO: &str = "run/.demo";
 const DEFAULT_DIRECTORY: &str = "pygmy-cluster";
 /// Exists in the default directory of the demo while that is the last cluster that was started.
@@ -81,6 +81,16 @@ impl Directory {
         self.0.join(DEMO).exists()
     }
 
+    pub(super) fn is_demo_booked(&self) -> bool {
+        fs::metadata(self.0.join(DEMO)).is_ok_and(|marker| marker.len() > 0)
+    }
+
+    /// From now on, the data is the user's to change.
+    pub(super) fn note_demo_booked(&self) -> Result<(), CommandError> {
+        let path = self.0.join(DEMO);
+        Ok(fs::write(&path, "booked\n").map_err(|error| cannot("write", &path, &error))?)
+    }
+
     /// Notes whose the data is, while there is none. Refuses the demo if it is another store's.
     pub(super) fn dedicate(&self, is_demo: bool) -> Result<(), CommandError> {
         let (path, has_data) = (self.0.join(DEMO), self.all()?.iter().any(Process::has_data));
@@ -92,7 +102,7 @@ impl Directory {
                     self.shown()
                 )));
             }
-            (true, false, false) => fs::write(&path, ""),
+            (true, _, false) => fs::write(&path, ""),
             (false, true, false) => fs::remove_file(&path),
             _ => Ok(()),
         };

@@ -3,15 +3,12 @@
 use std::fs;
 
 use super::{process::Process, profile::Directory};
-use crate::{
-    cli::{
-        CommandError, CommandOutput,
-        args::{Local, Own, PROFILES, Restore},
-        check,
-        cluster::serve,
-        no,
-    },
-    partial_file::cannot,
+use crate::cli::{
+    CommandError, CommandOutput,
+    args::{Local, Own, PROFILES, Restore},
+    check,
+    cluster::serve,
+    no,
 };
 
 /// `pygmy restore`. The nodes of `pygmy up` run in the directory of their cluster, so their data
@@ -65,9 +62,7 @@ pub(super) async fn restore_node(
     (args.own.config, args.own.data) = (Some(node.root.join(node.config())), data(node));
     let output = check::restore::restore(args, true).await?;
     for other in &others {
-        let marker = other.join_marker();
-        let created = fs::create_dir_all(other.directory()).and_then(|()| fs::write(&marker, ""));
-        created.map_err(|error| cannot("create", &marker, &error))?;
+        other.mark_as_joining()?;
     }
     Ok(output)
 }
