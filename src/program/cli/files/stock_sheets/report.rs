@@ -99,10 +99,15 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         Purpose::Count if terms.undo => {
             format!("{}the open count {reference} discarded", show::cell(part))
         }
-        Purpose::Count if part.is_some() => format!(
-            "{given} of {items}{at} kept as {}{reference}. After the last, use --finish",
-            show::cell(part)
-        ),
+        Purpose::Count if part.is_some() => {
+            let flag = locations.first().map(|name| format!(" --location {name}"));
+            format!(
+                "{given} of {items}{at} kept as {}{reference}. After the last part, use --finish \
+                 --reference {reference:?}{}",
+                show::cell(part),
+                show::cell(flag)
+            )
+        }
         Purpose::Count => {
             format!(
                 "{items} counted{at}, {} changed; {missing} missing, {added} found",
@@ -158,9 +163,11 @@ pub(super) fn summary(report: &StockReport, job: &Job) -> String {
         texts.extend(list(COUNTED_SINCE, counted().map(name), counted().count() as u64));
     }
     if let Some(count) = report.uncounted_count {
+        let places: BTreeSet<_> = report.lines.iter().map(|line| &line.location).collect();
         let title = format!(
-            "{} with stock not counted, and unchanged without --full",
-            number_of(count, "item")
+            "{} with stock not counted{}, and unchanged without --full",
+            number_of(count, "item"),
+            if places.len() > 1 { ", once for each location" } else { "" }
         );
         let all = || "All items with stock there were counted.".to_owned();
         texts.push(list(&title, report.uncounted.iter(), count).unwrap_or_else(all));
