@@ -97,7 +97,11 @@ export async function settle(page, expected, selector = ".notice, .note") {
 
 /** Fills in fields by their labels. */
 export async function fill(scope, values) {
-  for (const [label, value] of Object.entries(values)) await scope.getByLabel(label).fill(value);
+  for (const [label, value] of Object.entries(values)) {
+    // The driver of Firefox would append to a number.
+    if (isFirefox) await scope.getByLabel(label).evaluate((input) => (input.value = ""));
+    await scope.getByLabel(label).fill(value);
+  }
 }
 
 const KEY_CODES = { Enter: 13, Tab: 9, ArrowLeft: 37, " ": 32 };

@@ -5,6 +5,7 @@ import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link, select } from "./dom.js";
 import { count, storeCurrency, toCents, withSku } from "./format.js";
 import { hasLocations, ownLocation, titleOf } from "./locations.js";
+import { withCode } from "./search.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
@@ -14,6 +15,21 @@ const codesOf = ({ codes = [] }) => codes.join(" | ");
 function shippingField({ requires_shipping: own }) {
   const options = { "": "If orders take units from the stock", true: "Always", false: "Never" };
   return select("Is packed and shipped", "ships", options, own?.toString());
+}
+
+/** A SKU wins over the same barcode of another item, which the store allows. */
+function skuField({ id, sku }) {
+  const warning = h("p.note.warn", { hidden: true, role: "status" });
+  async function oninput({ target }) {
+    const text = target.value;
+    const { items = [] } = text ? await withCode(text).catch(() => ({})) : {};
+    if (text !== target.value) return;
+    const other = items.find((one) => one.id !== id && one.sku !== text);
+    warning.hidden = !other;
+    warning.textContent =
+      other && `This is a code of “${other.title}”. Its scans would then mean this item.`;
+  }
+  return [field("SKU (optional)", "sku", { value: sku, oninput }), warning];
 }
 
 /** The fields that the feature level of the cluster allows. */
@@ -31,7 +47,7 @@ const fieldsOf = (item, currency, newer, topics = []) => [
     { id: "topics" },
     topics.map(({ topic }) => h("option", { value: topic })),
   ),
-  field("SKU (optional)", "sku", { value: item.sku }),
+  skuField(item),
   newer.codes &&
     field("Barcodes, with | between them (optional)", "codes", { value: codesOf(item) }),
   h(

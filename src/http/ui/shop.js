@@ -4,7 +4,7 @@ import { prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { ask, units } from "./dialog.js";
 import { button, field, h, heading, link } from "./dom.js";
-import { money, withSku } from "./format.js";
+import { money, number, withSku } from "./format.js";
 import { can } from "./token.js";
 
 /** The number of `hue` classes in style.css. */
@@ -28,7 +28,10 @@ export function sale(item, currency) {
     const line = { item: BigInt(item.id), quantity: Number(quantity), expected_price_cents: price };
     return { lines: [line], customer, reference };
   }
-  function explain({ code, price_cents }) {
+  function explain({ code, price_cents, line, requested, available }) {
+    if (code === "out_of_stock" && line === 0) {
+      return `“${item.title}”: ${number(requested)} requested, ${number(available)} available.`;
+    }
     if (code !== "price_changed") return null;
     price = price_cents;
     hint.textContent = each();

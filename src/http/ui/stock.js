@@ -54,9 +54,7 @@ const actionColumn = (currency, place) => [
 const render = (items, currency, filter, place) =>
   h(
     "div.card.stock",
-    canAt("stock") &&
-      items.some(refillColumn[1]) &&
-      h("div.row.end", transferLinks(items, filter)),
+    canAt("stock") && items.some(refillColumn[1]) && h("div.row.end", transferLinks(items, filter)),
     table("Items", items, [
       ["Item", name, "wide"],
       ...locationColumns(place),

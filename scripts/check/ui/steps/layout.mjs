@@ -31,7 +31,7 @@ export async function phoneShowsScannedLines() {
 export async function tablesFitLaptop() {
   const lines = [{ sku: "TEA-90", quantity: 1, shipped: 1, location: "town" }];
   const happened_at = new Date(Date.now() - 2 * 86_400_000).toISOString();
-  const report = { revision: 1, channel: "till-high-street", happened_at, lines };
+  const report = { revision: 1, happened_at, lines };
   await api("PUT", "/v1/channel-orders/till:3fa9c1d2e4b7:501", report);
   for (const path of ["/", "/items/190", "/orders"]) {
     await open(page, path);

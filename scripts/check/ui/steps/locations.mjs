@@ -103,7 +103,7 @@ export async function itemShowsItsShelves() {
   await act(page, "Set safety stock: High", { "Safety stock": "2" }, "keeps 2 units back");
   await see(page, "tr:first-child [data-title='On hand − committed']", /^22$/);
   await choice(page).selectOption("town");
-  await see(page, "tr:last-child", /transfer from main.*\+66$/);
+  await see(page, "tr:last-child", /transfer from main.*\+66\D/);
   await act(page, "Write off", { Damaged: "1" }, "21 units on hand");
   await act(page, "Receive", { units: "2", Reference: "DN-10" }, "23 units on hand");
   await act(page, "Count", { Counted: "7" }, "21 units on hand");

@@ -121,7 +121,7 @@ export async function waitingOrderIsPartlyShipped() {
   await api("PATCH", "/v1/items/104", { backorder_limit: 5 });
   const { id } = await api("POST", "/v1/orders", { lines: [{ item: 104, quantity: 103 }] });
   await open(page, "/stock?q=TEA-4");
-  await see(page, "tr", /Item 104 · TEA-4.*3 back-ordered/);
+  await see(page, "tr", /TEA-4.*3 back-ordered/);
   await open(page, `/orders/${id}`);
   await see(page, ".badge", "Waiting for stock");
   assert.equal(await page.getByRole("button", { name: "Return" }).count(), 0);

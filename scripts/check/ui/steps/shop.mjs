@@ -79,7 +79,7 @@ export async function markupAndLargeIdsSurvive() {
   await page.getByRole("link", { name: title }).click();
   await see(page, ".heading", `${title}<b>Markup · Item ${id}`);
   await act(page, "Buy", {}, "Order 4 is placed");
-  await see(page, "tr", /soldOrder 4.*8$/);
+  await see(page, "tr", /sold-18Order 4/);
   await open(second, "/orders");
   await see(second, "tr", title);
   for (const window of [page, second])

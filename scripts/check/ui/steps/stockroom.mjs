@@ -1,7 +1,19 @@
 // Barcodes, papers and counts in parts. It needs the locations of locations.mjs.
 
 import assert from "node:assert/strict";
-import { act, api, audit, fill, open, page, press, scan, see, settle } from "../browser.mjs";
+import {
+  act,
+  api,
+  audit,
+  fill,
+  open,
+  openForm,
+  page,
+  press,
+  scan,
+  see,
+  settle,
+} from "../browser.mjs";
 
 const ITEM = "/v1/items/40004";
 const EAN = "2000000000015";
@@ -46,6 +58,10 @@ export async function unknownScanGetsItsItem() {
   await book("” is booked");
   const { codes, incoming } = await api("GET", ITEM);
   assert.deepEqual([codes, incoming, await inTown()], [[EAN], 3, 2]);
+  await open(page, "/items/140");
+  await fill(await openForm(page, "Edit"), { SKU: EAN });
+  await see(page, "dialog .note", "This is a code of “Glass jug”");
+  await press(page, "Close");
 }
 
 export async function deliveryIsClosedAndUndone() {
