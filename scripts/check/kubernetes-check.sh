@@ -53,7 +53,7 @@ pids+=($!)
 k() {
     kubectl --kubeconfig /dev/null --cache-dir "$work/cache" --token "$token" \
         --server "https://127.0.0.1:$port" --certificate-authority "$work/apiserver.crt" \
-        --tls-server-name localhost --warnings-as-errors "$@"
+        --tls-server-name kubernetes --warnings-as-errors "$@"
 }
 until k get --raw /readyz &>/dev/null; do
     ((SECONDS < START_SECONDS)) && kill -0 "${pids[@]}" ||

@@ -241,17 +241,26 @@ fn offsets(bytes: &[u8], text: &str) -> impl Iterator<Item = usize> {
     (0..bytes.len()).filter(move |at| bytes[*at..].starts_with(text.as_bytes()))
 }
 
-/// Damages an applied entry in the log of node2, and lets `verify` find it.
-async fn damage_running_log(cluster: &mut Cluster) {
-    let (url, title) = (cluster.facade("/v1/items/99"), "the title in a damaged entry");
-    let item = json!({"title": title, "topic": "t", "price_cents": 100, "stock": 10});
+const DAMAGED_TITLE: &str = "the title in a damaged entry";
+
+/// Starts a cluster whose members have all applied an entry with that title.
+async fn with_entry_to_damage() -> Cluster {
+    let mut cluster = Cluster::start(Spec::three()).await;
+    let url = cluster.facade("/v1/items/99");
+    let item = json!({"title": DAMAGED_TITLE, "topic": "t", "price_cents": 100, "stock": 10});
     let put = cluster.http.send(reqwest::Method::PUT, &url, Some(&item), None).await.unwrap();
     assert_eq!(put.status, 201, "{put:?}");
-    expect_recovered(cluster, "node2").await;
+    expect_recovered(&mut cluster, "node2").await;
+    cluster
+}
+
+/// Damages that entry in the log of node2, and lets `verify` find it.
+async fn damage_running_log(cluster: &Cluster) {
     let segment = entries(&cluster.data("node2").join("db/log"), "0").remove(0);
-    let entry =
-        until("the entry is written", async || offsets(&fs::read(&segment).unwrap(), title).next())
-            .await;
+    let entry = until("the entry is written", async || {
+        offsets(&fs::read(&segment).unwrap(), DAMAGED_TITLE).next()
+    })
+    .await;
     flip_bit(&segment, entry as u64);
 
     let report = cluster.http.get(&cluster.node("node2", "/v1/verify")).await.json();
@@ -261,11 +270,11 @@ async fn damage_running_log(cluster: &mut Cluster) {
 /// The kill comes while the repair waits for its snapshot. The store then needs that member.
 #[tokio::test]
 async fn member_killed_during_log_repair_starts() {
-    let mut cluster = Cluster::start(Spec::three()).await;
+    let mut cluster = with_entry_to_damage().await;
     cluster.kill("node3");
-    damage_running_log(&mut cluster).await;
-    assert_eq!(cluster.http.get(&cluster.facade("/buy/99/")).await.json()["Result"], "1");
+    damage_running_log(&cluster).await;
     cluster.await_log("node2", 0, "saved the intact part of the log").await;
+    assert_eq!(cluster.http.get(&cluster.facade("/buy/99/")).await.json()["Result"], "1");
     ["node2", "node1"].iter().for_each(|name| cluster.kill(name));
 
     // Only node2 has that sale, so it must lead, and node3 needs entries that it has dropped.
@@ -280,8 +289,8 @@ async fn member_killed_during_log_repair_starts() {
 /// Afterwards all members are killed, and the store needs the repaired one.
 #[tokio::test]
 async fn damaged_log_is_reported_and_replaced() {
-    let mut cluster = Cluster::start(Spec::three()).await;
-    damage_running_log(&mut cluster).await;
+    let mut cluster = with_entry_to_damage().await;
+    damage_running_log(&cluster).await;
     until("the status has a warning", async || {
         let status = cluster.http.get(&cluster.facade("/v1/cluster")).await;
         status.body.contains("the log of node2 is damaged").then_some(())
