@@ -1117,6 +1117,13 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        /** @description A part of a message, which a program can replace with its own words or with a button. */
+        Advice: {
+            /** @description A stable name. Later versions may add names. */
+            code: string;
+            /** @description As it stands in the message. */
+            text: string;
+        };
         /** @description How far the archive of the log reaches, as the leader has reported it. */
         ArchiveStatus: {
             /**
@@ -1781,6 +1788,21 @@ export interface components {
             /** @description RFC 6901 JSON pointer into the body, or the name of a parameter or header. */
             pointer: string;
         };
+        /** @description The range of a number, or of the bytes of a text. */
+        FieldLimit: {
+            /**
+             * Format: int64
+             * @description Inclusive.
+             */
+            max: number;
+            /**
+             * Format: int64
+             * @description Inclusive.
+             */
+            min: number;
+            /** @description As in `errors`. */
+            pointer: string;
+        };
         /** @description `GET /heartbeat/`: by name of a member, 1 if it is up and 0 if not. */
         Flags: {
             [key: string]: number;
@@ -1835,6 +1857,8 @@ export interface components {
         };
         /** @description The result of `POST /v1/import`. */
         Import: {
+            /** @description Those of the `notes` that say what to do. */
+            advice?: components["schemas"]["Advice"][];
             /** @description In a dry run: up to 100 changes of existing items. The largest changes of prices are first, and the other fields follow by line. */
             changes?: components["schemas"]["ImportChange"][];
             /**
@@ -3617,6 +3641,8 @@ export interface components {
         };
         /** @description An error. */
         Problem: {
+            /** @description The parts of `detail` that say what to do. */
+            advice?: components["schemas"]["Advice"][];
             /**
              * Format: int64
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
@@ -3642,6 +3668,8 @@ export interface components {
              * @description The item that is short, unknown or has another price. `sku_taken`: the item that has the SKU.
              */
             item?: number | null;
+            /** @description `invalid`: the allowed range of fields that are outside it. */
+            limits?: components["schemas"]["FieldLimit"][];
             /** @description The order line (from 0) that is refused. Of several ones, the first. */
             line?: number | null;
             /** @description Every refused line of an order or a reservation, if there are several. The problem itself has the fields of the first one. */
@@ -3976,6 +4004,11 @@ export interface components {
         };
         /** @description `GET /v1/sales`. */
         SalesReport: {
+            /**
+             * Format: int64
+             * @description The channel orders that have sold units, of all pages. Missing if there are none.
+             */
+            channel_orders?: number;
             /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
             /** @description The rows: by date, and then those with the most sold units first. */
@@ -4466,6 +4499,7 @@ export interface components {
     headers: never;
     pathItems: never;
 }
+export type Advice = components['schemas']['Advice'];
 export type ArchiveStatus = components['schemas']['ArchiveStatus'];
 export type Bought = components['schemas']['Bought'];
 export type CancelOrder = components['schemas']['CancelOrder'];
@@ -4498,6 +4532,7 @@ export type ErasedCustomer = components['schemas']['ErasedCustomer'];
 export type ExtendReservation = components['schemas']['ExtendReservation'];
 export type FeatureLevel = components['schemas']['FeatureLevel'];
 export type FieldError = components['schemas']['FieldError'];
+export type FieldLimit = components['schemas']['FieldLimit'];
 export type Flags = components['schemas']['Flags'];
 export type Found = components['schemas']['Found'];
 export type HashAt = components['schemas']['HashAt'];
@@ -5394,7 +5429,7 @@ export interface operations {
                 code?: string;
                 /** @description Only items that are for sale, or only the others. */
                 active?: boolean;
-                /** @description Only items whose title or topic has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this SKU or code. */
+                /** @description Only items whose title, topic or SKU has words that begin with these, in any order. Case and accents are ignored. Also the item with exactly this code. */
                 q?: string;
                 /** @description Only items at or below their reorder point, or only the others. */
                 reorder?: boolean;

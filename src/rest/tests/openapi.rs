@@ -254,7 +254,7 @@ fn document_suits_generated_clients() {
     let text = DOCUMENT.to_string();
     assert!(!text.contains("uint64"), "generators do not know this format");
     let bytes = text.len() / documented().len();
-    assert!(bytes < 3_800, "{bytes} bytes for each operation: common parts are shared");
+    assert!(bytes < 3_900, "{bytes} bytes for each operation: common parts are shared");
     let schemas = &DOCUMENT["components"]["schemas"];
     assert_eq!(schemas["Order"]["properties"]["placed_at"]["format"], "date-time");
     assert_eq!(schemas["Order"]["properties"]["total_cents"]["format"], "int64");

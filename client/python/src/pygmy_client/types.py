@@ -5,6 +5,15 @@ from __future__ import annotations
 from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
+class Advice(TypedDict):
+    """A part of a message, which a program can replace with its own words or with a button."""
+
+    code: str
+    """A stable name. Later versions may add names."""
+    text: str
+    """As it stands in the message."""
+
+
 class ArchiveStatus(TypedDict):
     """How far the archive of the log reaches, as the leader has reported it."""
 
@@ -277,6 +286,17 @@ class FieldError(TypedDict):
     """What is wrong with it."""
     pointer: str
     """RFC 6901 JSON pointer into the body, or the name of a parameter or header."""
+
+
+class FieldLimit(TypedDict):
+    """The range of a number, or of the bytes of a text."""
+
+    max: int
+    """Inclusive."""
+    min: int
+    """Inclusive."""
+    pointer: str
+    """As in `errors`."""
 
 
 Flags: TypeAlias = dict[str, int]
@@ -2099,6 +2119,8 @@ class Identity(TypedDict):
 class Import(TypedDict):
     """The result of `POST /v1/import`."""
 
+    advice: NotRequired[list[Advice]]
+    """Those of the `notes` that say what to do."""
     changes: NotRequired[list[ImportChange]]
     """In a dry run: up to 100 changes of existing items. The largest changes of prices are first, and the other fields follow by line."""
     changes_left_out: NotRequired[int]
@@ -2518,6 +2540,8 @@ class ReturnOrder(TypedDict):
 class SalesReport(TypedDict):
     """`GET /v1/sales`."""
 
+    channel_orders: NotRequired[int]
+    """The channel orders that have sold units, of all pages. Missing if there are none."""
     next_cursor: NotRequired[str | None]
     """The `cursor` of the next page; null on the last."""
     rows: list[SalesRow]
@@ -2781,6 +2805,8 @@ class PastOrders(TypedDict):
 class Problem(TypedDict):
     """An error."""
 
+    advice: NotRequired[list[Advice]]
+    """The parts of `detail` that say what to do."""
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
@@ -2797,6 +2823,8 @@ class Problem(TypedDict):
     """The request's id."""
     item: NotRequired[int | None]
     """The item that is short, unknown or has another price. `sku_taken`: the item that has the SKU."""
+    limits: NotRequired[list[FieldLimit]]
+    """`invalid`: the allowed range of fields that are outside it."""
     line: NotRequired[int | None]
     """The order line (from 0) that is refused. Of several ones, the first."""
     lines: NotRequired[list[LineProblem]]
