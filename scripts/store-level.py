@@ -18,6 +18,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from stored_branches import BranchFacts
 from stored_facts import Facts
 
 API, PEER = "127.0.0.1:27101", "127.0.0.1:27111"
@@ -199,7 +200,8 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
     """Fills the running node, and writes `expected/`. Returns its level."""
     level = await_level()
     years = [2018, 2019] if level >= 9 else []
-    facts = Facts(program, directory, f"http://{API}") if level >= 15 else None
+    kind = BranchFacts if level >= 16 else Facts
+    facts = kind(program, directory, f"http://{API}") if level >= 15 else None
     imports = [past_orders(year, level > 9 or not is_draft) for year in years]
     expected: dict[str, object] = {
         "keys": fill(level, imports, facts),

@@ -20,7 +20,7 @@ use std::{fs, io::Read, path::PathBuf};
 use flate2::read::GzDecoder;
 
 /// The released commits and versions, oldest first.
-const RELEASES: [&str; 5] = ["e829025", "136c74c", "993a832", "0.5.0", "0.6.0"];
+const RELEASES: [&str; 6] = ["e829025", "136c74c", "993a832", "0.5.0", "0.6.0", "0.7.0"];
 
 /// A recorded file of each release that has it, with the commit. Names that end with `.gz` are
 /// decompressed.

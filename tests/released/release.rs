@@ -22,7 +22,7 @@ const ONE_MEMBER: &[(u16, u16)] = &[(27101, 27111)];
 const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
 
 /// The archives that have a backup, oldest first.
-pub(crate) const RELEASES: [Archive; 11] = [
+pub(crate) const RELEASES: [Archive; 12] = [
     // Written by commit e829025, with format version 1.
     Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
@@ -44,6 +44,8 @@ pub(crate) const RELEASES: [Archive; 11] = [
     Archive { file: "level-15.tar.zst", time: "2027-01-01T18:17:00Z", ports: ONE_MEMBER },
     // Version 0.6.0, with a shelf below zero and 2,500 channel orders.
     Archive { file: "bcdcb34.tar.zst", time: "2027-01-02T06:00:00Z", ports: THREE_MEMBERS },
+    // Version 0.7.0.
+    Archive { file: "level-16.tar.zst", time: "2027-01-04T01:43:00Z", ports: ONE_MEMBER },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
