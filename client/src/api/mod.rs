@@ -3,6 +3,7 @@
 //! The handlers of a node, the facade, the client and the tests share these definitions. Nothing
 //! here depends on how a request is served.
 
+mod advice;
 mod amendments;
 mod batches;
 mod changes;
@@ -38,6 +39,7 @@ mod tokens;
 
 use serde::{Deserialize, Serialize};
 
+pub use advice::Advice;
 pub use amendments::{
     CancelBody, LineUnits, NewReturn, PatchOrder, RefundOrder, ReturnBody, ShipOrder, UnshipOrder,
 };
@@ -81,7 +83,7 @@ pub use past_orders::{
     PastOrdersReport, PastRefund, PastReturnLine,
 };
 pub use prices::{Price, PricesDetails};
-pub use problem::{Advice, FieldError, FieldLimit, LineProblem, ProblemDetails, WriteOutcome};
+pub use problem::{FieldError, FieldLimit, LineProblem, ProblemDetails, WriteOutcome};
 pub use purge::{MemberPurge, Purge, PurgeStatus};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ImportColumn, OrderDetails};
+use super::{Advice, ImportColumn, OrderDetails};
 
 /// Whether a write took effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -107,24 +107,6 @@ impl FieldLimit {
     #[doc(hidden)]
     pub fn new(pointer: impl Into<String>, min: u64, max: u64) -> Self {
         Self { pointer: pointer.into(), min, max }
-    }
-}
-
-/// A part of a message, which a program can replace with its own words or with a button.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
-pub struct Advice {
-    /// A stable name. Later versions may add names.
-    pub code: String,
-    /// As it stands in the message.
-    pub text: String,
-}
-
-impl Advice {
-    #[doc(hidden)]
-    pub fn new(code: &str, text: impl Into<String>) -> Self {
-        Self { code: code.to_owned(), text: text.into() }
     }
 }
 

@@ -184,7 +184,10 @@ async fn report_sales(
     let mut numbers = [1000; 3];
     for Sale { system, hours_ago, lines } in sales.iter().chain([&mistake]) {
         let has_left = SYSTEMS[*system].location > 0 || *hours_ago > 24;
-        let line = |&(sku, quantity): &(&str, u64)| json!({"sku": sku, "quantity": quantity, "shipped": quantity * u64::from(has_left)});
+        let line = |&(sku, quantity): &(&str, u64)| {
+            let shipped = if has_left { quantity } else { 0 };
+            json!({"sku": sku, "quantity": quantity, "shipped": shipped})
+        };
         let report = json!({
             "revision": 1, "happened_at": ago(*hours_ago),
             "lines": Vec::from_iter(lines.iter().map(line)),

@@ -26,7 +26,7 @@ pub(crate) fn skip(state: &mut State, to_ms: LogTimeMs) -> Outcome {
     Outcome::Ticked
 }
 
-/// Moves log time forward. The next entries end the reservations that are due by then.
+/// Moves log time forward. The next entries end the reservations that are due at `to_ms`.
 pub(crate) fn skip_downtime(state: &mut State, to_ms: LogTimeMs) -> Outcome {
     if to_ms.saturating_sub(state.log_time_ms()) >= SKIP_MIN_MS {
         state.skip_downtime(to_ms);
