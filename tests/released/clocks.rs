@@ -21,26 +21,27 @@ async fn started_node_follows_clock() {
     pygmy_ok(&["load", catalog, "--url", &cluster.facade("")]).await;
     let order = json!({ "lines": [{ "item": 5, "quantity": 1 }] });
     let (http, orders) = (cluster.http.clone(), cluster.facade("/v1/orders"));
-    let place = async || {
-        let reply = http.post(&orders, &order, Some("key")).await;
+    let place = async |key| {
+        let reply = http.post(&orders, &order, Some(key)).await;
         assert_eq!(reply.status, 201, "{reply:?}");
         reply.json()
     };
     let placed_at =
         |order: &Value| -> Timestamp { order["placed_at"].as_str().unwrap().parse().unwrap() };
-    let first = place().await;
+    let first = place("key").await;
     assert!((start..=cluster.clock("node1").now()).contains(&placed_at(&first)), "{first}");
-    assert_eq!(place().await, first);
+    assert_eq!(place("key").await, first);
 
-    // Idempotency keys expire after 24 hours. The monotonic clock contradicts the jump, until a
-    // restart leaves only the wall clock.
+    // The monotonic clock contradicts the jump, until a restart leaves only the wall clock. Keys
+    // last 24 hours, but age neither by a jump nor by the time before a start.
     cluster.clock("node1").advance(Duration::from_secs(25 * 3600));
-    assert_eq!(place().await, first);
+    assert_eq!(place("key").await, first);
     assert!(cluster.stop("node1").await.success());
     cluster.start_node("node1");
     cluster.await_serving().await;
     let jumped = cluster.clock("node1").now();
-    let second = place().await;
+    assert_eq!(place("key").await, first);
+    let second = place("another key").await;
     assert_ne!(second["id"], first["id"]);
     let place_time = placed_at(&second);
     assert!((jumped..=cluster.clock("node1").now()).contains(&place_time), "{second}");
