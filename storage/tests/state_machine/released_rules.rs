@@ -1,8 +1,8 @@
 //! At a released feature level, each command has the outcome and leaves the state hash that it has
-//! in version 0.6.0. Otherwise members of two versions would differ during an upgrade.
+//! in its release. Otherwise members of two versions would differ during an upgrade.
 //!
-//! That version has written `released_rules.txt`, so its lines never change, and neither do the
-//! commands that `random_commands` draws at these levels.
+//! Version 0.6.0 has written `released_rules.txt` up to level 15, and 0.7.0 the rest. So its lines
+//! never change, and neither do the commands that `random_commands` draws at these levels.
 
 use pygmy_storage::{
     disk::{Level, codec, level::FACTS},
@@ -78,7 +78,8 @@ fn run(level: Level, seed: u64) -> u128 {
 #[test]
 fn released_levels_keep_outcomes_and_hashes() {
     let mut lines = String::new();
-    for (level, first) in [1, 4, 8, 11, 14].into_iter().chain([15; 15]).zip((0..).step_by(60)) {
+    let levels = [1, 4, 8, 11, 14].into_iter().chain([15; 15]).chain([16; 10]);
+    for (level, first) in levels.zip((0..).step_by(60)) {
         let sum = (first..first + 60).fold(0, |sum, seed| sum ^ run(Level::new(level), seed));
         lines += &format!("level {level}, seeds from {first}: {sum:032x}\n");
     }

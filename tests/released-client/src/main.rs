@@ -17,7 +17,7 @@
 //!
 //! `v0_4_0` lists every public item of version 0.4.0 (commit cdaf86b) that is not `#[doc(hidden)]`:
 //! paths, signatures, fields, variants and traits. `commit_993a832`, `v0_5_0` (commit 824ff40) and
-//! `v0_6_0` list only what they add, so no module replaces an earlier one.
+//! the later modules list only what they add, so no module replaces an earlier one.
 //! `scripts/released-api.sh` writes such a module, and `assertions` explains its entries. The types
 //! of `pygmy-raft` and `pygmy-storage` may gain fields and variants, and items with a type of
 //! openraft are listed only by name.
@@ -46,6 +46,9 @@ mod v0_5_0;
 #[rustfmt::skip]
 #[allow(unused, clippy::all, reason = "an entry that compiles is the test")]
 mod v0_6_0;
+#[rustfmt::skip]
+#[allow(unused, clippy::all, reason = "an entry that compiles is the test")]
+mod v0_7_0;
 
 use anyhow::Context;
 use pygmy::config::{LogFormat, LogSection};
