@@ -65,7 +65,7 @@ struct Faults {
     /// A host whose link to another one is held, both ways, once that one has got its next entries.
     held_at_entries: BTreeSet<(String, String)>,
     rule: Option<Rule>,
-    /// Two hosts between which no message is dropped.
+    /// Two hosts between which no message is dropped or held.
     pinned: Option<[String; 2]>,
     /// Links that are cut when the first membership is sent on them.
     cut_at_membership: BTreeSet<(String, String)>,
@@ -169,7 +169,7 @@ impl Network {
 
     async fn await_release(&self, message: Message, from: &str, to: &str) {
         let call = (message, host_of(from), host_of(to));
-        while lock(&self.faults).held.contains(&call) {
+        while !self.is_pinned(from, to) && lock(&self.faults).held.contains(&call) {
             Runtime::sleep(Duration::from_millis(2)).await;
         }
     }
@@ -222,7 +222,7 @@ impl Network {
         lock(&self.faults).slow_name = Some(([from, host], self.scope.trace.now() + time));
     }
 
-    /// Keeps the link between two hosts free of losses.
+    /// Keeps the link between two hosts free of losses and of held messages.
     pub(crate) fn set_pinned(&self, hosts: Option<[String; 2]>) {
         lock(&self.faults).pinned = hosts;
     }
@@ -247,11 +247,14 @@ impl Network {
 
     /// Whether a message between two hosts or addresses is dropped.
     fn is_lost(&self, from: &str, to: &str) -> bool {
-        let [from, to] = [from, to].map(host_of);
-        let faults = lock(&self.faults);
-        let is_pinned =
-            faults.pinned.as_ref().is_some_and(|p| p.contains(&from) && p.contains(&to));
-        !is_pinned && (faults.cut.contains(&(from, to)) || self.chance.percent(faults.loss))
+        let is_pinned = self.is_pinned(from, to);
+        let (link, faults) = ((host_of(from), host_of(to)), lock(&self.faults));
+        !is_pinned && (faults.cut.contains(&link) || self.chance.percent(faults.loss))
+    }
+
+    fn is_pinned(&self, from: &str, to: &str) -> bool {
+        let hosts = [from, to].map(host_of);
+        lock(&self.faults).pinned.as_ref().is_some_and(|p| hosts.iter().all(|it| p.contains(it)))
     }
 
     fn delay(&self) -> Duration {
