@@ -135,7 +135,7 @@ export async function ordersNameTheirLocation() {
   await settle(page, "is placed");
   await expectShelves({ main: 12, town: 4, van: 3 });
   await open(page, "/orders?location=town");
-  await see(page, "tbody tr", "at High Street");
+  await see(page, "tbody tr", "High Street");
   await open(page, "/sales?location=town");
   await see(page, "[aria-label=Locations] tr", /^High Street1/);
   await open(page, "/files?location=town");
