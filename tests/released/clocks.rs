@@ -41,7 +41,7 @@ async fn started_node_follows_clock() {
     cluster.await_serving().await;
     let jumped = cluster.clock("node1").now();
     assert_eq!(place("key").await, first);
-    let second = place("another key").await;
+    let second = place("another").await;
     assert_ne!(second["id"], first["id"]);
     let place_time = placed_at(&second);
     assert!((jumped..=cluster.clock("node1").now()).contains(&place_time), "{second}");

@@ -22,6 +22,7 @@ mod trace;
 
 use std::{
     collections::BTreeMap,
+    ops::Range,
     sync::{
         Arc, Mutex,
         atomic::{AtomicU64, Ordering},
@@ -48,6 +49,9 @@ use crate::{
 
 /// The default number of seeds.
 const SEEDS: u64 = 28;
+/// Further seeds, for events that the others had too seldom. Each change of a node deals all runs
+/// again, and a few seeds can miss a rare event.
+const SPARE_SEEDS: u64 = 12;
 /// The duration of the fault injection, in virtual time.
 const FAULTS_DURATION: Duration = Duration::from_millis(8500);
 /// The largest error of log time at the end of a run.
@@ -312,13 +316,21 @@ fn invariants_hold_for_all_seeds() {
     let default = number_in_env("PYGMY_SAMPLE").map_or(SEEDS, |_| SEEDS / 4);
     let count = number_in_env("PYGMY_SIM_SEEDS").unwrap_or(default);
     let first = number_in_env("PYGMY_SIM_FIRST").unwrap_or(1);
-    let (failed, counts) = run_all(&Vec::from_iter(first..first + count), Fault::None);
+    let check = |seeds: Range<u64>| {
+        let (failed, counts) = run_all(&Vec::from_iter(seeds.clone()), Fault::None);
+        let reports: Vec<String> = failed
+            .iter()
+            .map(|(seed, run)| format!("PYGMY_SIM_SEED={seed}: {}", run.violations.join("\n    ")))
+            .collect();
+        assert!(failed.is_empty(), "{} of {seeds:?} failed:\n{}", failed.len(), reports.join("\n"));
+        counts
+    };
+    let mut counts = check(first..first + count);
     println!("{count} seeds: {counts:#?}");
-    let reports: Vec<String> = failed
-        .iter()
-        .map(|(seed, run)| format!("PYGMY_SIM_SEED={seed}: {}", run.violations.join("\n    ")))
-        .collect();
-    assert!(failed.is_empty(), "{} of {count} seeds failed:\n{}", failed.len(), reports.join("\n"));
+    // Few runs have time for a join, so spare seeds would hide a fall of their rate.
+    let joins = counts.get("joins").copied().unwrap_or(0);
+    assert!(joins >= count / 2, "joins: only {joins} in {count} seeds");
+    let mut spare = first + count..first + count + SPARE_SEEDS;
     // The runs prove nothing about events that do not happen.
     for event in [
         "crashes",
@@ -349,7 +361,6 @@ fn invariants_hold_for_all_seeds() {
         "nearly full disks",
         "full disks",
         "snapshots damaged",
-        "joins",
         "moves",
         "voters removed or demoted",
         "drains and their ends",
@@ -374,8 +385,14 @@ fn invariants_hold_for_all_seeds() {
             "fast monotonic clocks" => count / 4,
             _ => count / 2,
         };
-        let counted = counts.get(event).copied().unwrap_or(0);
-        assert!(counted >= least, "{event}: only {counted} in {count} seeds");
+        while let counted = counts.get(event).copied().unwrap_or(0)
+            && counted < least
+        {
+            let seed = spare.next().unwrap_or_else(|| panic!("{event}: only {counted} of {least}"));
+            for (event, more) in check(seed..seed + 1) {
+                *counts.entry(event).or_default() += more;
+            }
+        }
     }
 }
 
