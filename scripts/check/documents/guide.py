@@ -69,11 +69,15 @@ def sells():
 
 def tries_it_on_one_machine():
     run("pygmy --version")
+    run("make demo", "make node-kill NODE=leader")
+    until("pygmy item sku:LAMP-BRASS")
+    run("make cluster-down")
     run("make cluster-up", "make node-kill NODE=node2", "make node-up NODE=node2")
     run_block("make node-kill NODE=leader")
     run("make cluster-down", "make cluster-reset")
     os.mkdir("elsewhere")
     os.chdir("elsewhere")
+    run("pygmy up --demo", "pygmy item sku:LAMP-BRASS", "pygmy down --delete")
     run("pygmy up --example", "pygmy kill node2", "pygmy start node2")
     until("pygmy status")
     run("pygmy buy 5", "pygmy backup store.backup", "pygmy down", "pygmy down --delete")
