@@ -105,9 +105,10 @@ impl Inspector {
         }
         match problem.outcome {
             None => self.violations.add("write error without outcome", || brief(subject, reply)),
+            // A node that has just restarted can forward a write, and then fail to read its result.
             Some(WriteOutcome::Unknown)
                 if reply.status != 504
-                    && problem.code != "leadership_lost"
+                    && !matches!(problem.code.as_str(), "leadership_lost" | "recovering")
                     && !reply.is_from_facade =>
             {
                 self.violations
