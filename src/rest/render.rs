@@ -1,6 +1,5 @@
 //! Renders replies: converts the types of the state to those of the interface, and these to JSON.
 
-mod json;
 mod orders;
 
 use std::sync::Arc;
@@ -51,7 +50,7 @@ pub(super) fn json_reply(status: StatusCode, body: &impl Serialize) -> Response 
 /// memory.
 pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: usize) -> Response {
     let mut bytes = Vec::with_capacity(size);
-    match json::write(&mut bytes, body) {
+    match serde_json::to_writer(&mut bytes, body) {
         Ok(()) => {
             let mut response = reply_of(status, Body::from(bytes));
             let json = HeaderValue::from_static("application/json");
