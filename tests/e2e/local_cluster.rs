@@ -268,4 +268,14 @@ fn commands_address_cluster_started_last() {
     assert!(ok(&["down", "--delete"]).contains("deleted run/demo/run/node1"));
     ok(&["down", "--delete"]);
     assert!(ok(&["up"]).contains(" buy 5; "));
+
+    // A restore after the demo goes into the other cluster, all of whose nodes must then start.
+    ok(&["backup", "store.backup", "--url", &local.0.facade("")]);
+    for line in ["down", "up --demo", "down"] {
+        ok(&Vec::from_iter(line.split(' ')));
+    }
+    let refusal = run(&["up", "--restore", "store.backup"]).stderr;
+    assert!(String::from_utf8_lossy(&refusal).contains("down --dir \".\" --delete"));
+    ok(&["down", "--dir", ".", "--delete"]);
+    assert!(ok(&["up", "--restore", "store.backup"]).contains(" 7 items"));
 }

@@ -47,11 +47,14 @@ pub(super) async fn restore_node(
 ) -> Result<CommandOutput, CommandError> {
     let data = |process: &Process| Some(process.root.join(process.data_dir()?));
     let has_data = |process| data(process).and_then(|path| fs::read_dir(path).ok()?.next());
-    let directory = local.directory();
+    let directory = Directory(node.root.clone());
     let mut others = directory.processes(node.profile)?;
     others.retain(|other| !other.is_facade() && other.name != node.name);
     // They would go on as the old cluster, without the restored node.
     if directory.running()?.is_some() || others.iter().any(|other| has_data(other).is_some()) {
+        // Without `--dir`, the command may mean the demo.
+        let named = Local { dir: Some(node.root.clone()), make: false };
+        let local = if local.directory().0 == node.root { local } else { &named };
         return Err(no(format!(
             "cannot restore into {}: it has a store, so nothing was changed. Use another directory \
              with `pygmy up --dir`, or delete this store: {} --delete",
