@@ -7,6 +7,7 @@ mod bench;
 mod carts;
 mod change_feed;
 mod clocks;
+mod consent;
 mod damage;
 mod foreign_files;
 mod foreign_nodes;

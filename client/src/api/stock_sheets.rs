@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ImportColumn, is_zero, object};
+use super::{Advice, ImportColumn, is_zero, object};
 
 /// `POST /v1/deliveries`, `POST /v1/counts` and `POST /v1/safety-stocks`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -134,6 +134,9 @@ pub struct StockReport {
     pub columns: Vec<ImportColumn>,
     /// How a file was read, and warnings.
     pub notes: Vec<String>,
+    /// The `notes` that need a decision: `doubled`, if units may be in the books twice.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<Advice>,
     /// For a count without `full`: the number of items that the books have at its locations, and
     /// that it has left out. A replayed reply has the present ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]

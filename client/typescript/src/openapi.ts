@@ -4226,6 +4226,8 @@ export interface components {
         };
         /** @description What a delivery or a count has changed, or would change. */
         StockReport: {
+            /** @description The `notes` that need a decision: `doubled`, if units may be in the books twice. */
+            advice?: components["schemas"]["Advice"][];
             /** @description For a file: its columns, and what they were taken for. */
             columns: components["schemas"]["ImportColumn"][];
             /** @description Whether nothing was changed. */

@@ -110,6 +110,7 @@ const STEPS = [
   locations.refusedShipmentStatesOutcomeOnce,
   locations.shelfNumbersCanBeLeftOut,
   locations.shelfBelowZeroHasRemedies,
+  locations.doubledUnitsNeedConsent,
   pickup.soldOutListBecomesTransfer,
   pickup.unitIsPutAside,
   pickup.orderIsMovedAndCollected,

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 60] = files![
+static FILES: [File; 61] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -61,6 +61,7 @@ static FILES: [File; 60] = files![
     "refusal.js",
     "token.js",
     "sign-in.js",
+    "doubled.js",
     "download.js",
     "calendar.js",
     "listing.js",

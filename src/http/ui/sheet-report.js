@@ -1,6 +1,7 @@
 // What a sheet changes: the difference for each item, and the orders that it affects.
 
 import { badge, h, link, stats, table } from "./dom.js";
+import { consent, doubledIn } from "./doubled.js";
 import { count, number, signed } from "./format.js";
 import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
@@ -53,7 +54,11 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     [`Committed${total}`, (line) => number(line.committed), "right"],
     [`Available${total}`, (line) => number(line.available), "right"],
   ]);
+  const doubled = doubledIn(reports);
+  const notes = reports.flatMap((one) => one.notes).filter((note) => !doubled.includes(note));
   return [
+    doubled.map((note) => h("p.note.warn", note)),
+    reports[0].dry_run && consent(doubled, true),
     stats({
       Items: number(lines.length),
       "Units added": !isTransfer && number(sum(Math.max)),
@@ -65,6 +70,6 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     table("Stock afterwards", shown, columns),
     others > 0 && h("p.muted", `Not listed: ${count(others, "item")} with no larger difference.`),
     uncounted(reports),
-    [...new Set(reports.flatMap((one) => one.notes))].map((note) => h("p.muted", note)),
+    [...new Set(notes)].map((note) => h("p.muted", note)),
   ];
 }

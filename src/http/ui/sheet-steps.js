@@ -36,8 +36,8 @@ export function paged(prepareAt) {
       const { next_cursor } = reports[reports.push(await send()) - 1];
       send = next_cursor && prepareAt(next_cursor);
     }
-    const all = (name) => reports.flatMap((one) => one[name]);
-    const lists = ["lines", "notes", "waiting_orders", "ready_orders"];
+    const all = (name) => reports.flatMap((one) => one[name] ?? []);
+    const lists = ["lines", "notes", "advice", "waiting_orders", "ready_orders"];
     return { ...reports.at(-1), ...Object.fromEntries(lists.map((name) => [name, all(name)])) };
   };
 }

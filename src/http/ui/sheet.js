@@ -3,6 +3,7 @@
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
 import { units } from "./dialog.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
+import { mayBook } from "./doubled.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
@@ -294,7 +295,7 @@ export function page({ id, query, signal }) {
 
   /** A scan that is still being looked up is missing from the preview, which is then repeated. */
   function start() {
-    if (!draft.details.reportValidity()) return;
+    if (!draft.details.reportValidity() || !mayBook(outcome)) return;
     const own = edits;
     status.focus();
     show("plain", "Waiting for the last scans…");

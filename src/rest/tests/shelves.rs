@@ -157,8 +157,10 @@ async fn count_names_withheld_and_believed_units() {
         let sale = json!({ "revision": 1, "lines": [line("town", 5, [5, 0])] });
         ok(&store, put("/v1/channel-orders/1", &sale)).await;
         let count = of(found, json!({ "reference": "c", "location": "town" }));
-        let notes = ok(&store, post("/v1/counts", &count)).await["notes"].to_string();
+        let report = ok(&store, post("/v1/counts", &count)).await;
+        let notes = report["notes"].to_string();
         assert_eq!(["withheld", "offered twice"].map(|text| notes.contains(text)), expected);
+        assert_eq!(report["advice"][0]["code"] == "doubled", expected[1]);
     }
 }
 

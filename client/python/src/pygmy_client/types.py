@@ -2591,6 +2591,8 @@ class StockPaperPage(TypedDict):
 class StockReport(TypedDict):
     """What a delivery or a count has changed, or would change."""
 
+    advice: NotRequired[list[Advice]]
+    """The `notes` that need a decision: `doubled`, if units may be in the books twice."""
     columns: list[ImportColumn]
     """For a file: its columns, and what they were taken for."""
     dry_run: bool

@@ -204,3 +204,38 @@ export async function shelfBelowZeroHasRemedies() {
   await audit(page);
   await act(page, "Offer again", {}, "5 units available");
 }
+
+export async function doubledUnitsNeedConsent() {
+  const item = { title: "Desk lamp", topic: "Lamps", sku: "DESK-1", price_cents: 900, stock: 0 };
+  await api("PUT", "/v1/items/40008", item);
+  const lines = [{ sku: "DESK-1", quantity: 6 }];
+  await api("POST", "/v1/deliveries", { reference: "DN-77", lines });
+  const available = async () => (await api("GET", "/v1/items/40008")).available;
+  const consent = page.getByLabel("These goods are really new");
+  await open(page, "/items/40008?location=town");
+  for (const [action, values, warning] of [
+    ["Receive", { "Received units": "6", Reference: "DN-77" }, "main has this delivery"],
+    ["Count", { Counted: "2" }, "finds more of DESK-1"],
+  ]) {
+    const dialog = await openForm(page, action);
+    await fill(dialog, values);
+    await press(dialog, action);
+    await see(dialog, ".note.bad", warning);
+    if (action === "Receive") await press(dialog, "Close");
+  }
+  assert.equal(await available(), 6);
+  await consent.check();
+  await press(page.locator("dialog[open]"), "Count");
+  await settle(page, "8 units on hand");
+
+  await open(page, "/receive?location=town");
+  await fill(page, { "Reference of the delivery": "DN-77" });
+  await drop(page, "note.csv", Buffer.from("SKU,Quantity\nDESK-1,6\n"));
+  await see(page, ".note.warn", "main has this delivery of DESK-1");
+  await press(page, /^Book 1 item/);
+  await page.locator("[name=further]:focus").waitFor();
+  assert.equal(await available(), 8);
+  await consent.check();
+  await book("at High Street");
+  assert.equal(await available(), 14);
+}

@@ -51,7 +51,7 @@ pub(in crate::cli) struct Count {
     /// Discard the parts of an open count, or its one --part
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Book a full count without the question at a terminal
+    /// Book it without a question at a terminal
     #[arg(long)]
     pub(in crate::cli) yes: bool,
     #[command(flatten)]
@@ -113,7 +113,7 @@ pub(in crate::cli) struct Correction {
     /// Take back all that the reference has
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Correct it without the question at a terminal
+    /// Book it without a question at a terminal
     #[arg(long)]
     pub(in crate::cli) yes: bool,
 }

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use pygmy_client::api::StockReportLine;
+use pygmy_client::api::{Advice, StockReportLine};
 use pygmy_storage::{
     Result,
     disk::level::STOCKROOM,
@@ -37,10 +37,10 @@ pub(super) struct Shelved {
 
 pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) -> Result<()> {
     let reference = sheet.request.reference.clone().unwrap_or_default();
-    let mut notes = of_shelves(views, sheet, results);
+    let (mut notes, mut doubled) = of_shelves(views, sheet, results);
     match (sheet.purpose, &sheet.request.booking) {
         (Purpose::Delivery, Booking::Units) => {
-            notes.extend(delivered_elsewhere(views[0], sheet, results)?);
+            doubled = delivered_elsewhere(views[0], sheet, results)?;
             notes.extend(still_short(views[1], &reference));
         }
         (Purpose::Count, _) => {
@@ -54,7 +54,8 @@ pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) 
         }
         _ => {}
     }
-    sheet.report.notes.extend(notes);
+    sheet.report.advice.extend(doubled.iter().map(|text| Advice::new("doubled", text)));
+    sheet.report.notes.extend(doubled.into_iter().chain(notes));
     Ok(())
 }
 
@@ -69,8 +70,13 @@ fn listed(items: &Names) -> Option<String> {
     (!names.is_empty()).then(|| names.join(", ") + more)
 }
 
-/// The shelves that are below zero now, or have units that may be those of another one.
-fn of_shelves([before, after]: [&View; 2], sheet: &Resolved, results: &[Shelved]) -> Vec<String> {
+/// The shelves that are below zero now or have withheld units, and apart from these, the shelves
+/// whose found units may be offered twice.
+fn of_shelves(
+    [before, after]: [&View; 2],
+    sheet: &Resolved,
+    results: &[Shelved],
+) -> (Vec<String>, Option<String>) {
     let Resolved { request, location, .. } = sheet;
     let [mut overdrawn, mut doubled, mut withheld] = [const { Names::new() }; 3];
     for Shelved { line, item, location } in results {
@@ -105,13 +111,13 @@ fn of_shelves([before, after]: [&View; 2], sheet: &Resolved, results: &[Shelved]
              delivery, or count there."
         ),
     }));
-    notes.extend(listed(&doubled).map(|names| {
+    let doubled = listed(&doubled).map(|names| {
         format!(
             "The count finds more of {names} than the books had. If these units have come from \
              another location, enter that transfer with its true time or count there too, or they \
              are offered twice. A location with `withhold_found` keeps such units back."
         )
-    }));
+    });
     notes.extend(listed(&withheld).map(|names| {
         format!(
             "Units of {names} are withheld from the offer, because another location may have them \
@@ -119,7 +125,7 @@ fn of_shelves([before, after]: [&View; 2], sheet: &Resolved, results: &[Shelved]
              the other locations. If those are right, dismiss the withheld units."
         )
     }));
-    notes
+    (notes, doubled)
 }
 
 /// A delivery that is sent again with another location is probably meant to move there.
@@ -142,8 +148,9 @@ fn delivered_elsewhere(
     let names = listed(&twice.iter().map(|(item, _)| name(item)).collect());
     Ok(names.zip(twice.first()).map(|(names, (_, at))| {
         format!(
-            "{at} has this delivery of {names} already, so the store has these units twice. If \
-             they have arrived only once, send all lines of the delivery again with `replace`."
+            "{at} has this delivery of {names} already, so this adds the units a second time. If \
+             they have arrived only once, someone who may book at both locations must send all \
+             lines of the delivery with `replace`."
         )
     }))
 }

@@ -78,8 +78,8 @@ structs! {
     open StockPaperPage {papers: Vec<StockPaper>, next_cursor: Option<String>}
     open StockPaperPart {name: String, location: String, items: u64, units: u64, happened_at:
         String}
-    open StockReport {uncounted_count: Option<u64>, uncounted: Vec<String>, next_cursor:
-        Option<String>}
+    open StockReport {advice: Vec<Advice>, uncounted_count: Option<u64>, uncounted: Vec<String>,
+        next_cursor: Option<String>}
     open StockReportLine {incoming: u64}
     open StockSheet {replace: bool, undo: bool, expected: bool, part: Option<String>, finish: bool,
         full: bool, cursor: Option<String>}

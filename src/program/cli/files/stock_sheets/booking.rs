@@ -62,11 +62,17 @@ impl<'a> Booking<'a> {
         self.parts.extend(file::split(lines).into_iter().map(|part| (route.clone(), part.lines)));
     }
 
+    /// Gives a time to a count that has none. Otherwise a later request would undo the sales since.
+    pub(super) fn date_count(&mut self, time: Timestamp) {
+        if self.job.purpose == Purpose::Count && !self.job.terms.finish && !self.terms.undo {
+            self.terms.happened_at.get_or_insert_with(|| time.to_string());
+        }
+    }
+
     pub(super) async fn run(&mut self, dry_run: bool) -> Result<StockReport, CommandError> {
-        let (is_count, is_long) = (self.job.purpose == Purpose::Count, self.parts.len() > 1);
-        if is_count && is_long {
-            // Otherwise a later request would undo the sales since the first one.
-            self.terms.happened_at.get_or_insert_with(|| Timestamp::now().to_string());
+        let is_long = self.parts.len() > 1;
+        if is_long {
+            self.date_count(Timestamp::now());
         }
         let began = self.terms.happened_at.clone().unwrap_or_else(|| Timestamp::now().to_string());
         if self.job.terms.full && !self.job.terms.finish && !dry_run {

@@ -33,20 +33,39 @@ struct Job {
     /// For a transfer: the start and the end of the rows that name none.
     ends: [Option<String>; 2],
     already_moved: bool,
-    /// Whether a person at a terminal is asked before units are taken away.
-    asks: bool,
+    asks: Asks,
+}
+
+/// When a person at a terminal is asked before the booking.
+#[derive(Clone, Copy, PartialEq)]
+enum Asks {
+    Never,
+    /// If the store warns that units would be in its books twice.
+    IfDoubled,
+    /// The command takes units away.
+    Always,
+}
+
+impl Asks {
+    fn new(takes_units: bool, yes: bool) -> Self {
+        match (yes, takes_units) {
+            (true, _) => Self::Never,
+            (false, false) => Self::IfDoubled,
+            (false, true) => Self::Always,
+        }
+    }
 }
 
 impl Job {
     fn new(purpose: Purpose, location: Option<String>) -> Self {
         let mut terms = StockSheet::default();
         terms.location = location;
-        Self { purpose, terms, ends: [None, None], already_moved: false, asks: false }
+        Self { purpose, terms, ends: [None, None], already_moved: false, asks: Asks::Never }
     }
 
     fn correct(&mut self, Correction { replace, undo, yes }: Correction) {
         (self.terms.replace, self.terms.undo, self.asks) =
-            (replace, undo, (replace || undo) && !yes);
+            (replace, undo, Asks::new(replace || undo, yes));
     }
 
     /// The lines of each route. Only a transfer has routes.
@@ -103,7 +122,7 @@ pub(in crate::cli) async fn count(args: Count) -> Result<CommandOutput, CommandE
     let mut job = Job::new(Purpose::Count, args.place.location);
     (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
     (job.terms.part, job.terms.finish, job.terms.undo) = (args.part, args.finish, args.undo);
-    (job.terms.full, job.asks) = (args.full, (args.full || args.undo) && !args.yes);
+    (job.terms.full, job.asks) = (args.full, Asks::new(args.full || args.undo, args.yes));
     match args.listing.list {
         true => list::run(ListPapers::counts(), job.terms, args.listing, args.sheet).await,
         false => book(job, args.sheet).await,
@@ -173,10 +192,13 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
     let mut booking = Booking::new(&client, &job, routes)?;
-    if job.asks && !args.dry_run && !args.reading.json && is_at_prompt() {
-        let preview = report::summary(&booking.run(true).await?, &job);
-        if !is_confirmed(&format!("{preview}\nBook this? [y/N]")).await {
-            return Err(no("nothing was changed".to_owned()));
+    if job.asks != Asks::Never && !args.dry_run && !args.reading.json && is_at_prompt() {
+        let typed = Timestamp::now();
+        if let Some(question) = question(&booking.run(true).await?, &job) {
+            if !is_confirmed(&question).await {
+                return Err(no("nothing was changed".to_owned()));
+            }
+            booking.date_count(typed);
         }
     }
     let reference = job.terms.reference.as_deref().unwrap_or_default();
@@ -205,6 +227,14 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         report::summary(&whole, &job)
     };
     Ok(CommandOutput { text, note: (!notes.is_empty()).then(|| notes.join("\n")), exit: Exit::Ok })
+}
+
+/// What to ask a person after this preview, if anything.
+fn question(preview: &StockReport, job: &Job) -> Option<String> {
+    let doubled = preview.advice.iter().filter(|advice| advice.code == "doubled");
+    let warnings: String = doubled.map(|advice| format!("{}\n", advice.text)).collect();
+    (job.asks == Asks::Always || !warnings.is_empty())
+        .then(|| format!("{}\n{warnings}Book this? [y/N]", report::summary(preview, job)))
 }
 
 fn is_repeated(report: &StockReport, Job { terms, .. }: &Job) -> bool {

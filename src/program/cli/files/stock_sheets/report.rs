@@ -30,6 +30,8 @@ pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
     let is_new = |note: &String| !whole.notes.contains(note);
     let notes: Vec<_> = part.notes.into_iter().filter(is_new).collect();
     whole.notes.extend(notes);
+    let advice: Vec<_> = part.advice.into_iter().filter(|it| !whole.advice.contains(it)).collect();
+    whole.advice.extend(advice);
     // The last request knows what all have counted.
     (whole.uncounted_count, whole.uncounted) = (part.uncounted_count, part.uncounted);
     whole.waiting_count += add(&mut whole.waiting_orders, part.waiting_count, part.waiting_orders);
