@@ -72,8 +72,8 @@ async fn units_are_doubled_only_after_consent() {
     ] {
         pygmy_ok(&Vec::from_iter(line.split(' ').chain(["--url", &url]))).await;
     }
-    let offered =
-        async || cluster.http.get(&cluster.facade("/v1/skus/V")).await.json()["available"].clone();
+    let vases = cluster.facade("/v1/items?sku=V");
+    let offered = async || cluster.http.get(&vases).await.json()["items"][0]["available"].clone();
     let mut earlier = 0;
     for (before, line, answer, available) in [
         (PROMPT, "receive --reference DN --sku V:6", "", 6),
