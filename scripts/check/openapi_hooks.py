@@ -80,6 +80,9 @@ def use_main(case: schemathesis.Case) -> None:
         valid = "(?s).+" if part is case.query else "[A-Za-z0-9_-]{1,64}"
         if isinstance(name, str) and re.fullmatch(valid, name):
             part["location"] = "main"
+    for filter_name in ("pickup_location", "refill_from"):
+        if (case.query or {}).get(filter_name):
+            case.query[filter_name] = "main"
 
 
 def lines_of(body):
@@ -228,6 +231,8 @@ def can_list(query):
     """Whether the filters of a listing fit each other, and its item numbers have 64 bits."""
     filters = query.keys() - {"consistency", *FRESHNESS}
     if filters & {"ids", "skus", "code"} and len(filters) > 1:
+        return False
+    if "refill_from" in filters and "location" not in filters:
         return False
     return not filters >= {"item", "sku"} and not re.search("[0-9]{20}", str(query.get("ids")))
 
