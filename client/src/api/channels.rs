@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
-pub struct Channels {
+pub struct ChannelList {
     /// A row for each token that has a channel or has reported channel orders, sorted by channel.
     pub channels: Vec<ChannelStatus>,
     /// `true` if so many sales wait for their SKUs that the store keeps no further ones. These are

@@ -3,7 +3,7 @@
 use reqwest::Method;
 
 use super::{Parts, Request};
-use crate::api::{ChannelHold, ChannelHoldResult, ChannelOrder, ChannelReport, Channels};
+use crate::api::{ChannelHold, ChannelHoldResult, ChannelList, ChannelOrder, ChannelReport};
 
 requests! {
     /// Reserves the units that an order lacks, before the customer pays.
@@ -22,5 +22,5 @@ requests! {
     }
 
     /// Reads the last report, the refusals and the unknown SKUs of each token that sells.
-    ListChannels() -> Channels { Parts::new(Method::GET, &["channels"]) }
+    ListChannels() -> ChannelList { Parts::new(Method::GET, &["channels"]) }
 }

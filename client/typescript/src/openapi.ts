@@ -1290,6 +1290,13 @@ export interface components {
             reference: string;
             reservation?: components["schemas"]["Reservation"] | null;
         };
+        /** @description `GET /v1/channels`. */
+        ChannelList: {
+            /** @description A row for each token that has a channel or has reported channel orders, sorted by channel. */
+            channels: components["schemas"]["ChannelStatus"][];
+            /** @description `true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again. */
+            unknown_skus_full?: boolean;
+        };
         /** @description A channel order, as its newest report has left it. */
         ChannelOrder: {
             /**
@@ -1452,13 +1459,6 @@ export interface components {
             unknown_orders: number;
             /** @description The first 100 of these SKUs, those with the most orders first. */
             unknown_skus: components["schemas"]["UnknownSku"][];
-        };
-        /** @description `GET /v1/channels`. */
-        Channels: {
-            /** @description A row for each token that has a channel or has reported channel orders, sorted by channel. */
-            channels: components["schemas"]["ChannelStatus"][];
-            /** @description `true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again. */
-            unknown_skus_full?: boolean;
         };
         /** @description One check of a `Verification`. */
         Check: {
@@ -4511,13 +4511,13 @@ export type ChangeStock = components['schemas']['ChangeStock'];
 export type ChannelHold = components['schemas']['ChannelHold'];
 export type ChannelHoldLine = components['schemas']['ChannelHoldLine'];
 export type ChannelHoldResult = components['schemas']['ChannelHoldResult'];
+export type ChannelList = components['schemas']['ChannelList'];
 export type ChannelOrder = components['schemas']['ChannelOrder'];
 export type ChannelOrderLine = components['schemas']['ChannelOrderLine'];
 export type ChannelRefusal = components['schemas']['ChannelRefusal'];
 export type ChannelReport = components['schemas']['ChannelReport'];
 export type ChannelReportLine = components['schemas']['ChannelReportLine'];
 export type ChannelStatus = components['schemas']['ChannelStatus'];
-export type Channels = components['schemas']['Channels'];
 export type Check = components['schemas']['Check'];
 export type Cluster = components['schemas']['Cluster'];
 export type ClusterSettings = components['schemas']['ClusterSettings'];
@@ -4826,7 +4826,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Channels"];
+                    "application/json": components["schemas"]["ChannelList"];
                 };
             };
         };

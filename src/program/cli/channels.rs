@@ -6,7 +6,7 @@ use super::{
     text::show::{self, cell, time},
 };
 use crate::{
-    api::{ChannelStatus, Channels},
+    api::{ChannelList, ChannelStatus},
     client::request::ListChannels,
 };
 
@@ -27,7 +27,7 @@ pub(super) async fn run(reading: Reading) -> Result<CommandOutput, CommandError>
     })
 }
 
-fn text(Channels { channels, unknown_skus_full, .. }: &Channels) -> String {
+fn text(ChannelList { channels, unknown_skus_full, .. }: &ChannelList) -> String {
     if channels.is_empty() {
         return NONE.to_owned();
     }

@@ -32,7 +32,7 @@ const SKUS_SHOWN_MAX: usize = 100;
     summary = "Shows the last report, the refusals and the unknown SKUs of each token that sells",
     params(openapi::Read),
     responses(
-        (status = 200, description = "All such tokens", body = api::Channels),
+        (status = 200, description = "All such tokens", body = api::ChannelList),
         openapi::ReadErrors,
     ),
 )]
@@ -48,7 +48,7 @@ pub(super) async fn list(
     let read = move || {
         // Log time stands still while the store is idle.
         let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
-        let mut all = api::Channels::default();
+        let mut all = api::ChannelList::default();
         all.channels = rows(&view).iter().filter_map(|row| row.shown(now_ms)).collect();
         all.unknown_skus_full = view.state.are_unknown_sales_full();
         Ok(all)

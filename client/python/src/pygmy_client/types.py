@@ -1977,15 +1977,6 @@ class ChannelStatus(TypedDict):
     """The first 100 of these SKUs, those with the most orders first."""
 
 
-class Channels(TypedDict):
-    """`GET /v1/channels`."""
-
-    channels: list[ChannelStatus]
-    """A row for each token that has a channel or has reported channel orders, sorted by channel."""
-    unknown_skus_full: NotRequired[bool]
-    """`true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again."""
-
-
 class Cluster(TypedDict):
     """`GET /v1/cluster`."""
 
@@ -2644,6 +2635,15 @@ class StockSheet(TypedDict):
     """Takes a delivery back, closes an expected one, or discards an open count or its `part`."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, each item is booked once for the reference."""
+
+
+class ChannelList(TypedDict):
+    """`GET /v1/channels`."""
+
+    channels: list[ChannelStatus]
+    """A row for each token that has a channel or has reported channel orders, sorted by channel."""
+    unknown_skus_full: NotRequired[bool]
+    """`true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again."""
 
 
 class Order(TypedDict):

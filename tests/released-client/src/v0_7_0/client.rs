@@ -2,7 +2,7 @@
 
 use pygmy_client::{ExportFile, ItemFilter, OrderFilter, ReservationFilter};
 use pygmy_client::api::{Advice, ChannelHold, ChannelHoldLine, ChannelOrder, ChannelRefusal,
-    ChannelReport, ChannelReportLine, ChannelStatus, Channels, CreateToken, FieldLimit, Identity,
+    ChannelReport, ChannelReportLine, ChannelStatus, ChannelList, CreateToken, FieldLimit, Identity,
     ImportReport, ItemCodes, ItemDetails, ItemFileRow, ItemLocation, Location, NewBatchOrderBody,
     NewItemBody, NewOrderBody, NewReservationBody, OrderDetails, PastOrder, PatchItemBody,
     PatchOrder, PreviewRow, ProblemDetails, PutItemBody, PutLocation, ReservationDetails,
@@ -17,8 +17,8 @@ use utoipa::ToSchema;
 
 paths! {
     [pygmy_client::api, pygmy::client::api, pygmy::api] {Advice, ChannelRefusal, ChannelStatus,
-        Channels, FieldLimit, ItemCodes, StockPaper, StockPaperLine, StockPaperPage, StockPaperPart,
-        UnknownSku}
+        ChannelList, FieldLimit, ItemCodes, StockPaper, StockPaperLine, StockPaperPage,
+        StockPaperPart, UnknownSku}
     [pygmy_client::request, pygmy::client::request] {AddCodes, DismissWithheld, ListChannels,
         ListPapers}
 }
@@ -45,7 +45,7 @@ structs! {
     open ChannelStatus {channel: Option<String>, token: Option<String>, location: Option<String>,
         token_ended: bool, last_report_at: Option<String>, refusals: Vec<ChannelRefusal>,
         unknown_orders: u64, unknown_skus: Vec<UnknownSku>}
-    open Channels {channels: Vec<ChannelStatus>, unknown_skus_full: bool}
+    open ChannelList {channels: Vec<ChannelStatus>, unknown_skus_full: bool}
     open CreateToken {clerk: bool, shop: bool}
     open FieldLimit {pointer: String, min: u64, max: u64}
     open Identity {clerk: bool, shop: bool}
@@ -97,12 +97,12 @@ enums! {
 
 traits! {
     [Clone + Debug + Default + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync +
-        ToSchema] for Advice, ChannelRefusal, ChannelStatus, Channels, FieldLimit, ItemCodes,
+        ToSchema] for Advice, ChannelRefusal, ChannelStatus, ChannelList, FieldLimit, ItemCodes,
         StockPaper, StockPaperLine, StockPaperPage, StockPaperPart, UnknownSku;
     [Clone + Copy + Debug + Send + Sync] for AddCodes<'static>, DismissWithheld;
     [Request<Reply = ItemDetails>] for AddCodes<'static>, DismissWithheld;
     [Clone + Copy + Debug + Default + Send + Sync] for ListChannels;
-    [Request<Reply = Channels>] for ListChannels;
+    [Request<Reply = ChannelList>] for ListChannels;
     [Clone + Debug + Send + Sync] for ListPapers;
     [Request<Reply = StockPaperPage>] for ListPapers;
 }
