@@ -149,6 +149,8 @@ async fn sell_out_overtakes_imported_zeros() {
     scene.await_total(20).await;
     let held = scene.shop.hold().await;
     scene.import_with("?stock=set", 1..20, 100, 0).await;
+    // The first two zeros must be on their way before the sale.
+    scene.shop.messages(11).await;
     scene.await_items("waiting_items", 19).await;
     scene.sell(20, 5).await;
     scene.await_items("waiting_items", 20).await;
