@@ -57,6 +57,20 @@ async fn lagging_follower_installs_snapshot_after_purge() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn log_is_purged_while_snapshots_stay_due() {
+    let cluster = Arc::new(Cluster::stopped(1).await);
+    cluster.adjust(1, |settings| settings.snapshot_entries = 1);
+    cluster.start_all().await;
+    cluster.put_item(10_000_000).await;
+    let load = Load::start(&cluster, 2);
+    load.await_orders(20).await;
+    let last = cluster.node(1).status().last_log_index;
+    eventually("the log is purged", || async { cluster.node(1).status().purged_index > last })
+        .await;
+    cluster.assert_bought(&load.finish().await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn full_restart_keeps_all_orders() {
     let cluster = Cluster::started(3, 1000).await;
     let mut bought = cluster.buy_many("first", 30).await;

@@ -90,10 +90,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if self.history_damage().is_some() {
             return;
         }
-        if self.snapshot_is_due(applied, snapshot, requested) {
-            if let Err(error) = self.raft.trigger().snapshot().await {
-                tracing::warn!(%error, "the Raft core stopped before a snapshot");
-            }
+        // Under load, a snapshot can be due at each check, so the purge must not wait for a pause.
+        if self.snapshot_is_due(applied, snapshot, requested)
+            && let Err(error) = self.raft.trigger().snapshot().await
+        {
+            tracing::warn!(%error, "the Raft core stopped before a snapshot");
             return;
         }
         // Purge only entries that both a synced snapshot and a synced checkpoint cover, and keep
