@@ -42,9 +42,12 @@ impl Nemesis {
         if profile.has(Kind::LateReplies) {
             hold_replies(self.cluster.clone()).await;
         }
-        if profile.has(Kind::LostDisk) {
-            let (nemesis, slot) = (self.clone(), chance.index(profile.nodes));
-            self.later(200, 3000, move |_| nemesis.inject(Kind::LostDisk, slot));
+        // These take seconds and need healthy members, so the loop alone seldom completes one.
+        for (kind, latest_ms) in [(Kind::OldCopy, 400), (Kind::LostDisk, 3000)] {
+            if profile.has(kind) {
+                let (nemesis, slot) = (self.clone(), chance.index(profile.nodes));
+                self.later(200, latest_ms, move |_| nemesis.inject(kind, slot));
+            }
         }
         loop {
             Runtime::sleep(chance.millis(50, 400)).await;
