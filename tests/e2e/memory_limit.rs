@@ -124,6 +124,12 @@ async fn long_titles_do_not_end_node() {
     }
     let last = format!("/v1/orders/{}", batches * 80);
     assert_eq!(cluster.http.get(&cluster.node("node1", &last)).await.status, 200);
+
+    // The search index follows seconds later, and only the first one is logged.
+    cluster.stop_all().await;
+    let logged = cluster.log("node1").len();
+    cluster.start_node_limited("node1", LIMIT);
+    cluster.await_log("node1", logged, "built the search index").await;
 }
 
 /// Sends a request on each of many connections, which read nothing.
