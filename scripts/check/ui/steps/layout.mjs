@@ -21,6 +21,8 @@ export async function phoneShowsSixItems() {
 
 export async function phoneShowsScannedLines() {
   await open(phone, "/count");
+  // The stock, which is still shown for a moment, also has a choice of locations.
+  await see(phone, "[name=code]");
   await see(phone, "select[name=location]");
   for (const code of ["TEA-1", "TEA-2", "TEA-3"]) await scan(phone, code);
   await see(phone, ".sheet", "TEA-3");
