@@ -62,6 +62,10 @@ class BranchFacts(Facts):
         self.write("PUT /v1/locations/port", {"pooled": True, "withhold_found": True})
         vase = {"title": "Vase", "topic": "T", "price_cents": 5, "sku": "S-900"}
         self.write("POST /v1/items", {**vase, "stock_at": {"main": 5, "port": 3}}, 201)
+        found = {"reference": "found", "location": "port", "lines": units(900, 4)}
+        self.write("POST /v1/counts", {**found, "new_goods": True})
+        self.write("POST /v1/deliveries", {**found, "location": "main"})
+        self.write("POST /v1/deliveries", found, 409)
         paper = {"reference": "open", "location": "port", "lines": units(900, 7)}
         self.write("POST /v1/deliveries", {**paper, "expected": True})
         self.write("POST /v1/counts", {**paper, "part": "aisle"})

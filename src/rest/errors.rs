@@ -121,6 +121,10 @@ fn capitalized(mut text: String) -> String {
     text
 }
 
+const DOUBLED_DELIVERY: &str = " Goods that were passed on from there need only their transfer. If \
+    they have never been there, someone who may book at both locations must send all lines with \
+    `replace`. If the supplier has split the delivery, give this share its own reference, or add \
+    `new_goods` (--new-goods).";
 const REPLACE_DELIVERY: &str = "A further delivery needs another reference. If the first one was a \
                                 mistake, send all of its lines again with `replace`.";
 
@@ -251,6 +255,7 @@ fn advice(why: &LocationRefusal) -> &'static str {
         LocationRefusal::BeingSold { .. } => {
             " That sale confirms the reservation. If it was broken off, release the till's hold."
         }
+        LocationRefusal::Delivered { .. } => DOUBLED_DELIVERY,
         LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
             " To use another location, first change the order's `pickup_location`."
         }
@@ -368,7 +373,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
                     .shortage(0, *item, *requested, *units)
                     .without_line()
             }
-            LocationRefusal::Unnamed { item, .. } => {
+            LocationRefusal::Unnamed { item, .. } | LocationRefusal::Delivered { item, .. } => {
                 ApiError::new(Code::WrongState, detail).item(*item)
             }
             _ => ApiError::new(Code::WrongState, detail),
@@ -445,8 +450,15 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::Invalid, detail).error("/metadata", rejection.to_string())
         }
     };
-    let is_delivery = matches!(rejection, Rejection::BookedOtherwise { delivered_ms: Some(_), .. });
-    let advice = is_delivery.then(|| Advice::new("replace_delivery", REPLACE_DELIVERY));
+    let advice = match rejection {
+        Rejection::BookedOtherwise { delivered_ms: Some(_), .. } => {
+            Some(Advice::new("replace_delivery", REPLACE_DELIVERY))
+        }
+        Rejection::Location(LocationRefusal::Delivered { .. }) => {
+            Some(Advice::new("doubled", DOUBLED_DELIVERY.trim_start()))
+        }
+        _ => None,
+    };
     let error = problem::advised(problem::limited(error, limit(rejection)), advice);
     problem::recorded(not_applied(error), rejection.is_recorded())
 }

@@ -36,6 +36,7 @@ mod journal;
 mod legacy;
 mod limits;
 mod locations;
+mod new_goods;
 mod openapi;
 mod order_search;
 mod orders;

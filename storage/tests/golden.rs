@@ -101,7 +101,8 @@ fn stockroom_has_golden_bytes() {
     (sheet.booking, sheet.replaces) = (Booking::Expected(()), true);
     sheet.times.insert((1, None), 9);
     sheet.finishes = Some(FinishCount { version: 7, is_last: true });
-    check_sealed(&sheet, "1000030000000000000101000901010701");
+    sheet.fact.new_goods = Some(true);
+    check_sealed(&sheet, "10000300000000000001010101000901010701");
     check(&NewCodes::Offered(vec!["c".into()]), "02010163");
     check_sealed(&Rejection::Stockroom(StockroomRefusal::CountBooked("r".into())), "1032080172");
 }
@@ -145,7 +146,7 @@ fn bound_promises_have_golden_bytes() {
         &Reservation { pickup, ..reservation(ReservationStatus::Held, None) },
         "10010102015403040000000c0001016300050607000000000000000000000001017401010172090000",
     );
-    let bytes = b"\x01t\x01\x0a\x00\x00\x00\x01\x01\x02\x02\x03\x04";
+    let bytes = b"\x01t\x01\x0a\x00\x00\x00\x01\x00\x01\x01\x02\x02\x03\x04";
     let shelf: Shelf = codec::decode_form(Level::LATEST, bytes, "a shelf").unwrap();
     assert_eq!((shelf.units, shelf.bound()), (5, 10));
     check_sealed(&shelf, &format!("10{}", hex(bytes)));

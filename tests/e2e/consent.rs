@@ -74,27 +74,29 @@ async fn units_are_doubled_only_after_consent() {
     }
     let vases = cluster.facade("/v1/items?sku=V");
     let offered = async || cluster.http.get(&vases).await.json()["items"][0]["available"].clone();
-    let mut earlier = 0;
-    for (before, line, answer, available) in [
-        (PROMPT, "receive --reference DN --sku V:6", "", 6),
-        (PROMPT, "receive --reference DN --sku V:6 --location town", "", 6),
-        (PROMPT, "receive --reference DN --sku V:6 --location town", "y", 12),
-        ("", "receive --reference DN --sku V:1 --location port", "", 13),
-        (PROMPT, "count --sku V:5 --location town", "", 12),
-        (PROMPT, "count --sku V:7 --location town", "", 12),
-        (PROMPT, "count --sku V:7 --location town --yes", "", 14),
-        ("", "count --sku V:8 --location town", "", 15),
+    for (before, line, answer, succeeds, available) in [
+        (PROMPT, "receive --reference DN --sku V:6", "", true, 6),
+        (PROMPT, "receive --reference DN --sku V:6 --location town", "y", false, 6),
+        (PROMPT, "receive --reference DN --sku V:6 --location town --new-goods", "", true, 12),
+        ("", "receive --reference DN --sku V:1 --location port", "", true, 13),
+        (PROMPT, "count --sku V:7 --location town", "", false, 13),
+        (PROMPT, "count --sku V:7 --location town", "y", true, 13),
+        (PROMPT, "count --sku V:8 --location town --new-goods", "", true, 14),
+        ("", "count --sku V:9 --location town --full", "", true, 14),
+        ("", "count --sku V:10 --location town", "", true, 15),
+        ("", "location set main --withhold-found true", "", true, 15),
+        ("", "count --sku V:11 --location town", "", true, 15),
+        ("", "stock sku:V --set 12 --location town --new-goods", "", true, 16),
     ] {
         let (test, line) = ("units_are_doubled_only_after_consent", format!("{line} --url {url}"));
         let Some(command) = start(test, before, &line) else { return };
         let output = finish(command, answer);
         assert_eq!(offered().await, available, "{line}: {output:?}");
-        assert_eq!(output.status.success(), available != earlier, "{line}: {output:?}");
-        earlier = available;
+        assert_eq!(output.status.success(), succeeds, "{line}: {output:?}");
     }
 
-    // The count finds 1 more, and keeps the sale of 2 that comes while it asks.
-    let line = format!("count --sku V:9 --location town --url {url}");
+    // The count withholds 1 more, and keeps the sale of 2 that comes while it asks.
+    let line = format!("count --sku V:13 --location town --url {url}");
     let mut command = start("", PROMPT, &line).unwrap();
     let mut lines = BufReader::new(command.stdout.as_mut().unwrap()).lines();
     assert!(lines.any(|line| line.unwrap().contains("Book this?")));

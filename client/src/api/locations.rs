@@ -16,8 +16,8 @@ pub struct PutLocation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub title: Option<String>,
-    /// Whether the units that its counts find are withheld, since another location may have them
-    /// in its books. Unchanged if left out, and `false` for a new location.
+    /// Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it,
+    /// it has that of `main`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withhold_found: Option<bool>,
 }
@@ -44,7 +44,7 @@ pub struct Location {
     /// `true` until its last change of `pooled` has reached all items.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pending: bool,
-    /// `true` if the units that its counts find are withheld.
+    /// `true` if `new_goods` is `false` there by default.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withhold_found: bool,
 }

@@ -40,6 +40,9 @@ pub struct ChangeStockBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// As in a delivery or a count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_goods: Option<bool>,
 }
 
 impl ChangeStockBody {

@@ -30,6 +30,11 @@ pub struct StockSheet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
+    /// `true`: no other location has its further units in the books. `false`: units that a count
+    /// finds are withheld, and a delivery that another location has is refused. By default `false`
+    /// with `withhold_found`, `finish` or `full`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub new_goods: Option<bool>,
     /// For a delivery: the lines replace all that the reference has, at the time of the original.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replace: bool,
@@ -134,7 +139,7 @@ pub struct StockReport {
     pub columns: Vec<ImportColumn>,
     /// How a file was read, and warnings.
     pub notes: Vec<String>,
-    /// The `notes` that need a decision: `doubled`, if units may be in the books twice.
+    /// The `notes` that need a decision: `doubled`, if another location may have the units.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
     /// For a count without `full`: the number of items that the books have at its locations, and

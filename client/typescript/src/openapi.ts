@@ -1234,6 +1234,8 @@ export interface components {
             happened_at?: string | null;
             /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
+            /** @description As in a delivery or a count. */
+            new_goods?: boolean | null;
             /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
             reason: string;
             /** @description The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8. */
@@ -2334,7 +2336,7 @@ export interface components {
             pooled: boolean;
             /** @description Its name for people, and in the files of other systems. */
             title?: string | null;
-            /** @description `true` if the units that its counts find are withheld. */
+            /** @description `true` if `new_goods` is `false` there by default. */
             withhold_found?: boolean;
         };
         /** @description `GET /v1/locations`. */
@@ -3789,7 +3791,7 @@ export interface components {
             pooled: boolean;
             /** @description Its name for people, and in the files of other systems. At most 200 bytes in UTF-8. */
             title?: string | null;
-            /** @description Whether the units that its counts find are withheld, since another location may have them in its books. Unchanged if left out, and `false` for a new location. */
+            /** @description Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`. */
             withhold_found?: boolean | null;
         };
         /** @description `POST /v1/orders/{id}/refund`. */
@@ -4226,7 +4228,7 @@ export interface components {
         };
         /** @description What a delivery or a count has changed, or would change. */
         StockReport: {
-            /** @description The `notes` that need a decision: `doubled`, if units may be in the books twice. */
+            /** @description The `notes` that need a decision: `doubled`, if another location may have the units. */
             advice?: components["schemas"]["Advice"][];
             /** @description For a file: its columns, and what they were taken for. */
             columns: components["schemas"]["ImportColumn"][];
@@ -4325,6 +4327,8 @@ export interface components {
             lines: components["schemas"]["StockSheetLine"][];
             /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
+            /** @description `true`: no other location has its further units in the books. `false`: units that a count finds are withheld, and a delivery that another location has is refused. By default `false` with `withhold_found`, `finish` or `full`. */
+            new_goods?: boolean | null;
             /** @description For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8. */
             part?: string | null;
             /** @description The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8. */
@@ -5178,6 +5182,8 @@ export interface operations {
                 full?: boolean;
                 /** @description For a file: the field `cursor`. */
                 cursor?: string;
+                /** @description For a file: the field `new_goods`. */
+                new_goods?: boolean;
             };
             header?: never;
             path?: never;
@@ -5283,6 +5289,8 @@ export interface operations {
                 replace?: boolean;
                 /** @description For a file: the field `expected`. */
                 expected?: boolean;
+                /** @description For a file: the field `new_goods`. */
+                new_goods?: boolean;
             };
             header?: never;
             path?: never;

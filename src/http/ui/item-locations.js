@@ -53,7 +53,7 @@ export function belowZero(item) {
     "other shelves.",
   ];
   return card(
-    "Below zero",
+    unbooked ? "Below zero" : "Withheld",
     unbooked && h("p.note.warn", lacking),
     withheld && h("p.note.warn", counted),
     withheld &&

@@ -3,6 +3,7 @@
 import { list, prepare, url } from "./api.js";
 import { ask, askAfter } from "./dialog.js";
 import { badge, button, card, h, heading, link, linkButton, patch, table } from "./dom.js";
+import { adviceIn, newGoodsBox } from "./doubled.js";
 import { downloadLink } from "./download.js";
 import { count, number, time } from "./format.js";
 import { listing } from "./listing.js";
@@ -28,14 +29,16 @@ const units = (name) => (row) => row[name] && number(row[name]);
 
 /** A form that shows a `hint`, or else what its request would change. */
 async function formOf(id, action, body, hint) {
-  const sender = (dry_run) =>
-    paged((cursor) => prepare("POST", url(`/v1/${id}`, { dry_run }), { ...body, cursor }));
+  const sender = (dry_run, more) =>
+    paged((cursor) => prepare("POST", url(`/v1/${id}`, { dry_run }), { ...body, ...more, cursor }));
+  const reports = hint ? [] : [await sender(true)()];
   return {
     action,
     subject: [body.reference, body.part].filter(Boolean).join(", part "),
     hint: hint ?? "This is a preview.",
-    state: !hint && h("div.stack", describe([await sender(true)()], KINDS[id])),
-    request: () => sender(),
+    state: !hint && h("div.stack", describe(reports, KINDS[id])),
+    fields: adviceIn(reports, "doubled").length > 0 && newGoodsBox(),
+    request: ({ new_goods }) => sender(undefined, new_goods && { new_goods: true }),
     done: ({ lines }) => {
       const moved = lines.filter(({ status }) => status === "recount");
       const names = moved.map(({ sku, title }) => sku ?? title).join(", ");

@@ -4,6 +4,7 @@
 // The store's sentences may change, so they are shown, but only its fields decide anything.
 
 import { labelOf } from "./dom.js";
+import { SPLIT } from "./doubled.js";
 import { money, number, toCents } from "./format.js";
 
 /** What is wrong with a line of an order, by its code. */
@@ -69,5 +70,6 @@ export function reword(problem, form, lines = []) {
     `${furtherPallet(form.elements.reference?.value ?? "")} If the first number was a mistake, ` +
     "enter all lines, and choose “Replaces the earlier one”.";
   if (fields.length) return fields.join(" ");
-  return faults.every(Boolean) ? faults.join(" ") : messageOf(problem, { replace_delivery });
+  if (faults.every(Boolean)) return faults.join(" ");
+  return messageOf(problem, { replace_delivery, doubled: SPLIT });
 }

@@ -1,7 +1,7 @@
 // What a sheet changes: the difference for each item, and the orders that it affects.
 
 import { badge, h, link, stats, table } from "./dom.js";
-import { consent, doubledIn } from "./doubled.js";
+import { adviceIn } from "./doubled.js";
 import { count, number, signed } from "./format.js";
 import { titleOf } from "./locations.js";
 import { usedColumns } from "./source.js";
@@ -54,11 +54,11 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     [`Committed${total}`, (line) => number(line.committed), "right"],
     [`Available${total}`, (line) => number(line.available), "right"],
   ]);
-  const doubled = doubledIn(reports);
-  const notes = reports.flatMap((one) => one.notes).filter((note) => !doubled.includes(note));
+  const doubled = adviceIn(reports, "doubled");
+  const apart = [...doubled, ...adviceIn(reports, "for_programs")];
+  const notes = reports.flatMap((one) => one.notes).filter((note) => !apart.includes(note));
   return [
     doubled.map((note) => h("p.note.warn", note)),
-    reports[0].dry_run && consent(doubled, true),
     stats({
       Items: number(lines.length),
       "Units added": !isTransfer && number(sum(Math.max)),

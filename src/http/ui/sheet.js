@@ -3,7 +3,7 @@
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
 import { units } from "./dialog.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
-import { mayBook } from "./doubled.js";
+import { adviceIn, answer, asksForNewGoods, newGoodsBox } from "./doubled.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
@@ -151,6 +151,9 @@ export function page({ id, query, signal }) {
   );
   const status = h("div", { role: "status", tabindex: -1 });
   const outcome = h("div.stack");
+  /** Its box appears with the first warning, and stays until the sheet is booked or discarded. */
+  const question = h("form", { hidden: true, onchange: check }, newGoodsBox());
+  let asks = false;
   const hasInput = () => Boolean(file) || draft.lines().length > 0;
 
   function show(tone, message, details, [text, action] = []) {
@@ -179,7 +182,13 @@ export function page({ id, query, signal }) {
   function clear() {
     file = fileTime = null;
     columns.reset();
+    forgetAnswer();
     draft.clear();
+  }
+
+  function forgetAnswer() {
+    question.reset();
+    question.hidden = true;
   }
 
   function discard() {
@@ -223,7 +232,8 @@ export function page({ id, query, signal }) {
     const isArrival = !file && !kind.isTransfer && !values.steps;
     const arrivedAt = isArrival && Math.max(...draft.lines().map(({ at }) => at));
     const timeOf = (own) => stamp(values.happened_at || (kind.isCount ? own : arrivedAt));
-    const terms = { reference, ...steps, ...place.fields };
+    const goods = answer(asks && !steps.part, valuesOf(question).new_goods);
+    const terms = { reference, ...steps, ...place.fields, ...goods };
     if (file) {
       const parameters = { ...terms, dry_run, happened_at: timeOf(fileTime), map: columns.map() };
       return [paged((cursor) => prepareFile(kind.path, file, { ...parameters, cursor }))];
@@ -242,6 +252,7 @@ export function page({ id, query, signal }) {
 
   function offer(reports) {
     columns.show(reports[0].columns);
+    if (adviceIn(reports, "doubled").length) question.hidden = false;
     const due = reports
       .flatMap((one) => one.lines)
       .filter((one) => one.status !== "already_booked");
@@ -286,6 +297,7 @@ export function page({ id, query, signal }) {
     show("plain", "Checking…");
     try {
       if (file) fileTime ??= await identify().then(storeTime);
+      asks = !kind.isTransfer && (await asksForNewGoods(signal));
       for (const send of requests(true)) if (own === edits) reports.push(await send());
       if (own === edits) offer(reports);
     } catch (problem) {
@@ -295,7 +307,7 @@ export function page({ id, query, signal }) {
 
   /** A scan that is still being looked up is missing from the preview, which is then repeated. */
   function start() {
-    if (!draft.details.reportValidity() || !mayBook(outcome)) return;
+    if (!draft.details.reportValidity()) return;
     const own = edits;
     status.focus();
     show("plain", "Waiting for the last scans…");
@@ -308,7 +320,7 @@ export function page({ id, query, signal }) {
 
   /** Continues after the requests that have their `reports`. */
   async function book(sends, reports) {
-    inputs.inert = true;
+    inputs.inert = question.inert = true;
     status.focus();
     const [lines, values] = [draft.lines(), valuesOf(draft.details)];
     const { reference, part } = values;
@@ -316,6 +328,7 @@ export function page({ id, query, signal }) {
     show("plain", "Booking…");
     try {
       while (reports.length < sends.length) reports.push(await sends[reports.length]());
+      forgetAnswer();
       if (!file) draft.removeBooked(lines);
       else if (!signal.aborted) clear();
       const skipped = skippedWarning(kind, reports, values);
@@ -333,12 +346,12 @@ export function page({ id, query, signal }) {
       if (problem.status < 500 && !problem.retryable) refuse(problem, reports.length > 0 && advice);
       else show("warn", problem.message + advice, null, ["Book again", () => book(sends, reports)]);
     }
-    inputs.inert = false;
+    inputs.inert = question.inert = false;
   }
 
   takeScans(signal, add);
   invalidate();
   const about = [kind.about, kind.isCount && countingRule(signal)];
   const papers = linkButton(url(kind.path.slice("/v1".length), { location: place.at }), "Papers");
-  return [heading(kind.title, about, papers), inputs, h("div.card", status, outcome)];
+  return [heading(kind.title, about, papers), inputs, h("div.card", status, question, outcome)];
 }

@@ -4,7 +4,7 @@
 import { Problem, get, hasFacts, hasShipments, list, prepare, readAt } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, field, h } from "./dom.js";
-import { unlessDoubled } from "./doubled.js";
+import { answer, asksForNewGoods, newGoodsBox } from "./doubled.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
 import { MAIN, hasLocations, locationSelect, onHandAt, ownLocation, titleOf } from "./locations.js";
 import { can, canAt } from "./token.js";
@@ -65,9 +65,8 @@ const USED_NOTE = {
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
 async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
-  const [item, isUnique] = await Promise.all([get(path), hasFacts()]);
+  const [item, isUnique, asks] = await Promise.all([get(path), hasFacts(), asksForNewGoods()]);
   const fact = { reason: "received", unique_reference: isUnique || undefined };
-  const question = h("div.question");
   return {
     action: "Receive",
     subject: withSku(item),
@@ -77,13 +76,10 @@ async function deliveryForm({ id }, place) {
       locationField(item, place),
       units("Received units", "delta", { value: null }),
       field("Reference of the delivery note", "reference", { required: true }),
-      question,
     ],
     request: ({ delta, reference, location }) => {
       const body = { ...fact, delta: +delta, reference: reference.trim(), location };
-      const lines = [{ item: BigInt(id), quantity: body.delta }];
-      const sheet = { reference: body.reference, location, lines };
-      return unlessDoubled(question, "/v1/deliveries", sheet, prepare("POST", `${path}/stock`, body));
+      return prepare("POST", `${path}/stock`, { ...body, ...answer(asks) });
     },
     explain: ({ code }) =>
       code in USED_NOTE && `${USED_NOTE[code]} A further pallet needs its own reference.`,
@@ -168,24 +164,25 @@ async function countForm(item, change, place) {
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
-  const question = h("div.question");
-  function request({ set, reference, location }) {
+  const asks = await asksForNewGoods();
+  function request({ set, reference, location, new_goods }) {
     const body = { set: Number(set), reason: "count", reference, location };
     if (!at) return change("POST", "/stock", body);
-    const send = prepare("POST", `/v1/items/${item.id}/stock`, { ...body, happened_at: at });
-    const lines = [{ item: BigInt(item.id), quantity: body.set }];
-    const sheet = { reference: at, location, happened_at: at, lines };
-    return unlessDoubled(question, "/v1/counts", sheet, send);
+    const fact = { ...body, happened_at: at, ...answer(asks, new_goods) };
+    return prepare("POST", `/v1/items/${item.id}/stock`, fact);
   }
+  const withheld = ({ withheld: now = 0 }) =>
+    now > (item.withheld ?? 0) &&
+    ` ${number(now)} withheld, because another location may have them in its books.`;
   return {
     action: "Count",
     subject: withSku(item),
     hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
     state: asOf && h("p.note.plain", asOf, " Later sales are subtracted from your number."),
     advice: `It has ${describeStock(item)}. Count it again.`,
-    fields: [locationField(item, place), counted, referenceField(), question],
+    fields: [locationField(item, place), counted, referenceField(), asks && newGoodsBox()],
     request,
-    done: (stored) => [onHand(stored), asOf && ` ${asOf}`],
+    done: (stored) => [onHand(stored), withheld(stored), asOf && ` ${asOf}`],
   };
 }
 

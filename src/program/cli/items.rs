@@ -245,6 +245,7 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     (change.delta, change.set, change.reason) = (args.delta, args.set, args.reason);
     (change.reference, change.unique_reference, change.happened_at, change.location) =
         args.fact.into_fields();
+    change.new_goods = args.new_goods.then_some(true);
     let adjust = match name {
         ItemName::Number(number) => request::AdjustStock::of_item(number, &change),
         ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, &change),

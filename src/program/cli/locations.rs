@@ -25,7 +25,7 @@ pub(super) async fn run(command: LocationCommand) -> Result<CommandOutput, Comma
             let all = list(&reading.remote.client()?).await?;
             Ok(match reading.json {
                 true => CommandOutput::json(&serde_json::json!({ "locations": all }), Exit::Ok),
-                false => CommandOutput::ok(show::locations(&all)),
+                false => shown(&all, all.len() > 1 && all.iter().all(|one| !one.withhold_found)),
             })
         }
         LocationCommand::Set(args) => set(args).await,
@@ -43,7 +43,9 @@ pub(super) async fn run(command: LocationCommand) -> Result<CommandOutput, Comma
 
 async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     let (client, name) = (args.reading.remote.client()?, args.name);
-    let old = list(&client).await?.into_iter().find(|one| one.name == name);
+    let all = list(&client).await?;
+    let has_setting = all.iter().any(|one| one.withhold_found);
+    let old = all.into_iter().find(|one| one.name == name);
     let (pooled, title) = old.map_or((true, None), |old| (old.pooled, old.title));
     let mut new = PutLocation::new(args.pooled.unwrap_or(pooled));
     new.title = args.title.or(title).filter(|title| !title.is_empty());
@@ -61,8 +63,18 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     }
     Ok(match args.reading.json {
         true => CommandOutput::json(&location, Exit::Ok),
-        false => CommandOutput::ok(show::locations(&[location])),
+        false => {
+            shown(&[location], name != "main" && args.withhold_found.is_none() && !has_setting)
+        }
     })
+}
+
+/// `believes` says that the store has several locations, of which none withholds found units.
+fn shown(locations: &[Location], believes: bool) -> CommandOutput {
+    let note = "If people carry goods between locations, a program's count can offer them twice. \
+                To prevent that, run: pygmy location set main --withhold-found true";
+    let note = believes.then(|| note.to_owned());
+    CommandOutput { text: show::locations(locations), note, exit: Exit::Ok }
 }
 
 async fn list(client: &Client) -> Result<Vec<Location>, CommandError> {

@@ -140,7 +140,7 @@ fn check_change(
         validator.happened_ms(change.happened_at.as_deref(), ""),
         change.unique_reference,
     );
-    fact.location.clone_from(&change.location);
+    (fact.location, fact.new_goods) = (change.location.clone(), change.new_goods);
     let kind = match (change.delta, change.set) {
         (Some(delta), None) => {
             validator.check(delta != 0, "/delta", "must not be 0");

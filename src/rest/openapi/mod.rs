@@ -7,9 +7,9 @@ mod shapes;
 pub(super) use self::{
     parameters::{
         Changes, Count, DryRun, EXPORTS, Expected, Export, Groups, IfAbsent, IfMatch, IfMatchRead,
-        IfNoneMatch, Import, Items, Ledger, Location, Orders, Page, Papers, Period, Probe, Read,
-        ReadStale, Replace, Reservations, Sheet, SheetLocation, Source, Transfer, WAIT_MS_MAX,
-        Write,
+        IfNoneMatch, Import, Items, Ledger, Location, NewGoods, Orders, Page, Papers, Period,
+        Probe, Read, ReadStale, Replace, Reservations, Sheet, SheetLocation, Source, Transfer,
+        WAIT_MS_MAX, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,

@@ -55,6 +55,8 @@ parameters! {
         query("location", "Only what is at this location; in a ledger, its movements.", text());
     /// The location of a file's rows.
     SheetLocation: query("location", "For a file: the field `location`.", text());
+    /// Whether the further units in a file are new.
+    NewGoods: query("new_goods", "For a file: the field `new_goods`.", flag());
     /// A transfer in a file.
     Transfer:
         query("from", "For a file: the field `from`.", text()),

@@ -43,7 +43,7 @@ async fn replacement_moves_a_delivery_to_its_location() {
     ok(&store, deliver("DN", 6, json!({}))).await;
     let twice = ok(&store, deliver("DN", 6, json!({ "location": "town" }))).await;
     assert!(twice["notes"][0].as_str().unwrap().starts_with("main has this delivery of L"));
-    assert_eq!(twice["advice"], json!([{ "code": "doubled", "text": twice["notes"][0] }]));
+    assert_eq!(twice["advice"][0], json!({ "code": "doubled", "text": twice["notes"][0] }));
     let right = json!({ "location": "town", "replace": true });
     let report = ok(&store, deliver("DN", 2, right)).await;
     assert_eq!(table(&report["lines"], "location quantity difference"), ["main 0 -6", "town 2 -4"]);

@@ -160,20 +160,8 @@ async fn count_names_withheld_and_believed_units() {
         let report = ok(&store, post("/v1/counts", &count)).await;
         let notes = report["notes"].to_string();
         assert_eq!(["withheld", "offered twice"].map(|text| notes.contains(text)), expected);
-        assert_eq!(report["advice"][0]["code"] == "doubled", expected[1]);
+        assert_eq!(report["advice"][0]["code"], "doubled");
     }
-}
-
-#[tokio::test]
-async fn location_keeps_withholding_found_units() {
-    let store = lamps().await;
-    for body in [json!({ "pooled": true, "withhold_found": true }), json!({ "pooled": true })] {
-        assert_eq!(ok(&store, put("/v1/locations/main", &body)).await["withhold_found"], true);
-    }
-    let count = of(7, json!({ "reference": "c", "location": "main" }));
-    let notes = ok(&store, post("/v1/counts", &count)).await["notes"].to_string();
-    assert!(notes.contains("are withheld") && !notes.contains("twice"), "{notes}");
-    assert_eq!(store.item(1).await["available"], 8);
 }
 
 #[tokio::test]

@@ -63,7 +63,7 @@ enum Part {
     Debt,
     /// The other ones, if they are believed.
     Found,
-    /// The other ones, if their location withholds them.
+    /// The other ones, if they are doubted.
     Doubted,
     /// Those that would be withheld if the other shelves had as many.
     Surplus,
@@ -143,19 +143,24 @@ impl Discrepancies {
         }
     }
 
-    /// A shelf was just counted, and differs from what the books `expected`.
+    /// A shelf was just counted, and differs from what the books `expected`. If the found goods
+    /// are new, not even its debt has come from another shelf.
     pub(crate) fn add_count(
         &mut self,
         shelf: &Shelf,
         (expected, delta): (i128, i128),
-        (elsewhere, doubts_found): (u64, bool),
+        elsewhere: u64,
+        (is_new, doubts_found): (bool, bool),
     ) {
         self.raise_low(&shelf.location, shelf.counted_ms, clamped(delta));
         let low = self.lows.get_mut(&shelf.location).filter(|low| low.at_ms <= shelf.counted_ms);
         let low = low.map_or(Low { units: 0, at_ms: shelf.counted_ms }, std::mem::take);
         let (mut missed, mut found) = (clamped(-delta), clamped(delta));
-        let debt = take(&mut found, low.units.max(clamped(-expected)));
-        if doubts_found || self.has_doubted(&shelf.location) {
+        let debt = if is_new { 0 } else { take(&mut found, low.units.max(clamped(-expected))) };
+        if doubts_found && found > 0 {
+            self.withhold_again(shelf, found);
+        }
+        if is_new || doubts_found || self.has_doubted(&shelf.location) {
             self.correct_last_counts(shelf, &mut missed, &mut found);
         }
         let doubted = if doubts_found { std::mem::take(&mut found) } else { 0 };

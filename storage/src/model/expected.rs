@@ -52,6 +52,19 @@ impl Item {
         share_surplus(&mut own);
     }
 
+    /// Whether the order of a delivery lacks just these units at a location, and also has a share
+    /// for the `other` one.
+    pub fn expects_share(
+        &self,
+        reference: &str,
+        (location, units): (&str, u64),
+        other: &str,
+    ) -> bool {
+        let lines = || self.expected_lines().iter().filter(|line| line.is_served_by(reference));
+        lines().any(|line| *line.location == *location && line.incoming() == units)
+            && lines().any(|line| *line.location == *other)
+    }
+
     /// Replaces the lines with a reference. What has arrived for the old ones counts for the new.
     pub(crate) fn expect(
         &mut self,

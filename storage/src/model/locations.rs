@@ -26,8 +26,8 @@ pub struct Location {
     pub title: Option<Arc<str>>,
     /// Whether some items may still have its former `is_pooled`. A command's value is ignored.
     pub is_pending: bool,
-    /// Whether all units that its counts find are withheld. A command without it keeps the setting,
-    /// because clients that replace a location may not know it.
+    /// Whether it [doubts](Locations::doubts) further units; without it, as `main` does. A command
+    /// without it keeps the setting, because clients that replace a location may not know it.
     #[serde(with = "Since::<16>")]
     pub withholds_found: Option<bool>,
 }
@@ -71,7 +71,10 @@ impl Locations {
     pub fn list(&self) -> impl Iterator<Item = (&Arc<str>, Location)> {
         let (title, withholds_found) = (self.main_title.clone(), self.main_withholds_found);
         let main = Location { is_pooled: true, title, is_pending: false, withholds_found };
-        let further = self.further.iter().map(|(name, one)| (name, one.clone()));
+        let further = self.further.iter().map(move |(name, one)| {
+            let withholds_found = one.withholds_found.or(withholds_found);
+            (name, Location { withholds_found, ..one.clone() })
+        });
         [(&*MAIN, main)].into_iter().chain(further)
     }
 
@@ -107,8 +110,14 @@ impl Locations {
     }
 
     pub fn withholds_found(&self, name: &str) -> bool {
-        let of_main = self.main_withholds_found.filter(|_| name == &**MAIN);
-        self.further.get(name).map_or(of_main, |one| one.withholds_found) == Some(true)
+        let own = self.further.get(name).and_then(|one| one.withholds_found);
+        own.or(self.main_withholds_found) == Some(true)
+    }
+
+    /// Whether another location may have the further units of a fact in its books. Then those of a
+    /// count are withheld, and a delivery that another location has is refused.
+    pub fn doubts(&self, name: &str, new_goods: Option<bool>) -> bool {
+        self.are_several() && new_goods.map_or_else(|| self.withholds_found(name), |is_new| !is_new)
     }
 
     pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {
@@ -117,12 +126,12 @@ impl Locations {
         if let Some(&other) = owners.find(|other| ****other != *name) {
             return Err(LocationRefusal::Taken(Arc::clone(other)));
         }
-        let withholds_found = new.withholds_found.or(self.withholds_found(name).then_some(true));
         if name == &**MAIN {
             if !new.is_pooled {
                 return Err(LocationRefusal::Main);
             }
-            (self.main_title, self.main_withholds_found) = (new.title.clone(), withholds_found);
+            self.main_title.clone_from(&new.title);
+            self.main_withholds_found = new.withholds_found.or(self.main_withholds_found);
             return Ok(());
         }
         let is_pending = match self.further.get(name) {
@@ -137,6 +146,8 @@ impl Locations {
                 true
             }
         };
+        let withholds_found =
+            new.withholds_found.or_else(|| self.further.get(name)?.withholds_found);
         self.further.insert(name.into(), Location { is_pending, withholds_found, ..new.clone() });
         Ok(())
     }
@@ -221,5 +232,13 @@ pub enum LocationRefusal {
         #[serde(with = "Added::<16>")]
         reservation: u64,
         seconds: u64,
+    },
+    #[error("this delivery has brought {units} of {name} to {location} already")]
+    Delivered {
+        #[serde(with = "Added::<16>")]
+        item: ItemId,
+        name: String,
+        location: Arc<str>,
+        units: u64,
     },
 }

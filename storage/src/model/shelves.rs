@@ -29,6 +29,9 @@ pub struct Shelf {
     /// reported since. It ends at 255, so that it takes no further memory.
     #[serde(with = "Since::<16>")]
     pub(crate) agreed: Option<u8>,
+    /// What that count says about the units that late reports let it find.
+    #[serde(with = "Since::<16>")]
+    pub(crate) new_goods: Option<bool>,
     /// `None` without bound promises.
     #[serde(with = "Since::<16>")]
     pub(crate) bound: Option<Box<Bound>>,
@@ -44,6 +47,7 @@ impl Shelf {
             safety: 0,
             counted_ms: 0,
             agreed: None,
+            new_goods: None,
             bound: None,
         }
     }
@@ -95,6 +99,7 @@ impl Shelf {
     fn hash(&self) -> u128 {
         let (location, safety) = (location_key(&self.location), self.safety.into());
         let flags = i128::from(self.is_pooled) + self.agreed.map_or(0, |it| 2 + 2 * i128::from(it));
+        let flags = flags + self.new_goods.map_or(0, |it| 1024 << u8::from(it));
         let words = [self.units, location.into(), self.counted_ms.into(), safety, flags];
         let hash = codec::hash128(HASH_SEED, words.map(i128::to_le_bytes).as_flattened());
         self.bound.as_ref().map_or(hash, |bound| codec::hash_of(HASH_SEED, &(hash, bound)))

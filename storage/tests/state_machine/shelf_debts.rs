@@ -2,7 +2,10 @@
 
 use pygmy_storage::{
     disk::{Level, level::FACTS},
-    model::{Booking, Command, Item, Location, Outcome, PlaceOrder, StockChange, StockFact},
+    model::{
+        Booking, Command, Item, Location, Outcome, PlaceOrder, Rejection, StockChange, StockFact,
+        StockReason,
+    },
 };
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -327,6 +330,22 @@ fn recount_corrects_after_end_of_setting() {
     (location.is_pooled, location.withholds_found) = (true, Some(false));
     lamps.run(Command::SetLocation { name: "town".into(), location: Some(location) });
     assert_eq!([lamps.count(12, "town", 3), lamps.count(13, "town", 4)], [[8, 0], [9, 0]]);
+}
+
+#[test]
+fn log_decides_between_two_places_of_one_delivery() {
+    let mut lamps = Lamps::withholding_found();
+    let both = ["main", "town"].map(|place| {
+        let mut delivery = sheet(1, place, StockChange::Delta(6), Booking::Units);
+        (delivery.reason, delivery.reference) = (StockReason::Received, Some("DN".to_owned()));
+        delivery.fact = StockFact::new(None, true);
+        let mut command = Command::BookStock(delivery);
+        lamps.0.view().search_reference(&mut command).unwrap();
+        command
+    });
+    let [_, second] = both.map(|command| lamps.0.apply(&at(NOW_MS, command)).outcome);
+    assert!(matches!(second, Outcome::Rejected(Rejection::Location(_))), "{second:?}");
+    assert_eq!(lamps.shelves(), [11, 3, 4]);
 }
 
 #[test]

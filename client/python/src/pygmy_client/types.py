@@ -81,6 +81,8 @@ class ChangeStock(TypedDict):
     """When it has happened, RFC 3339 with an offset; by default now."""
     location: NotRequired[str | None]
     """Where it has happened; by default at the token's location."""
+    new_goods: NotRequired[bool | None]
+    """As in a delivery or a count."""
     reason: str
     """`received`, `count`, `damaged`, `returned` or `correction`."""
     reference: NotRequired[str | None]
@@ -511,7 +513,7 @@ class Location(TypedDict):
     title: NotRequired[str | None]
     """Its name for people, and in the files of other systems."""
     withhold_found: NotRequired[bool]
-    """`true` if the units that its counts find are withheld."""
+    """`true` if `new_goods` is `false` there by default."""
 
 
 class Locations(TypedDict):
@@ -1105,7 +1107,7 @@ class PutLocation(TypedDict):
     title: NotRequired[str | None]
     """Its name for people, and in the files of other systems. At most 200 bytes in UTF-8."""
     withhold_found: NotRequired[bool | None]
-    """Whether the units that its counts find are withheld, since another location may have them in its books. Unchanged if left out, and `false` for a new location."""
+    """Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`."""
 
 
 class RequestSample(TypedDict):
@@ -1551,6 +1553,7 @@ class BookCountParametersQuery(TypedDict):
     part: NotRequired[str]
     full: NotRequired[bool]
     cursor: NotRequired[str]
+    new_goods: NotRequired[bool]
 
 
 class ListDeliveriesParametersQuery(TypedDict):
@@ -1575,6 +1578,7 @@ class BookDeliveryParametersQuery(TypedDict):
     location: NotRequired[str]
     replace: NotRequired[bool]
     expected: NotRequired[bool]
+    new_goods: NotRequired[bool]
 
 
 ExportParametersQuery = TypedDict(
@@ -2583,7 +2587,7 @@ class StockReport(TypedDict):
     """What a delivery or a count has changed, or would change."""
 
     advice: NotRequired[list[Advice]]
-    """The `notes` that need a decision: `doubled`, if units may be in the books twice."""
+    """The `notes` that need a decision: `doubled`, if another location may have the units."""
     columns: list[ImportColumn]
     """For a file: its columns, and what they were taken for."""
     dry_run: bool
@@ -2625,6 +2629,8 @@ class StockSheet(TypedDict):
     """The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none."""
     location: NotRequired[str | None]
     """Where it has happened; by default at the token's location."""
+    new_goods: NotRequired[bool | None]
+    """`true`: no other location has its further units in the books. `false`: units that a count finds are withheld, and a delivery that another location has is refused. By default `false` with `withhold_found`, `finish` or `full`."""
     part: NotRequired[str | None]
     """For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]

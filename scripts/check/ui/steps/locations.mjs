@@ -206,36 +206,54 @@ export async function shelfBelowZeroHasRemedies() {
 }
 
 export async function doubledUnitsNeedConsent() {
-  const item = { title: "Desk lamp", topic: "Lamps", sku: "DESK-1", price_cents: 900, stock: 0 };
-  await api("PUT", "/v1/items/40008", item);
-  const lines = [{ sku: "DESK-1", quantity: 6 }];
-  await api("POST", "/v1/deliveries", { reference: "DN-77", lines });
-  const available = async () => (await api("GET", "/v1/items/40008")).available;
-  const consent = page.getByLabel("These goods are really new");
-  await open(page, "/items/40008?location=town");
-  for (const [action, values, warning] of [
-    ["Receive", { "Received units": "6", Reference: "DN-77" }, "main has this delivery"],
-    ["Count", { Counted: "2" }, "finds more of DESK-1"],
+  const [first, second] = [40008, 40108];
+  for (const [id, sku] of [
+    [first, "DESK-1"],
+    [second, "DESK-2"],
   ]) {
-    const dialog = await openForm(page, action);
-    await fill(dialog, values);
-    await press(dialog, action);
-    await see(dialog, ".note.bad", warning);
-    if (action === "Receive") await press(dialog, "Close");
+    const item = { title: "Desk lamp", topic: "Lamps", sku, price_cents: 900, stock: 0 };
+    await api("PUT", `/v1/items/${id}`, item);
+    await api("POST", "/v1/deliveries", { reference: "DN-77", lines: [{ sku, quantity: 6 }] });
   }
-  assert.equal(await available(), 6);
+  const available = async (id) => (await api("GET", `/v1/items/${id}`)).available;
+  const consent = page.getByLabel("These goods are new");
+  const refusal = /to main already.* give this share its own reference\./;
+  await open(page, `/items/${first}?location=town`);
+  const delivery = await openForm(page, "Receive");
+  await fill(delivery, { "Received units": "6", Reference: "DN-77" });
+  await press(delivery, "Receive");
+  await see(delivery, ".note.bad", refusal);
+  await press(delivery, "Close");
+  await act(page, "Count", { Counted: "2" }, "2 withheld");
+  assert.equal(await available(first), 6);
+  const recount = await openForm(page, "Count");
+  await fill(recount, { Counted: "3" });
   await consent.check();
-  await press(page.locator("dialog[open]"), "Count");
-  await settle(page, "8 units on hand");
+  await press(recount, "Count");
+  await settle(page, "9 units on hand");
+  assert.equal(await available(first), 7);
 
   await open(page, "/receive?location=town");
   await fill(page, { "Reference of the delivery": "DN-77" });
   await drop(page, "note.csv", Buffer.from("SKU,Quantity\nDESK-1,6\n"));
-  await see(page, ".note.warn", "main has this delivery of DESK-1");
-  await press(page, /^Book 1 item/);
-  await page.locator("[name=further]:focus").waitFor();
-  assert.equal(await available(), 8);
+  await see(page, ".note.bad", refusal);
+
+  await open(page, "/count?location=town");
+  await drop(page, "count.csv", Buffer.from("SKU,Counted\nDESK-2,2\n"));
+  await see(page, ".note.warn", "Units of DESK-2 are withheld");
+  await audit(page);
   await consent.check();
+  await see(page, "[data-title='Available in all']", /^8$/);
   await book("at High Street");
-  assert.equal(await available(), 14);
+  assert.equal(await available(second), 8);
+  await consent.waitFor({ state: "hidden" });
+
+  const part = { reference: "C-77", location: "town", part: "aisle" };
+  await api("POST", "/v1/counts", { ...part, lines: [{ sku: "DESK-2", quantity: 5 }] });
+  await open(page, "/counts?location=town&reference=C-77");
+  const finish = await openForm(page, /^Finish$/);
+  await consent.check();
+  await press(finish, "Finish");
+  await settle(page, "“C-77” is done");
+  assert.equal(await available(second), 11);
 }

@@ -254,6 +254,9 @@ pub(in crate::cli) struct Stock {
     /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
+    /// No other location has the further units in its books, so offer them
+    #[arg(long, conflicts_with = "dismiss_withheld")]
+    pub(in crate::cli) new_goods: bool,
     /// Offer the units again that a count has withheld
     #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version"])]
     #[arg(conflicts_with_all = ["reference", "happened_at", "location"])]

@@ -12,6 +12,7 @@ pub(in crate::cli) enum LocationCommand {
     List(Reading),
     /// Add or change a location
     #[command(after_help = "Examples:
+  pygmy location set main --withhold-found true
   pygmy location set town --title 'High Street'
   pygmy location set van --pooled false
 Further locations need `pygmy policy set commit_until_shipped=true`. All stock begins at main, so
@@ -37,8 +38,8 @@ pub(in crate::cli) struct SetLocation {
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) pooled: Option<bool>,
-    /// Whether the units that its counts find wait for a count of the other locations [default:
-    /// unchanged; false for a new location]
+    /// Whether it withholds the units that a count finds, and refuses a delivery that another
+    /// location has, unless they are --new-goods [default: unchanged; at first as for main]
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) withhold_found: Option<bool>,

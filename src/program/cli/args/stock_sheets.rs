@@ -19,6 +19,9 @@ pub(in crate::cli) struct Receive {
     /// The goods are on order, and have not arrived
     #[arg(long)]
     pub(in crate::cli) expected: bool,
+    /// The supplier has split the delivery, so book it although another location has it
+    #[arg(long, conflicts_with_all = ["list", "undo"])]
+    pub(in crate::cli) new_goods: bool,
     #[command(flatten)]
     pub(in crate::cli) correction: Correction,
     #[command(flatten)]
@@ -48,6 +51,9 @@ pub(in crate::cli) struct Count {
     /// Add up the parts of the count, and book them
     #[arg(long, requires = "reference", conflicts_with = "happened_at")]
     pub(in crate::cli) finish: bool,
+    /// No other location has the found units in its books, as in an opening count, so offer them
+    #[arg(long, conflicts_with_all = ["part", "list", "undo"])]
+    pub(in crate::cli) new_goods: bool,
     /// Discard the parts of an open count, or its one --part
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,

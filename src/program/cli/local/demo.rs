@@ -104,7 +104,8 @@ pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), 
     store.execute(SetCurrency::new(&body(json!({"currency": "EUR"}))?)).await?;
     store.execute(PutStockPolicy::new(&body(json!({"commit_until_shipped": true}))?)).await?;
     for (name, title) in LOCATIONS {
-        let location = body(json!({"pooled": true, "title": title, "withhold_found": true}))?;
+        let withholds = (name == "main").then_some(true);
+        let location = body(json!({"pooled": true, "title": title, "withhold_found": withholds}))?;
         store.execute(SetLocation::new(name, &location)).await?;
     }
     load::store(load::read(items, &FileForm::default())?, store, false).await?;

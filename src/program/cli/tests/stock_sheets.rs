@@ -100,6 +100,20 @@ async fn sku_and_code_in_two_requests_are_joined() {
 }
 
 #[tokio::test]
+async fn shares_of_one_item_travel_together() {
+    let shares = ["main", "town"].map(|location| {
+        let (mut share, mut line) = (StockReport::default(), StockReportLine::default());
+        (line.item, line.quantity, line.location) = (7, 2, Some(location.to_owned()));
+        share.lines.push(line);
+        MockReply::json(200, share)
+    });
+    let replies = [shares.clone(), shares].concat();
+    let seen = run("receive --reference N", &long_file(), replies).await.1;
+    let booked: Vec<_> = seen.iter().filter(|one| !one.line.ends_with("dry_run=true")).collect();
+    assert_eq!((booked.len(), booked[0].body["lines"].as_array().unwrap().len()), (1, 2));
+}
+
+#[tokio::test]
 async fn failure_says_whether_to_repeat() {
     let missing = MockReply::problem(404, "not_found", Some("not_applied"), false);
     let unreadable = MockReply::text(200, "<html>");

@@ -49,7 +49,7 @@ use crate::{
         and `undo` correct it at its own time, and `expected` enters goods that are on order.",
     params(
         openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Replace,
-        openapi::Expected, openapi::Write,
+        openapi::Expected, openapi::NewGoods, openapi::Write,
     ),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
@@ -79,7 +79,10 @@ pub(super) async fn receive(
         the stock of the items that the count does not name, unless it is `full`. A `part` waits \
         until a request has `finish`. With `full` or `finish`, one request books 10,000 items, and \
         its reply has a `next_cursor` for the others.",
-    params(openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Count, openapi::Write),
+    params(
+        openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Count, openapi::NewGoods,
+        openapi::Write,
+    ),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),

@@ -9,7 +9,9 @@ use pygmy_client::api::{Advice, StockReportLine};
 use pygmy_storage::{
     Result,
     disk::level::STOCKROOM,
-    model::{BookedPaper, Booking, Item, ItemId, LogTimeMs, Shelf, SourceFilter, StockReason},
+    model::{
+        BookedPaper, Booking, Item, ItemId, LogTimeMs, MAIN, Shelf, SourceFilter, StockReason,
+    },
     query::View,
 };
 use pygmy_table::stock::Purpose;
@@ -26,6 +28,14 @@ const SAME_DAY_MS: LogTimeMs = 12 * 3_600_000;
 /// The rows of an item's ledger among which its last count is looked for.
 const LEDGER_ROWS: usize = 20;
 
+const HOW_TO_DOUBT: &str =
+    "To prevent that at all locations, run `pygmy location set main --withhold-found true`.";
+const HOW_TO_BELIEVE: &str =
+    "If the goods are new, as in an opening count, add `new_goods` (--new-goods).";
+const HOW_TO_DISMISS: &str = "If the goods are new, run `pygmy stock ITEM --dismiss-withheld`. For \
+    many items, take the count back, and send it with its first time, `new_goods` and another \
+    reference.";
+
 type Names = BTreeMap<ItemId, String>;
 
 /// The result for one shelf.
@@ -37,10 +47,10 @@ pub(super) struct Shelved {
 
 pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) -> Result<()> {
     let reference = sheet.request.reference.clone().unwrap_or_default();
-    let (mut notes, mut doubled) = of_shelves(views, sheet, results);
+    let (mut notes, [withheld, mut believed]) = of_shelves(views, sheet, results);
     match (sheet.purpose, &sheet.request.booking) {
         (Purpose::Delivery, Booking::Units) => {
-            doubled = delivered_elsewhere(views[0], sheet, results)?;
+            believed = delivered_elsewhere(views[0], sheet, results)?;
             notes.extend(still_short(views[1], &reference));
         }
         (Purpose::Count, _) => {
@@ -54,8 +64,24 @@ pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) 
         }
         _ => {}
     }
-    sheet.report.advice.extend(doubled.iter().map(|text| Advice::new("doubled", text)));
-    sheet.report.notes.extend(doubled.into_iter().chain(notes));
+    let (Resolved { request, report, .. }, state) = (sheet, &views[1].state);
+    let may_doubt = request.fact.new_goods.is_none() && !state.locations().withholds_found(&MAIN);
+    for (warning, remedy) in [
+        (withheld, Some(if report.dry_run { HOW_TO_BELIEVE } else { HOW_TO_DISMISS })),
+        (believed, may_doubt.then_some(HOW_TO_DOUBT)),
+    ] {
+        let Some(warning) = warning.filter(|_| request.fact.new_goods != Some(true)) else {
+            continue;
+        };
+        // An earlier level has none of the remedies.
+        if state.level() >= STOCKROOM {
+            report.advice.push(Advice::new("doubled", &warning));
+            report.advice.extend(remedy.map(|text| Advice::new("for_programs", text)));
+        }
+        report.notes.push(warning);
+        report.notes.extend(remedy.filter(|_| state.level() >= STOCKROOM).map(str::to_owned));
+    }
+    report.notes.extend(notes);
     Ok(())
 }
 
@@ -70,13 +96,13 @@ fn listed(items: &Names) -> Option<String> {
     (!names.is_empty()).then(|| names.join(", ") + more)
 }
 
-/// The shelves that are below zero now or have withheld units, and apart from these, the shelves
-/// whose found units may be offered twice.
+/// The notes on shelves that are below zero now, and those on found units that another location may
+/// have in its books: the withheld and the believed ones.
 fn of_shelves(
     [before, after]: [&View; 2],
     sheet: &Resolved,
     results: &[Shelved],
-) -> (Vec<String>, Option<String>) {
+) -> (Vec<String>, [Option<String>; 2]) {
     let Resolved { request, location, .. } = sheet;
     let [mut overdrawn, mut doubled, mut withheld] = [const { Names::new() }; 3];
     for Shelved { line, item, location } in results {
@@ -91,7 +117,8 @@ fn of_shelves(
             let debt = item.withheld().saturating_sub(earlier);
             withheld.extend((debt > 0).then(|| name(item)));
             let is_believed = line.difference.unsigned_abs() > debt && line.quantity > 0;
-            let is_believed = is_believed && !after.state.locations().withholds_found(location);
+            let is_doubted = after.state.locations().doubts(location, request.fact.new_goods);
+            let is_believed = is_believed && !is_doubted;
             doubled
                 .extend((is_believed && item.used_shelves().any(is_left_out)).then(|| name(item)));
         }
@@ -115,17 +142,17 @@ fn of_shelves(
         format!(
             "The count finds more of {names} than the books had. If these units have come from \
              another location, enter that transfer with its true time or count there too, or they \
-             are offered twice. A location with `withhold_found` keeps such units back."
+             are offered twice."
         )
     });
-    notes.extend(listed(&withheld).map(|names| {
+    let withheld = listed(&withheld).map(|names| {
         format!(
             "Units of {names} are withheld from the offer, because another location may have them \
              in its books. Enter the forgotten transfer or delivery with its true time, or count \
-             the other locations. If those are right, dismiss the withheld units."
+             the other locations after this one."
         )
-    }));
-    (notes, doubled)
+    });
+    (notes, [withheld, doubled])
 }
 
 /// A delivery that is sent again with another location is probably meant to move there.
@@ -143,8 +170,15 @@ fn delivered_elsewhere(
     let named: BTreeSet<_> = results.iter().map(|it| (it.item.id, &it.location)).collect();
     let others = paper.lines.keys().filter(|((item, at, _), _)| !named.contains(&(*item, at)));
     let others: BTreeMap<_, _> = others.map(|((item, at, _), _)| (*item, at)).collect();
+    let is_share = |it: &Shelved, other: &str| {
+        let (item, share) = (before.item(it.item.id), (&*it.location, it.line.quantity));
+        item.is_some_and(|item| item.expects_share(reference, share, other))
+    };
     let twice = results.iter().filter(|it| it.line.status != "already_booked");
-    let twice: Vec<_> = twice.filter_map(|it| Some((&it.item, others.get(&it.item.id)?))).collect();
+    let twice = twice.filter_map(|it| {
+        Some((&it.item, others.get(&it.item.id).filter(|other| !is_share(it, other))?))
+    });
+    let twice: Vec<_> = twice.collect();
     let names = listed(&twice.iter().map(|(item, _)| name(item)).collect());
     Ok(names.zip(twice.first()).map(|(names, (_, at))| {
         format!(

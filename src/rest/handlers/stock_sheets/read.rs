@@ -68,6 +68,7 @@ impl Sheet {
         [steps.replace, steps.expected, steps.full] =
             ["replace", "expected", "full"].map(|name| params.form_flag(name) == Some(true));
         [steps.part, steps.cursor] = ["part", "cursor"].map(|name| params.form_field(name));
+        steps.new_goods = params.form_flag("new_goods");
         params.finish()?;
         let endpoint = endpoints::find(&parts.method, parts.uri.path()).endpoint;
         let bytes =
@@ -105,6 +106,7 @@ impl Sheet {
             body.replace |= steps.replace;
             body.expected |= steps.expected;
             body.full |= steps.full;
+            body.new_goods = body.new_goods.or(steps.new_goods);
             Ok(sheet)
         })
         .await?
@@ -168,6 +170,10 @@ impl Sheet {
 
     /// Whether it asks for more than a plain booking.
     pub(super) fn needs_stockroom(&self) -> bool {
+        self.has_steps() || self.body.new_goods.is_some()
+    }
+
+    fn has_steps(&self) -> bool {
         self.steps().iter().any(|(_, is_asked, _)| *is_asked)
     }
 
@@ -192,6 +198,12 @@ impl Sheet {
             let detail = "does not fit this route, or the other fields of the request";
             validator.check(!is_asked || is_allowed, format_args!("/{name}"), detail);
         }
+        let adds_units = matches!(self.purpose, Purpose::Delivery | Purpose::Count);
+        validator.check(
+            self.body.new_goods.is_none() || adds_units && self.body.part.is_none(),
+            "/new_goods",
+            "is only for a delivery or a count. For a count in parts, send it with `finish`",
+        );
         if let Some(part) = &self.body.part {
             validator.check_text(part, 1, REFERENCE_BYTES_MAX, "/part");
         }
@@ -212,7 +224,7 @@ impl Sheet {
             "is needed, so that a repeated request changes nothing",
         );
         validator.check(
-            self.body.unique_reference != Some(false) || !self.needs_stockroom(),
+            self.body.unique_reference != Some(false) || !self.has_steps(),
             "/unique_reference",
             "can only be false for a plain booking",
         );

@@ -127,6 +127,8 @@ impl Sheet {
         };
         let steps = Steps::of(&self.body)?;
         fact.location = self.body.location;
+        // Programs for 0.6.0 expect a plain count to be believed, and send no other kind.
+        fact.new_goods = self.body.new_goods.or(steps.is_paged().then_some(false));
         let mut request = BookStock::new(reason, self.body.reference, fact);
         request.booking = if self.body.expected { Booking::Expected(()) } else { self.booking };
         request.replaces = self.body.replace || self.body.undo && !is_count;

@@ -18,8 +18,8 @@ use crate::{
     disk::level::{REPEATED_LINES, SHORT_COUNTS},
     model::{
         BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
-        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot, StockBooked, StockChange,
-        StockFact, StockPast, StockReason, StockSearch,
+        ItemId, LISTED_ORDERS_MAX, LocationRefusal, OrderId, Outcome, Rejection, Spot, StockBooked,
+        StockChange, StockFact, StockPast, StockReason, StockSearch,
     },
     state::State,
 };
@@ -37,6 +37,8 @@ pub(crate) fn one(
         return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
+    let paper = (&request.fact, request.reference.as_deref());
+    check_elsewhere(state, (&item, request.change, &at), paper, search)?;
     let movement = plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
     movement.with_reference(request.reference.as_deref().map(Arc::from)).book(state, &mut item);
     Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
@@ -193,6 +195,12 @@ fn plan_line(
             location: at.location,
         }),
         (None, Booking::Units | Booking::Expected(())) => {
+            check_elsewhere(
+                state,
+                (item, change, &at),
+                (fact, request.reference.as_deref()),
+                search,
+            )?;
             Ok(Some(Line::Moves(plan(state, (item, past), (change, request.reason), fact, at)?)))
         }
         (None, Booking::Transfer { to, has_moved }) => {
@@ -210,6 +218,26 @@ fn plan_line(
             Ok((units != before).then_some(Line::SafetyStock(at, units)))
         }
     }
+}
+
+/// Refuses a doubted delivery that another location has, unless its order has a share for both.
+fn check_elsewhere(
+    state: &State,
+    (item, change, at): (&Item, StockChange, &Spot),
+    (fact, reference): (&StockFact, Option<&str>),
+    search: Option<&StockSearch>,
+) -> Result<(), LocationRefusal> {
+    let doubted = search.filter(|_| state.locations().doubts(at.shelf(), fact.new_goods));
+    let Some((search, reference)) = doubted.zip(reference) else { return Ok(()) };
+    let share = (&**at.shelf(), units(change).unsigned_abs());
+    let shelves = search.elsewhere.range((item.id, Arc::default())..);
+    for ((_, location), units) in shelves.take_while(|((id, _), _)| *id == item.id) {
+        if !item.expects_share(reference, share, location) {
+            let (name, location, units) = (item.name(), Arc::clone(location), units.unsigned_abs());
+            return Err(LocationRefusal::Delivered { item: item.id, name, location, units });
+        }
+    }
+    Ok(())
 }
 
 fn units(change: StockChange) -> i64 {
@@ -269,5 +297,5 @@ fn plan(
             Movement::count(state, item, (units, reason), shortage, at)?
         }
     };
-    movement.check(state, item).map(|()| movement)
+    movement.check(state, item).map(|()| movement.with_new_goods(fact.new_goods))
 }

@@ -130,7 +130,12 @@ impl<'a> Question<'a> {
             search.paper.add(row);
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
-        let Some(past) = search.shelves.get_mut(&shelf) else { return };
+        let Some(past) = search.shelves.get_mut(&shelf) else {
+            if is_own && row.reason == StockReason::Received && state.level() >= STOCKROOM {
+                search.add_elsewhere(state, row);
+            }
+            return;
+        };
         let Some(item) = state.item_since(row.item, row.index) else { return };
         if is_own && self.to == row.destination().map(|name| &**name) {
             past.is_repeated |= self.single.is_some_and(|change| match change {
@@ -201,6 +206,21 @@ impl Departure {
 }
 
 impl StockSearch {
+    /// Adds a row of the delivery from a shelf for which the command has no line.
+    fn add_elsewhere(&mut self, state: &State, row: &LedgerRow) {
+        let next = self.shelves.range((row.item, Arc::default())..).next();
+        if next.is_none_or(|((item, _), _)| *item != row.item)
+            || state.item_since(row.item, row.index).is_none()
+        {
+            return;
+        }
+        let shelf = (row.item, Arc::clone(row.source.shelf()));
+        let units = self.elsewhere.remove(&shelf).unwrap_or(0).saturating_add(row.delta);
+        if units > 0 && self.elsewhere.len() < PAPER_LINES_MAX {
+            self.elsewhere.insert(shelf, units);
+        }
+    }
+
     /// Adds a departure, unless it is of a deleted namesake, or the ledger has that movement.
     pub(crate) fn add(&mut self, state: &State, one: Departure, replay: Replay, ms: LogTimeMs) {
         if let Some(past) = self.shelves.get_mut(&(one.item, Arc::clone(&MAIN)))

@@ -37,6 +37,13 @@ impl Movement {
         self
     }
 
+    pub(crate) fn with_new_goods(mut self, new_goods: Option<bool>) -> Self {
+        if let Kind::Adjustment(how) = &mut self.kind {
+            how.new_goods = new_goods;
+        }
+        self
+    }
+
     /// A count that may be late. `past` has the books of its time. After a later count it changes
     /// nothing.
     pub(crate) fn reported_count(
@@ -83,7 +90,7 @@ impl Movement {
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
         let is_count = is_total && matches!(reason, StockReason::Count | StockReason::Correction);
         let counted = (is_count && state.level() >= FACTS).then_some(on_hand);
-        let how = Adjustment { reason, shortage, is_total, counted, is_reported: false };
+        let how = Adjustment { shortage, is_total, counted, ..Adjustment::new(reason, false) };
         Ok(Self::arriving(Kind::Adjustment(how), delta, at))
     }
 

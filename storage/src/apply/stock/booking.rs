@@ -162,7 +162,7 @@ impl Movement {
             false => one_place::adjust(state, item, self.rows(), (delta, how), count_ms),
         }
         if let Some(expected) = expected {
-            withheld::note_count(state, item, &self.at, (expected, self.units));
+            withheld::note_count(state, item, &self.at, (expected, self.units), how.new_goods);
         }
     }
 

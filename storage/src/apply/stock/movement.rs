@@ -72,13 +72,15 @@ pub(crate) struct Adjustment {
     /// Whether it may exceed the shelf, and gets a row with its reference even without a
     /// difference.
     pub(super) is_reported: bool,
+    /// What its fact says about the units that a count finds.
+    pub(super) new_goods: Option<bool>,
 }
 
 impl Adjustment {
     /// One that has happened, so that no lack of units refuses it, or one that is only planned.
     pub(super) fn new(reason: StockReason, is_reported: bool) -> Self {
         let shortage = if is_reported { Shortage::Owed } else { Shortage::Refused };
-        Self { reason, shortage, is_total: false, counted: None, is_reported }
+        Self { reason, shortage, is_total: false, counted: None, is_reported, new_goods: None }
     }
 }
 

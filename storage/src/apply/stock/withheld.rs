@@ -26,20 +26,23 @@ pub(super) fn note_count(
     item: &mut Item,
     at: &Spot,
     (expected, delta): (i128, i128),
+    new_goods: Option<bool>,
 ) {
     let Some(shelf) = item.shelf_at(at.shelf()) else { return };
     let (elsewhere, below_zero) = (item.on_hand() - shelf.on_hand(), item.below_zero());
     let Some(known) = record(state, item) else { return };
-    let doubts_found = state.locations().withholds_found(at.shelf());
-    known.add_count(&shelf, (expected, delta), (elsewhere, doubts_found));
+    let doubts_found = state.locations().doubts(at.shelf(), new_goods);
+    known.add_count(&shelf, (expected, delta), elsewhere, (new_goods == Some(true), doubts_found));
     if delta < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
         known.doubt_until(shelf.counted_ms);
     }
-    set_agreed(state, item, shelf, clamped(expected.min(expected + delta)));
+    // A late departure can be from before an earlier count, so only the first one vouches for it.
+    let new_goods = new_goods.map(|is_new| is_new && shelf.agreed.is_none());
+    set_agreed(state, item, Shelf { new_goods, ..shelf }, clamped(expected.min(expected + delta)));
 }
 
 /// Notes a movement that a count has seen. A sale of units that the books had is no sign of a
-/// forgotten transfer.
+/// forgotten transfer, and neither is any departure before an opening count of new goods.
 pub(super) fn note_late(state: &State, item: &mut Item, at: &Spot, (moved, is_sale): (i64, bool)) {
     let Some(shelf) = item.shelf_at(at.shelf()) else { return };
     let Some(known) = record(state, item) else { return };
@@ -47,8 +50,12 @@ pub(super) fn note_late(state: &State, item: &mut Item, at: &Spot, (moved, is_sa
     if moved > 0 {
         return known.add_arrival(&shelf, ms, units);
     }
-    let doubts_found = state.locations().withholds_found(at.shelf());
-    let credible = if is_sale { shelf.agreed.map_or(units, u64::from) } else { 0 };
+    let doubts_found = state.locations().doubts(at.shelf(), shelf.new_goods);
+    let credible = match (shelf.new_goods, is_sale) {
+        (Some(true), _) => units,
+        (_, true) => shelf.agreed.map_or(units, u64::from),
+        (_, false) => 0,
+    };
     if let (found @ 1.., Some(_)) =
         (known.add_departure(&shelf, ms, units, (credible, doubts_found)), shelf.agreed)
     {

@@ -106,12 +106,16 @@ pub struct StockFact {
     /// The proposer adds it after it has taken the fingerprint.
     pub(crate) search: Option<Box<StockSearch>>,
     pub location: Option<String>,
+    /// Whether the units that it adds are in the books of no other location. Without it, the
+    /// location [decides](crate::model::Locations::doubts).
+    #[serde(with = "Since::<16>")]
+    pub new_goods: Option<bool>,
 }
 
 impl StockFact {
     /// The fact of a request.
     pub fn new(happened_ms: Option<LogTimeMs>, is_unique: bool) -> Self {
-        Self { happened_ms, is_unique, search: None, location: None }
+        Self { happened_ms, is_unique, ..Self::default() }
     }
 
     pub(crate) fn needs_search(&self) -> bool {
@@ -129,6 +133,9 @@ pub(crate) struct StockSearch {
     /// What a replacement replaces. It stops growing above the limit of a paper.
     #[serde(with = "Since::<16>")]
     pub(crate) paper: BookedPaper,
+    /// The units that a delivery has at the other shelves of its items, with the same limit.
+    #[serde(with = "Since::<16>")]
+    pub(crate) elsewhere: BTreeMap<(ItemId, Arc<str>), i64>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

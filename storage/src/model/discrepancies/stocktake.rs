@@ -1,7 +1,7 @@
 //! The counts of a few days are one stocktake, in which missed units explain doubted ones.
 //! Otherwise each count that finds a unit would call for new counts of all other shelves.
 
-use super::{Discrepancies, Part, take};
+use super::{CountDifference, Discrepancies, Part, add, take};
 use crate::model::{DAY_MS, Shelf};
 
 const STOCKTAKE_MS: u64 = 3 * DAY_MS;
@@ -10,6 +10,29 @@ impl Discrepancies {
     pub(crate) fn has_doubted(&self, location: &str) -> bool {
         let mut own = self.counts.iter().filter(|one| &*one.location == location);
         own.any(|one| one.units[Part::Doubted as usize] > 0)
+    }
+
+    /// A count that finds units at the time of one that has missed some takes that one back. Its
+    /// number is then only that of the books, so it explains no unit that other shelves have found.
+    pub(super) fn withhold_again(&mut self, shelf: &Shelf, found: u64) {
+        let (ms, before) = (shelf.counted_ms, self.withheld);
+        let own = self.counts.iter().find(|it| it.location == shelf.location && it.at_ms == ms);
+        let Some(missed @ 1..) = own.map(|count| count.units[Part::Missed as usize]) else {
+            return;
+        };
+        self.withhold_surplus(ms, found);
+        let is_other = |it: &&mut CountDifference| {
+            it.location != shelf.location && it.at_ms > ms.saturating_sub(STOCKTAKE_MS)
+        };
+        for count in self.counts.iter_mut().filter(is_other) {
+            let released = std::mem::take(&mut count.units[Part::Released as usize]);
+            add(&mut count.units[Part::Doubted as usize], released);
+            add(&mut self.withheld, released);
+        }
+        if self.withheld > before {
+            self.missed = self.missed.max(missed);
+            self.doubt_until(ms + 1);
+        }
     }
 
     /// Sets the difference of a recount against the earlier ones of its shelf and stocktake.

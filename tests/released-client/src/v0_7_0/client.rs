@@ -1,7 +1,8 @@
 //! What version 0.7.0 adds to `pygmy_client`.
 
 use pygmy_client::{ExportFile, ItemFilter, OrderFilter, ReservationFilter};
-use pygmy_client::api::{Advice, ChannelHold, ChannelHoldLine, ChannelOrder, ChannelRefusal,
+use pygmy_client::api::{Advice, ChangeStockBody, ChannelHold, ChannelHoldLine, ChannelOrder,
+    ChannelRefusal,
     ChannelReport, ChannelReportLine, ChannelStatus, ChannelList, CreateToken, FieldLimit, Identity,
     ImportReport, ItemCodes, ItemDetails, ItemFileRow, ItemLocation, Location, NewBatchOrderBody,
     NewItemBody, NewOrderBody, NewReservationBody, OrderDetails, PastOrder, PatchItemBody,
@@ -33,6 +34,7 @@ structs! {
     open OrderFilter {pickup_location: Option<String>, unknown_sku: Option<String>}
     open ReservationFilter {pickup_location: Option<String>}
     open Advice {code: String, text: String}
+    open ChangeStockBody {new_goods: Option<bool>}
     open ChannelHold {created_at: Option<String>, pickup_location: Option<Option<String>>, in_hand:
         bool, reservation: Option<u64>}
     open ChannelHoldLine {backorder: Option<bool>}
@@ -81,8 +83,8 @@ structs! {
     open StockReport {advice: Vec<Advice>, uncounted_count: Option<u64>, uncounted: Vec<String>,
         next_cursor: Option<String>}
     open StockReportLine {incoming: u64}
-    open StockSheet {replace: bool, undo: bool, expected: bool, part: Option<String>, finish: bool,
-        full: bool, cursor: Option<String>}
+    open StockSheet {new_goods: Option<bool>, replace: bool, undo: bool, expected: bool, part:
+        Option<String>, finish: bool, full: bool, cursor: Option<String>}
     open StockSheetLine {happened_at: Option<String>, optional: bool}
     open Token {clerk: bool, shop: bool}
     open Transfer {replace: bool, undo: bool}

@@ -69,6 +69,14 @@ impl<'a> Booking<'a> {
         }
     }
 
+    /// Keeps the store from doubling units, unless they are said to be new. Returns whether that
+    /// changes the request.
+    pub(super) fn doubt(&mut self) -> bool {
+        let is_open = self.terms.new_goods.is_none();
+        self.terms.new_goods.get_or_insert(false);
+        is_open
+    }
+
     pub(super) async fn run(&mut self, dry_run: bool) -> Result<StockReport, CommandError> {
         let is_long = self.parts.len() > 1;
         if is_long {
@@ -109,10 +117,10 @@ impl<'a> Booking<'a> {
     async fn check(&mut self) -> Result<StockReport, CommandError> {
         let first = self.send_lines(&self.terms, true).await;
         // After an interruption, such a line alone disagrees with what the reference has.
-        if first
-            .as_ref()
-            .map_or_else(|it| it.exit != Exit::No, |it| file::merged(it, false).is_none())
-        {
+        if first.as_ref().map_or_else(
+            |it| it.exit != Exit::No,
+            |it| file::merged(it, self.job.purpose).is_none(),
+        ) {
             return first;
         }
         let mut nameless = self.terms.clone();
@@ -123,7 +131,7 @@ impl<'a> Booking<'a> {
             if own.len() > 1 {
                 let alone = Self { parts: own, terms: nameless.clone(), ..*self };
                 let found = alone.send_lines(&nameless, true).await?;
-                if let Some(lines) = file::merged(&found, route.is_some()) {
+                if let Some(lines) = file::merged(&found, self.job.purpose) {
                     self.parts.retain(|(other, _)| *other != route);
                     self.add((route, lines));
                 }

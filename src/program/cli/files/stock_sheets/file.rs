@@ -1,6 +1,9 @@
 //! Turns the file of a delivery or a count into the lines of requests.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 use jiff::Timestamp;
 use pygmy_table::{
@@ -68,15 +71,18 @@ pub(super) fn add_up(rows: &[&StockRow]) -> Vec<StockSheetLine> {
 }
 
 /// The lines of a dry run by item, if two of its requests have one shelf: by its SKU and a code.
-pub(super) fn merged(report: &StockReport, is_transfer: bool) -> Option<Vec<StockSheetLine>> {
+/// A delivery must even have all shelves of an item in one request, or it looks like a doubled one.
+pub(super) fn merged(report: &StockReport, purpose: Purpose) -> Option<Vec<StockSheetLine>> {
     let mut lines = BTreeMap::new();
     for found in &report.lines {
         let line = lines.entry((found.item, &found.location));
         let line = line.or_insert_with(|| StockSheetLine::of_item(found.item, 0));
         line.quantity = line.quantity.saturating_add(found.quantity);
-        line.location = found.location.clone().filter(|_| !is_transfer);
+        line.location = found.location.clone().filter(|_| purpose != Purpose::Transfer);
     }
-    (lines.len() < report.lines.len()).then(|| lines.into_values().collect())
+    let items = BTreeSet::from_iter(lines.keys().map(|(item, _)| item)).len();
+    let distinct = if purpose == Purpose::Delivery { items } else { lines.len() };
+    (distinct < report.lines.len()).then(|| lines.into_values().collect())
 }
 
 /// When a file was saved, which tells two counts with equal numbers apart. A pipe is always new.

@@ -40,7 +40,7 @@ struct Job {
 #[derive(Clone, Copy, PartialEq)]
 enum Asks {
     Never,
-    /// If the store warns that units would be in its books twice.
+    /// If another location may have the units in its books.
     IfDoubled,
     /// The command takes units away.
     Always,
@@ -110,7 +110,7 @@ impl Job {
 pub(in crate::cli) async fn receive(args: Receive) -> Result<CommandOutput, CommandError> {
     let mut job = Job::new(Purpose::Delivery, args.place.location);
     (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
-    job.terms.expected = args.expected;
+    (job.terms.expected, job.terms.new_goods) = (args.expected, args.new_goods.then_some(true));
     job.correct(args.correction);
     match args.listing.list {
         true => list::run(ListPapers::deliveries(), job.terms, args.listing, args.sheet).await,
@@ -123,6 +123,8 @@ pub(in crate::cli) async fn count(args: Count) -> Result<CommandOutput, CommandE
     (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
     (job.terms.part, job.terms.finish, job.terms.undo) = (args.part, args.finish, args.undo);
     (job.terms.full, job.asks) = (args.full, Asks::new(args.full || args.undo, args.yes));
+    // The lines of a full count travel in plain requests, which have another default.
+    job.terms.new_goods = (args.new_goods || args.full).then_some(args.new_goods);
     match args.listing.list {
         true => list::run(ListPapers::counts(), job.terms, args.listing, args.sheet).await,
         false => book(job, args.sheet).await,
@@ -192,9 +194,13 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
     let mut booking = Booking::new(&client, &job, routes)?;
-    if job.asks != Asks::Never && !args.dry_run && !args.reading.json && is_at_prompt() {
+    if job.asks != Asks::Never && !args.reading.json && is_at_prompt() {
         let typed = Timestamp::now();
-        if let Some(question) = question(&booking.run(true).await?, &job) {
+        let mut preview = booking.run(true).await?;
+        if preview.advice.iter().any(|advice| advice.code == "doubled") && booking.doubt() {
+            preview = booking.run(true).await?;
+        }
+        if let Some(question) = question(&preview, &job).filter(|_| !args.dry_run) {
             if !is_confirmed(&question).await {
                 return Err(no("nothing was changed".to_owned()));
             }
@@ -231,8 +237,7 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
 
 /// What to ask a person after this preview, if anything.
 fn question(preview: &StockReport, job: &Job) -> Option<String> {
-    let doubled = preview.advice.iter().filter(|advice| advice.code == "doubled");
-    let warnings: String = doubled.map(|advice| format!("{}\n", advice.text)).collect();
+    let warnings: String = preview.advice.iter().map(|one| format!("{}\n", one.text)).collect();
     (job.asks == Asks::Always || !warnings.is_empty())
         .then(|| format!("{}\n{warnings}Book this? [y/N]", report::summary(preview, job)))
 }
