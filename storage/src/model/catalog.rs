@@ -214,6 +214,7 @@ impl Item {
     }
 
     /// Units that can be sold or reserved now: those available, and those that may be back-ordered.
+    #[inline]
     pub fn sellable(&self) -> u64 {
         let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(self.backordered());
         self.available().saturating_add(beyond).min(self.countable())

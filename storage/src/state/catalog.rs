@@ -400,7 +400,7 @@ impl Catalog {
     }
 
     pub(super) fn take_dirty(&mut self, index: LogIndex, effects: &mut Effects) {
-        effects.items.extend(self.items.take_dirty().map(|id| (index, id)));
+        self.items.take_dirty(&mut effects.items, |id| (index, id));
     }
 
     pub(super) fn set_sums(&self, hash: &mut StateHash) {

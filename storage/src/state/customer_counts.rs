@@ -8,7 +8,7 @@ use std::{num::Wrapping, ops::RangeBounds};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Effects, State};
+use super::{Effects, State, table::move_dirty};
 use crate::{
     disk::{Added, codec},
     model::{ItemId, OrderId, RecordKind, ReservationId, record_hash},
@@ -160,7 +160,7 @@ impl CustomerCounts {
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
         self.dirty.dedup();
-        effects.customer_counts.append(&mut self.dirty);
+        move_dirty(&mut self.dirty, &mut effects.customer_counts, |id| id);
     }
 }
 

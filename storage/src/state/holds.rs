@@ -249,7 +249,7 @@ impl Holds {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
-        effects.reservations.extend(self.all.take_dirty());
+        self.all.take_dirty(&mut effects.reservations, |id| id);
     }
 
     /// Derives the lists a second time.

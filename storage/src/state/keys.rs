@@ -13,7 +13,7 @@ use std::{
 };
 
 pub(crate) use self::{index::*, stubs::*, subjects::*};
-use super::{Effects, State};
+use super::{Effects, State, table::move_dirty};
 use crate::{
     Result,
     disk::{Level, level::DATED_CLAIMS},
@@ -161,7 +161,7 @@ impl KeyRecords {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
-        effects.keys.append(&mut self.dirty);
+        move_dirty(&mut self.dirty, &mut effects.keys, |id| id);
     }
 
     /// Evicts the records of each pool below a number, which a checkpoint at a log index has.

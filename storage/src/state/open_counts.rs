@@ -61,6 +61,6 @@ impl OpenCounts {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
-        effects.count_parts.extend(self.parts.take_dirty());
+        self.parts.take_dirty(&mut effects.count_parts, |id| id);
     }
 }

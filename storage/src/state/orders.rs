@@ -11,7 +11,10 @@ use std::{
 };
 
 pub(crate) use self::references::Namesakes;
-use super::{AmendmentSet, Effects, Meta, State, table::RowLog};
+use super::{
+    AmendmentSet, Effects, Meta, State,
+    table::{RowLog, move_dirty},
+};
 use crate::{
     Result,
     disk::level::COLD_AMENDMENTS,
@@ -396,8 +399,8 @@ impl Orders {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
-        effects.amendments.append(&mut self.dirty);
-        effects.erased.append(&mut self.dirty_erased);
+        move_dirty(&mut self.dirty, &mut effects.amendments, |id| id);
+        move_dirty(&mut self.dirty_erased, &mut effects.erased, |id| id);
     }
 
     pub(super) fn set_sums(&self, hash: &mut StateHash) {

@@ -89,8 +89,16 @@ impl<T: Hashed + Clone> Table<T> {
         Some(before)
     }
 
-    pub(super) fn take_dirty(&mut self) -> impl Iterator<Item = u64> {
-        self.dirty.drain(..)
+    pub(super) fn take_dirty<E>(&mut self, into: &mut Vec<E>, effect: impl FnMut(u64) -> E) {
+        move_dirty(&mut self.dirty, into, effect);
+    }
+}
+
+/// Turns the numbers of changed records into effects. Most such lists are empty after an entry.
+#[inline]
+pub(super) fn move_dirty<E>(dirty: &mut Vec<u64>, into: &mut Vec<E>, effect: impl FnMut(u64) -> E) {
+    if !dirty.is_empty() {
+        into.extend(dirty.drain(..).map(effect));
     }
 }
 

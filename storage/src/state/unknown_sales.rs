@@ -49,7 +49,7 @@ impl UnknownSales {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
-        effects.unknown_sales.extend(self.by_order.take_dirty());
+        self.by_order.take_dirty(&mut effects.unknown_sales, |id| id);
     }
 }
 
