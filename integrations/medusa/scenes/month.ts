@@ -94,6 +94,7 @@ export async function confusedSkus(business: Business): Promise<void> {
   assert.match(west.log(), /Another item has that SKU/);
   await assert.rejects(Cart.held(west, { frok: 1 }), UNAVAILABLE);
   await paying.pay().complete();
+  await west.idle();
   await west.post(`orders/${paying.order}/cancel`);
   await west.idle();
   const { id } = await business.item("frok");
