@@ -37,17 +37,20 @@ export async function compareSkus(items: Map<string, Item>): Promise<void> {
       await sql(update, skus, corrected, isDoubled, id);
     }
     const other = skus.find((sku) => sku !== item.sku);
-    const fault = String([item.sku, other, isDoubled, codes]);
+    const faultOf = (lacking: string[]): string => String([item.sku, other, isDoubled, lacking]);
     if (!other) faults.delete(id);
-    if (!other || faults.get(id) === fault) continue;
+    if (!other || faults.get(id) === faultOf(codes)) continue;
     const names = `item ${item.id} has the SKU ${item.sku} in Pygmy, and ${other} in Medusa`;
+    let lacking = codes;
     if (isDoubled) {
       log.error(`${names}. Another item has that SKU, so it is not sold; see "Correct a SKU"`);
     } else {
-      for (const refusal of await addCodes(client, item, { codes })) log.warn(refusal);
+      const refusals = await addCodes(client, item, { codes });
+      for (const refusal of refusals) log.warn(refusal);
+      if (refusals.length === 0) lacking = [];
       log.warn(`${names}; it stays shared, but give it the same SKU in both`);
     }
-    faults.set(id, fault);
+    faults.set(id, faultOf(lacking));
   }
 }
 
