@@ -122,11 +122,15 @@ fn capitalized(mut text: String) -> String {
 }
 
 const DOUBLED_DELIVERY: &str = " Goods that were passed on from there need only their transfer. If \
-    they have never been there, someone who may book at both locations must send all lines with \
-    `replace`. If the supplier has split the delivery, give this share its own reference, or add \
-    `new_goods` (--new-goods).";
+    they have never been there, someone who may book at both locations must send all lines of this \
+    reference, of any item, with `replace` (pygmy receive --replace). If this is a further \
+    delivery or a share, or if the first one was corrected already, give it its own reference, or \
+    add `new_goods` (--new-goods).";
 const REPLACE_DELIVERY: &str = "A further delivery needs another reference. If the first one was a \
                                 mistake, send all of its lines again with `replace`.";
+const REPEATED_DELIVERY: &str = "Only a further delivery needs another reference, such as PO-7/2 \
+    after PO-7. If the first one was a mistake, send all of its lines with `replace` (pygmy \
+    receive --replace).";
 
 /// Why a write was refused and, where that is not obvious, what to do next.
 fn detail(rejection: &Rejection) -> String {
@@ -526,6 +530,24 @@ pub(super) fn refused_with(reply: &Reply, why: &Rejection, advice: &str) -> Resp
 /// [`refused`] for a command about one item. It has no lines, but its rejection can name line 0.
 pub(super) fn refused_item(reply: &Reply) -> Response {
     with_write_headers(reply, refusal(reply).without_line().into_response())
+}
+
+/// [`refused_item`] for a delivery. Under a new reference, its correction would add to it.
+pub(super) fn refused_delivery(reply: &Reply) -> Response {
+    let units = match &reply.applied.outcome {
+        Outcome::Rejected(Rejection::AlreadyBooked(())) => "these units",
+        Outcome::Rejected(Rejection::ReferenceReused(())) => "another quantity",
+        _ => return refused_item(reply),
+    };
+    let detail = format!(
+        "This reference has booked {units} of the item already. Nothing was changed. \
+         {REPEATED_DELIVERY}"
+    );
+    let advice = [Advice::new("replace_delivery", REPEATED_DELIVERY)];
+    with_write_headers(
+        reply,
+        problem::advised(refusal(reply).detail(detail), advice).into_response(),
+    )
 }
 
 fn refusal(reply: &Reply) -> ApiError {

@@ -66,6 +66,8 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing)]
     incoming: Computed,
     #[serde(default, skip_serializing)]
+    advice: Computed,
+    #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
@@ -124,6 +126,7 @@ impl PutItemBody {
             unbooked: Computed,
             withheld: Computed,
             incoming: Computed,
+            advice: Computed,
             codes: None,
             created_at: Computed,
             updated_at: Computed,
@@ -364,6 +367,8 @@ pub struct PatchItemBody {
     withheld: Computed,
     #[serde(default, skip_serializing)]
     incoming: Computed,
+    #[serde(default, skip_serializing)]
+    advice: Computed,
     #[serde(default, skip_serializing)]
     created_at: Computed,
     #[serde(default, skip_serializing)]

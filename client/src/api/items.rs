@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemLocation, Metadata, is_zero};
+use super::{Advice, ItemLocation, Metadata, is_zero};
 
 /// An item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,6 +82,9 @@ pub struct ItemDetails {
     /// Units of expected deliveries that have not arrived. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub incoming: u64,
+    /// Only in the reply to a change of stock: `doubled`, if another location may have the units.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<Advice>,
 }
 
 /// `GET /v1/topics`.

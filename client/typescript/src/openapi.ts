@@ -1968,6 +1968,8 @@ export interface components {
         Item: {
             /** @description `false` if the item is not for sale. Missing otherwise. */
             active?: boolean | null;
+            /** @description Only in the reply to a change of stock: `doubled`, if another location may have the units. */
+            advice?: components["schemas"]["Advice"][];
             /**
              * Format: int64
              * @description Units on hand that can be sold now. Without `locations`, `stock - reserved - committed - withheld`, but at least 0.

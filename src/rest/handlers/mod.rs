@@ -22,6 +22,7 @@ mod cluster_settings;
 mod customers;
 mod docs;
 pub(crate) mod document;
+mod doubled;
 mod edits;
 pub(crate) mod export;
 mod health;

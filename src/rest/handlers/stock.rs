@@ -1,10 +1,14 @@
 //! The stock of an item, its ledger, and the stock policy.
 
+use std::sync::Arc;
+
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, AMOUNT_MAX, Consistency, policy_range};
-use pygmy_http::{endpoints::paths, problem::ApiError};
+use pygmy_http::{endpoints::paths, prefer, problem::ApiError};
+use pygmy_raft::node::Freshness;
 use pygmy_storage::{
+    disk::level::STOCKROOM,
     model::{
         ChangeStock, Command, Outcome, Precondition, StockChange, StockFact, StockPolicy,
         StockReason,
@@ -12,15 +16,19 @@ use pygmy_storage::{
     query::View,
 };
 
-use super::items::{changed_reply, check_sku_in_path, no_such_item};
+use super::{
+    doubled,
+    items::{changed_reply, check_sku_in_path, no_such_item},
+};
 use crate::{
     blocking::read_blocking,
     errors,
     extract::{self, Id, Json, Params, PathText, parse_write},
     handlers::locations::Located,
+    item_fields,
     node_api::Api,
     openapi,
-    render::{self, json_reply, with_write_headers},
+    render::{self, json_reply, versioned_reply, with_write_headers},
     validation::Validator,
 };
 
@@ -63,8 +71,7 @@ pub(super) async fn change(
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(id, params, body, precondition))?;
-    let reply = api.write(&headers, Command::ChangeStock(change)).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    book(&api, &headers, None, change).await
 }
 
 /// `POST /v1/skus/{sku}/stock`
@@ -100,8 +107,43 @@ pub(super) async fn change_of_sku(
         check_sku_in_path(&sku)?;
         to_command(0, params, body, precondition)
     })?;
-    let reply = api.write(&headers, Command::ChangeStockOfSku { sku, change }).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    book(&api, &headers, Some(sku), change).await
+}
+
+async fn book(
+    api: &Api,
+    headers: &HeaderMap,
+    sku: Option<String>,
+    change: ChangeStock,
+) -> Result<Response, ApiError> {
+    let before = api.node.peek(|state| {
+        let item = sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku(sku));
+        let may_double = state.level() >= STOCKROOM && state.locations().are_several();
+        item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()
+    });
+    let earlier = before.ok().flatten().map(|item| (item, change.clone()));
+    let is_delivery = change.reason == StockReason::Received && api.node.level() >= STOCKROOM;
+    let command = match sku {
+        Some(sku) => Command::ChangeStockOfSku { sku, change },
+        None => Command::ChangeStock(change),
+    };
+    let reply = api.write(headers, command).await?;
+    if is_delivery && matches!(reply.applied.outcome, Outcome::Rejected(_)) {
+        return Ok(errors::refused_delivery(&reply));
+    }
+    let (Outcome::Item(item), Some((before, change))) = (&reply.applied.outcome, earlier) else {
+        return Ok(changed_reply(api, (headers, &reply)));
+    };
+    let mut shown = item_fields::details(item, api.node.level());
+    // The change is booked, so a failed read loses only the advice.
+    let entry = reply.applied.index;
+    if let Ok(after) = api.read(Freshness::AtIndex(entry)).await {
+        let items = ((!reply.applied.replayed).then_some(before), Arc::clone(item));
+        let read =
+            move || doubled::of_one((&after.view, entry), (items.0.as_deref(), &items.1), &change);
+        shown.advice = read_blocking(read).await.unwrap_or_default();
+    }
+    Ok(versioned_reply((headers, &reply), StatusCode::OK, item.version, || shown))
 }
 
 fn to_command(

@@ -110,6 +110,94 @@ async fn report_says_what_to_do_about_found_units() {
 }
 
 #[tokio::test]
+async fn change_of_one_item_warns_like_a_sheet() {
+    let recount = |set, new_goods| json!({ "set": set, "reason": "count", "new_goods": new_goods });
+    let delivery = |note| json!({ "delta": 6, "reason": "received", "reference": note });
+    for (change, texts) in [
+        (recount(5, None), &["offered twice", "--withhold-found true"][..]),
+        (recount(5, Some(false)), &["are withheld", "--dismiss-withheld"]),
+        (recount(5, Some(true)), &[]),
+        (recount(2, None), &[]),
+        (delivery("N"), &["main has this delivery of L", "--withhold-found true"]),
+        (delivery("O"), &[]),
+    ] {
+        let store = lamps().await;
+        ok(&store, sheet("deliveries", "main", 6, json!({}))).await;
+        let send = || ok(&store, change_in_town(change.clone()).key("k"));
+        let item = send().await;
+        let advice = item["advice"].as_array().map_or(&[][..], Vec::as_slice);
+        assert_eq!(advice.len(), texts.len(), "{item}");
+        for ((one, text), code) in advice.iter().zip(texts).zip(["doubled", "for_programs"]) {
+            assert!(one["code"] == code && one["text"].as_str().unwrap().contains(text), "{one}");
+        }
+        ok(&store, put("/v1/items/1", &item)).await;
+        ok(&store, till("town", 1)).await;
+        assert_eq!(send().await, item, "the reply to a retry");
+    }
+}
+
+#[tokio::test]
+async fn retry_of_believed_count_is_not_told_to_dismiss_earlier_units() {
+    let store = lamps().await;
+    ok(&store, sheet("counts", "outlet", 6, json!({ "new_goods": false }))).await;
+    let count = || ok(&store, change_in_town(json!({ "set": 4, "reason": "count" })).key("k"));
+    let item = count().await;
+    assert!(item["advice"][0]["text"].as_str().unwrap().contains("offered twice"), "{item}");
+    assert_eq!(count().await, item);
+}
+
+#[tokio::test]
+async fn second_quantity_of_a_delivery_is_told_to_replace_the_first() {
+    let store = lamps().await;
+    let deliver = |units| {
+        let unique = json!({
+            "delta": units, "reason": "received", "reference": "N", "unique_reference": true,
+        });
+        change_in_town(unique)
+    };
+    ok(&store, deliver(50)).await;
+    for (units, code) in [(50, "reference_taken"), (5, "reference_reused")] {
+        let problem = store.send(deliver(units)).await.json();
+        assert_eq!([&problem["code"], &problem["advice"][0]["code"]], [code, "replace_delivery"]);
+        assert!(problem["detail"].as_str().unwrap().contains("pygmy receive --replace"));
+    }
+}
+
+#[tokio::test]
+async fn corrected_delivery_can_be_booked_at_another_location() {
+    let store = doubting_lamps().await;
+    for (delta, reason) in [(6, "received"), (-6, "correction")] {
+        let change = json!({ "delta": delta, "reason": reason, "reference": "N" });
+        ok(&store, change_in_town(change)).await;
+    }
+    ok(&store, sheet("deliveries", "main", 6, json!({}))).await;
+    assert_eq!(available(&store).await, 14);
+}
+
+#[tokio::test]
+async fn reference_that_need_not_be_unique_is_compared_with_other_locations() {
+    for (store, new_goods) in [(doubting_lamps().await, None), (lamps().await, Some(false))] {
+        let single = |location, new_goods| {
+            let change = json!({
+                "delta": 1, "reason": "received", "reference": "N", "location": location,
+                "new_goods": new_goods,
+            });
+            post("/v1/skus/L/stock", &change)
+        };
+        for _ in 0..2 {
+            ok(&store, single("main", new_goods)).await;
+        }
+        let fields = json!({ "unique_reference": false, "new_goods": new_goods });
+        for again in [single("town", new_goods), sheet("deliveries", "town", 1, fields)] {
+            let detail = refused(&store, again, Code::WrongState).await;
+            assert!(detail.contains("has brought 2 of L to main already"), "{detail}");
+        }
+        ok(&store, single("town", Some(true))).await;
+        assert_eq!(shelves(&store).await, "main 7, outlet 4, town 4");
+    }
+}
+
+#[tokio::test]
 async fn locations_follow_main_until_they_get_a_setting() {
     let store = doubting_lamps().await;
     for step in [withhold_found("town", false), location("town", true), location("main", true)] {

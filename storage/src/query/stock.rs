@@ -1,6 +1,6 @@
 //! The reads for a delivery or a count: the proposer's search, the preview, and the result.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use super::{View, rows::Rows};
 use crate::{
@@ -13,8 +13,8 @@ use crate::{
         checks::facts::{age_days, location_of},
     },
     model::{
-        Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogTimeMs, MAIN, Rejection, Source,
-        StockBooked, StockPast, StockSearch,
+        Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogIndex, LogTimeMs, MAIN, Rejection,
+        Source, StockBooked, StockPast, StockSearch,
     },
 };
 
@@ -41,6 +41,13 @@ impl View {
             ))
         });
         let mut search = StockSearch { shelves: shelves.collect(), ..StockSearch::default() };
+        if let Some(fact) = command.stock_fact().filter(|fact| !fact.is_unique) {
+            let doubts = |(_, at): &(_, Arc<str>)| state.locations().doubts(at, fact.new_goods);
+            question.delivery.take_if(|_| !search.shelves.keys().any(doubts));
+            if question.delivery.is_none() && !fact.needs_search() {
+                return Ok(());
+            }
+        }
         question.read(state, Some(&self.history), Replay::Backward, &mut search)?;
         if let Some(count_ms) = question.count_ms {
             self.shipments_since(count_ms, &mut |one| {
@@ -49,6 +56,33 @@ impl View {
         }
         command.set_stock_search(search);
         Ok(())
+    }
+
+    /// The units that the newest deliveries with a reference have brought to the other shelves of
+    /// the items that lie on these.
+    #[doc(hidden)]
+    pub fn delivered_elsewhere(
+        &self,
+        reference: &str,
+        shelves: impl Iterator<Item = (ItemId, Arc<str>)>,
+    ) -> Result<BTreeMap<(ItemId, Arc<str>), i64>> {
+        let shelves = shelves.map(|shelf| (shelf, StockPast::default())).collect();
+        let (mut search, history) = (StockSearch { shelves, ..Default::default() }, &self.history);
+        let question = Question::of_delivery(reference);
+        question.read(&self.state, Some(history), Replay::Backward, &mut search)?;
+        Ok(search.elsewhere)
+    }
+
+    /// The rows that an entry has added to the ledger. `ms` is its log time, or an earlier one.
+    #[doc(hidden)]
+    pub fn rows_of_entry(&self, (index, ms): (LogIndex, LogTimeMs)) -> Result<Range<u64>> {
+        let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
+        let mut rows = Rows::new(self, self.state.catalog.ledger(), read, 0);
+        rows.skip_until(&self.history.index().ledger(), ms)?;
+        rows.skip(|row| row.index < index)?;
+        let first = rows.next;
+        rows.skip(|row| row.index == index)?;
+        Ok(first..rows.next)
     }
 
     /// The outcome that a request would have at a time, and the view after it.
@@ -70,16 +104,16 @@ impl View {
         Ok(booked.map(|booked| (booked, Self { state, history: Arc::clone(&self.history) })))
     }
 
-    /// How much a delivery or a count has changed each shelf that it has booked.
+    /// How much the rows of a delivery or a count have changed each shelf.
     #[doc(hidden)]
     pub fn stock_differences(
         &self,
-        booked: &StockBooked,
+        booked: Range<u64>,
     ) -> Result<BTreeMap<(ItemId, Arc<str>), i64>> {
         let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
-        let mut rows = Rows::new(self, self.state.catalog.ledger(), read, booked.rows.start);
+        let mut rows = Rows::new(self, self.state.catalog.ledger(), read, booked.start);
         let mut differences = BTreeMap::new();
-        while rows.next < booked.rows.end
+        while rows.next < booked.end
             && let Some(row) = rows.peek()?
         {
             if row.is_listed() {

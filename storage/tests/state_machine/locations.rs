@@ -7,7 +7,7 @@ use pygmy_storage::model::{
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
-use super::{Machine, channel_orders, order, plain_order, put, stock_policy};
+use super::{CHUNK_ROWS, Machine, channel_orders, order, plain_order, put, stock_policy};
 
 pub(super) const NAMES: [&str; 3] = ["main", "town", "van"];
 
@@ -74,6 +74,28 @@ fn locations_have_a_limit() {
     (3..500).for_each(|n| assert_eq!(m.run(set(&n.to_string(), true)), Outcome::PolicySet));
     assert_eq!(m.run(set("more", true)), Outcome::Rejected(LocationRefusal::TooMany.into()));
     assert_eq!(m.run(set("van", true)), Outcome::PolicySet);
+}
+
+/// The search reads a few chunks of the item, however many deliveries have that reference.
+#[test]
+fn reference_of_all_deliveries_is_compared_with_the_newest_of_an_item() {
+    let deliver = |item, location| {
+        let mut sheet = sheet(item, location, StockChange::Delta(1), Booking::Units);
+        (sheet.reason, sheet.reference) = (StockReason::Received, Some("ERP".to_owned()));
+        Command::BookStock(sheet)
+    };
+    let mut m = with_branches();
+    let first = [put(1, 100, 0), put(2, 100, 0), deliver(1, "town"), deliver(2, "town")];
+    for command in first.into_iter().chain((0..20 * CHUNK_ROWS).map(|_| deliver(2, "main"))) {
+        m.run(command);
+    }
+    m.run(withhold_found("main"));
+    let mut m = m.restarted();
+    for (item, is_refused) in [(1, true), (2, false)] {
+        let mut command = deliver(item, "main");
+        m.view().search_reference(&mut command).unwrap();
+        assert_eq!(matches!(m.run(command), Outcome::Rejected(_)), is_refused, "item {item}");
+    }
 }
 
 #[test]

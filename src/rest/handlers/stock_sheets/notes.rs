@@ -1,26 +1,22 @@
 //! The warnings in the reply to a sheet, and the items that a count has left out.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
-use pygmy_client::api::{Advice, StockReportLine};
+use pygmy_client::api::StockReportLine;
 use pygmy_storage::{
     Result,
     disk::level::STOCKROOM,
-    model::{
-        BookedPaper, Booking, Item, ItemId, LogTimeMs, MAIN, Shelf, SourceFilter, StockReason,
-    },
+    model::{Booking, Item, LogTimeMs, SourceFilter},
     query::View,
 };
 use pygmy_table::stock::Purpose;
 
 use super::resolved::Resolved;
-use crate::render::wall_clock_ms;
+use crate::{
+    handlers::doubled::{Change, Doubled, HOW_TO_DISMISS, NAMED_ROWS_MAX, listed, name},
+    render::wall_clock_ms,
+};
 
-/// The rows that a message names.
-pub(super) const NAMED_ROWS_MAX: usize = 10;
 /// The uncounted items that a reply lists.
 const UNCOUNTED_MAX: usize = 100;
 /// A count that follows another one within this time may be meant as a further part of it.
@@ -28,15 +24,10 @@ const SAME_DAY_MS: LogTimeMs = 12 * 3_600_000;
 /// The rows of an item's ledger among which its last count is looked for.
 const LEDGER_ROWS: usize = 20;
 
-const HOW_TO_DOUBT: &str =
-    "To prevent that at all locations, run `pygmy location set main --withhold-found true`.";
 const HOW_TO_BELIEVE: &str =
     "If the goods are new, as in an opening count, add `new_goods` (--new-goods).";
-const HOW_TO_DISMISS: &str = "If the goods are new, run `pygmy stock ITEM --dismiss-withheld`. For \
-    many items, take the count back, and send it with its first time, `new_goods` and another \
-    reference.";
-
-type Names = BTreeMap<ItemId, String>;
+const HOW_TO_RESEND: &str = "For many items, take the count back, and send it with its first time, \
+                             `new_goods` and another reference.";
 
 /// The result for one shelf.
 pub(super) struct Shelved {
@@ -47,84 +38,55 @@ pub(super) struct Shelved {
 
 pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) -> Result<()> {
     let reference = sheet.request.reference.clone().unwrap_or_default();
-    let (mut notes, [withheld, mut believed]) = of_shelves(views, sheet, results);
-    match (sheet.purpose, &sheet.request.booking) {
+    let (request, [before, after]) = (&sheet.request, views);
+    let mut notes = Vec::from_iter(overdrawn(sheet, results));
+    let mut doubled = Doubled::new(after, request.fact.new_goods);
+    let changes = results.iter().map(|Shelved { line, item, location }| Change {
+        items: (before.item(item.id).map(|it| &**it), item),
+        location,
+        quantity: line.quantity,
+        difference: (line.status != "already_booked").then_some(line.difference),
+    });
+    match (sheet.purpose, &request.booking) {
         (Purpose::Delivery, Booking::Units) => {
-            believed = delivered_elsewhere(views[0], sheet, results)?;
-            notes.extend(still_short(views[1], &reference));
+            if request.reference.is_some() && !request.replaces {
+                doubled.add_delivery(&reference, &changes.collect::<Vec<_>>())?;
+            }
+            notes.extend(still_short(after, &reference));
         }
         (Purpose::Count, _) => {
-            if sheet.request.finishes.is_none() {
-                notes.extend(replaced_count(views[0], &reference, results)?);
+            for change in changes {
+                let id = change.items.1.id;
+                let is_counted =
+                    |at: &Arc<str>| request.lines.contains_key(&(id, Some(Arc::clone(at))));
+                doubled.add_count(&change, is_counted);
+            }
+            if request.finishes.is_none() {
+                notes.extend(replaced_count(before, &reference, results)?);
             }
             let is_last = sheet.report.next_cursor.is_none();
-            if !sheet.steps.is_full && is_last && views[1].state.level() >= STOCKROOM {
-                list_uncounted(views[1], sheet, results)?;
+            if !sheet.steps.is_full && is_last && after.state.level() >= STOCKROOM {
+                list_uncounted(after, sheet, results)?;
             }
         }
         _ => {}
     }
-    let (Resolved { request, report, .. }, state) = (sheet, &views[1].state);
-    let may_doubt = request.fact.new_goods.is_none() && !state.locations().withholds_found(&MAIN);
-    for (warning, remedy) in [
-        (withheld, Some(if report.dry_run { HOW_TO_BELIEVE } else { HOW_TO_DISMISS })),
-        (believed, may_doubt.then_some(HOW_TO_DOUBT)),
-    ] {
-        let Some(warning) = warning.filter(|_| request.fact.new_goods != Some(true)) else {
-            continue;
-        };
-        // An earlier level has none of the remedies.
-        if state.level() >= STOCKROOM {
-            report.advice.push(Advice::new("doubled", &warning));
-            report.advice.extend(remedy.map(|text| Advice::new("for_programs", text)));
-        }
-        report.notes.push(warning);
-        report.notes.extend(remedy.filter(|_| state.level() >= STOCKROOM).map(str::to_owned));
+    let report = &mut sheet.report;
+    let afterwards = format!("{HOW_TO_DISMISS} {HOW_TO_RESEND}");
+    let advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
+    // An earlier level has none of the remedies.
+    if after.state.level() >= STOCKROOM {
+        report.advice.extend_from_slice(&advice);
     }
-    report.notes.extend(notes);
+    report.notes.extend(advice.into_iter().map(|one| one.text).chain(notes));
     Ok(())
 }
 
-fn name(item: &Item) -> (ItemId, String) {
-    (item.id, item.sku.as_deref().map_or_else(|| format!("item {}", item.id), str::to_owned))
-}
-
-/// The first names, if there are any.
-fn listed(items: &Names) -> Option<String> {
-    let names: Vec<_> = items.values().take(NAMED_ROWS_MAX).map(String::as_str).collect();
-    let more = if items.len() > NAMED_ROWS_MAX { " and others" } else { "" };
-    (!names.is_empty()).then(|| names.join(", ") + more)
-}
-
-/// The notes on shelves that are below zero now, and those on found units that another location may
-/// have in its books: the withheld and the believed ones.
-fn of_shelves(
-    [before, after]: [&View; 2],
-    sheet: &Resolved,
-    results: &[Shelved],
-) -> (Vec<String>, [Option<String>; 2]) {
-    let Resolved { request, location, .. } = sheet;
-    let [mut overdrawn, mut doubled, mut withheld] = [const { Names::new() }; 3];
-    for Shelved { line, item, location } in results {
-        overdrawn.extend((line.difference < 0 && item.units_at(location) < 0).then(|| name(item)));
-        if line.difference > 0 && sheet.purpose == Purpose::Count {
-            let is_left_out = |other: Shelf| {
-                other.units > 0
-                    && other.location != *location
-                    && !request.lines.contains_key(&(item.id, Some(other.location)))
-            };
-            let earlier = before.item(item.id).map_or(0, |it| it.withheld());
-            let debt = item.withheld().saturating_sub(earlier);
-            withheld.extend((debt > 0).then(|| name(item)));
-            let is_believed = line.difference.unsigned_abs() > debt && line.quantity > 0;
-            let is_doubted = after.state.locations().doubts(location, request.fact.new_goods);
-            let is_believed = is_believed && !is_doubted;
-            doubled
-                .extend((is_believed && item.used_shelves().any(is_left_out)).then(|| name(item)));
-        }
-    }
-    let mut notes = Vec::new();
-    notes.extend(listed(&overdrawn).map(|names| match request.booking {
+/// The note on shelves that are below zero now.
+fn overdrawn(Resolved { request, location, .. }: &Resolved, results: &[Shelved]) -> Option<String> {
+    let is_overdrawn = |it: &&Shelved| it.line.difference < 0 && it.item.units_at(&it.location) < 0;
+    let names = listed(&results.iter().filter(is_overdrawn).map(|it| name(&it.item)).collect())?;
+    Some(match request.booking {
         _ if request.replaces => format!(
             "More units of {names} have left than there were without this paper. Enter the missing \
              delivery, or count them."
@@ -137,56 +99,7 @@ fn of_shelves(
             "More units of {names} have left {location} than its books had. Enter the missing \
              delivery, or count there."
         ),
-    }));
-    let doubled = listed(&doubled).map(|names| {
-        format!(
-            "The count finds more of {names} than the books had. If these units have come from \
-             another location, enter that transfer with its true time or count there too, or they \
-             are offered twice."
-        )
-    });
-    let withheld = listed(&withheld).map(|names| {
-        format!(
-            "Units of {names} are withheld from the offer, because another location may have them \
-             in its books. Enter the forgotten transfer or delivery with its true time, or count \
-             the other locations after this one."
-        )
-    });
-    (notes, [withheld, doubled])
-}
-
-/// A delivery that is sent again with another location is probably meant to move there.
-fn delivered_elsewhere(
-    before: &View,
-    sheet: &Resolved,
-    results: &[Shelved],
-) -> Result<Option<String>> {
-    let is_new = !sheet.request.replaces && before.state.locations().are_several();
-    let Some(reference) = sheet.request.reference.as_deref().filter(|_| is_new) else {
-        return Ok(None);
-    };
-    let mut paper = BookedPaper::default();
-    before.paper_rows((StockReason::Received, reference), &mut |row| paper.add(row))?;
-    let named: BTreeSet<_> = results.iter().map(|it| (it.item.id, &it.location)).collect();
-    let others = paper.lines.keys().filter(|((item, at, _), _)| !named.contains(&(*item, at)));
-    let others: BTreeMap<_, _> = others.map(|((item, at, _), _)| (*item, at)).collect();
-    let is_share = |it: &Shelved, other: &str| {
-        let (item, share) = (before.item(it.item.id), (&*it.location, it.line.quantity));
-        item.is_some_and(|item| item.expects_share(reference, share, other))
-    };
-    let twice = results.iter().filter(|it| it.line.status != "already_booked");
-    let twice = twice.filter_map(|it| {
-        Some((&it.item, others.get(&it.item.id).filter(|other| !is_share(it, other))?))
-    });
-    let twice: Vec<_> = twice.collect();
-    let names = listed(&twice.iter().map(|(item, _)| name(item)).collect());
-    Ok(names.zip(twice.first()).map(|(names, (_, at))| {
-        format!(
-            "{at} has this delivery of {names} already, so this adds the units a second time. If \
-             they have arrived only once, someone who may book at both locations must send all \
-             lines of the delivery with `replace`."
-        )
-    }))
+    })
 }
 
 /// What the expected delivery of a reference lacks, also of the items that the sheet does not have.

@@ -11,11 +11,12 @@ use pygmy_storage::{
 use pygmy_table::stock::Purpose;
 
 use super::{
-    notes::NAMED_ROWS_MAX,
     read::{Sheet, name},
     resolved::{LineKey, Resolved, Steps, set_times},
 };
-use crate::{facts::is_name, render::wall_clock_ms, validation::Validator};
+use crate::{
+    facts::is_name, handlers::doubled::NAMED_ROWS_MAX, render::wall_clock_ms, validation::Validator,
+};
 
 impl Sheet {
     /// The error for the first line at an unknown location. It explains any refusal of the sheet.

@@ -4,7 +4,7 @@
 //! The proposer reads nearly all of it. `apply` reads the rows that were added since, so no
 //! concurrent write refuses the change, and none is missed.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
 use crate::{
     Result,
@@ -13,11 +13,16 @@ use crate::{
         BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
         PAPER_LINES_MAX, StockChange, StockReason, StockSearch,
     },
-    packed::{CHUNK_ROWS, History, Summaries, chunks_before},
+    packed::{CHUNK_ROWS, ChunkIndex, History, Summaries, chunks_before},
     state::State,
 };
 
+/// The newest chunks in which a reference that need not be unique is looked for. A program can give
+/// the same one to all of its deliveries.
+const COMPARED_CHUNKS_MAX: usize = 16;
+
 /// What a command asks of the history.
+#[derive(Default)]
 pub(crate) struct Question<'a> {
     /// The items, each with the location of its line.
     pub(crate) lines: Vec<(ItemId, Option<Arc<str>>)>,
@@ -25,6 +30,8 @@ pub(crate) struct Question<'a> {
     to: Option<&'a str>,
     /// The reason and the reference, if they are to be unique.
     unique: Option<(StockReason, &'a str)>,
+    /// The reference of a delivery, which the other shelves of its items may have.
+    pub(crate) delivery: Option<&'a str>,
     /// The change, if it is the only one.
     single: Option<StockChange>,
     /// Whether it needs all that the reference has booked.
@@ -75,9 +82,36 @@ impl<'a> Question<'a> {
             // No request has the reason of a sale, so the index leaves those rows out.
             unique: (reference.as_deref().map(|text| (reason, text)))
                 .filter(|_| fact.is_unique && !reason.is_of_sale()),
+            delivery: (reference.as_deref())
+                .filter(|_| reason == StockReason::Received && state.level() >= STOCKROOM),
             replaces: matches!(command, Command::BookStock(BookStock { replaces: true, .. })),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
+    }
+
+    pub(crate) fn of_delivery(reference: &'a str) -> Self {
+        Self { delivery: Some(reference), ..Self::default() }
+    }
+
+    /// Those of these chunks that may have its reference.
+    fn chunks_in(
+        &self,
+        (index, chunks): (&ChunkIndex, Range<u64>),
+        replay: Replay,
+        search: &StockSearch,
+    ) -> BTreeSet<u64> {
+        let reference = self.unique.map(|(_, reference)| reference).or(self.delivery);
+        let all = reference.map(|text| index.ledger_chunks_with(text, chunks)).unwrap_or_default();
+        // Replicas differ in the chunks that have summaries, so `apply` leaves none out.
+        if self.unique.is_some() || replay == Replay::Forward {
+            return all;
+        }
+        let summaries = index.ledger();
+        let has_item = |chunk: &u64| {
+            let summary = usize::try_from(*chunk).ok().and_then(|at| summaries.get(at));
+            summary.is_none_or(|it| search.shelves.keys().any(|(id, _)| it.may_have_item(*id)))
+        };
+        all.into_iter().rev().filter(has_item).take(COMPARED_CHUNKS_MAX).collect()
     }
 
     /// Continues a search to the end of the history.
@@ -96,10 +130,9 @@ impl<'a> Question<'a> {
         };
         let (index, first) = (history.map(History::index), search.ledger);
         let whole = index.map_or(0, |index| first_whole(index.ledger()));
-        let earlier = self.unique.zip(index).into_iter().flat_map(|((_, reference), index)| {
-            index.ledger_chunks_with(reference, first / CHUNK_ROWS..whole)
-        });
-        let earlier = earlier.map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
+        let earlier =
+            index.map(|index| self.chunks_in((index, first / CHUNK_ROWS..whole), replay, search));
+        let earlier = earlier.into_iter().flatten().map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
         for (chunk, end) in earlier.chain([(whole, u64::MAX)]) {
             let rows = first.max(chunk * CHUNK_ROWS)..end;
             state.walk_ledger(history, (rows, &|_| true), &mut |row| {
@@ -131,7 +164,10 @@ impl<'a> Question<'a> {
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
         let Some(past) = search.shelves.get_mut(&shelf) else {
-            if is_own && row.reason == StockReason::Received && state.level() >= STOCKROOM {
+            let is_correction = row.reason == StockReason::Correction && row.delta < 0;
+            if (row.reason == StockReason::Received || is_correction)
+                && self.delivery.is_some_and(|own| row.reference.as_deref() == Some(own))
+            {
                 search.add_elsewhere(state, row);
             }
             return;
@@ -206,7 +242,8 @@ impl Departure {
 }
 
 impl StockSearch {
-    /// Adds a row of the delivery from a shelf for which the command has no line.
+    /// Adds a row of the delivery, or of its correction, from a shelf for which the command has no
+    /// line.
     fn add_elsewhere(&mut self, state: &State, row: &LedgerRow) {
         let next = self.shelves.range((row.item, Arc::default())..).next();
         if next.is_none_or(|((item, _), _)| *item != row.item)

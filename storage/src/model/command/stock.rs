@@ -168,14 +168,18 @@ pub struct StockBooked {
 }
 
 impl Command {
-    /// The fact of a change of stock, if it needs a search.
+    /// The fact of a change of stock, if it needs a search, or is a delivery that another location
+    /// may have.
     pub(crate) fn stock_fact(&self) -> Option<&StockFact> {
-        let fact = match self {
-            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => &change.fact,
-            Self::BookStock(book) => &book.fact,
+        let (fact, reason, reference) = match self {
+            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => {
+                (&change.fact, change.reason, &change.reference)
+            }
+            Self::BookStock(book) => (&book.fact, book.reason, &book.reference),
             _ => return None,
         };
-        fact.needs_search().then_some(fact)
+        let is_delivery = reason == StockReason::Received && reference.is_some();
+        (fact.needs_search() || is_delivery).then_some(fact)
     }
 
     pub(crate) fn set_stock_search(&mut self, search: StockSearch) {
