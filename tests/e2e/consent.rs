@@ -1,4 +1,4 @@
-//! The questions that commands ask a person at a terminal, and never a script.
+//! The questions and the defaults that a person at a terminal gets, and never a script.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -11,7 +11,7 @@ use pygmy_harness::{
     process::pygmy_ok,
     skipped,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 /// Gives a command a job of its own, as a prompt does.
 const PROMPT: &str = "set -m;";
@@ -60,20 +60,77 @@ async fn delivery_is_imported_only_after_consent() {
     }
 }
 
-#[tokio::test]
-async fn units_are_doubled_only_after_consent() {
+/// A store with vases, of which it has none, and these branches.
+async fn branches(names: &[&str]) -> Cluster {
     let cluster = Cluster::start(Spec::three()).await;
     let url = cluster.facade("");
     for line in [
         "policy set commit_until_shipped=true",
         "create-item --sku V --title Vase --topic A --price 1",
-        "location set town",
-        "location set port",
     ] {
         pygmy_ok(&Vec::from_iter(line.split(' ').chain(["--url", &url]))).await;
     }
-    let vases = cluster.facade("/v1/items?sku=V");
-    let offered = async || cluster.http.get(&vases).await.json()["items"][0]["available"].clone();
+    for name in names {
+        pygmy_ok(&["location", "set", name, "--url", &url]).await;
+    }
+    cluster
+}
+
+async fn offered(cluster: &Cluster) -> Value {
+    let vases = cluster.http.get(&cluster.facade("/v1/items?sku=V")).await;
+    vases.json()["items"][0]["available"].clone()
+}
+
+/// Runs each line after the shell's words, and checks its output and the offered vases.
+async fn run(cluster: &Cluster, test: &str, lines: &[(&str, String, &str, u64)]) {
+    for (before, line, says, available) in lines {
+        let line = format!("{line} --url {}", cluster.facade(""));
+        let Some(command) = start(test, before, &line) else { return };
+        let output = String::from_utf8(finish(command, "").stdout).unwrap();
+        assert!(output.contains(says), "{line}: {output}");
+        assert_eq!(offered(cluster).await, *available, "{line}: {output}");
+    }
+}
+
+#[tokio::test]
+async fn typed_first_location_guards_scripts() {
+    let lines = [
+        ("", "stock sku:V --delta 10".into(), "Vase", 10),
+        (PROMPT, "location set town".into(), "now withhold", 10),
+        ("", "stock sku:V --set 3 --location town".into(), "are withheld", 10),
+        ("", "location set main --withhold-found false".into(), "main", 10),
+        (PROMPT, "location set port".into(), "can offer them twice", 10),
+    ];
+    run(&branches(&[]).await, "typed_first_location_guards_scripts", &lines).await;
+}
+
+#[tokio::test]
+async fn typed_command_is_guarded_without_a_question() {
+    let piped = format!("{PROMPT} printf 'SKU,Counted\\nV,3\\n' |");
+    let (delivery, town) = ("stock sku:V --delta 10 --reference DN", "--location town");
+    let lines = [
+        (PROMPT, format!("{delivery} --key typed"), "Vase", 10),
+        ("", format!("{delivery} --key typed"), "Vase", 10),
+        (PROMPT, delivery.to_owned(), "already", 10),
+        (PROMPT, format!("{delivery} {town}"), "to main already", 10),
+        (PROMPT, format!("receive --reference DN --sku V:10 {town} --yes"), "to main already", 10),
+        (PROMPT, format!("stock sku:V --set 1 {town}"), "are withheld", 10),
+        (PROMPT, format!("count --sku V:2 {town} --yes"), "are withheld", 10),
+        (&piped, format!("count - {town}"), "are withheld", 10),
+        (PROMPT, format!("count --sku V:4 {town} --json"), "are withheld", 10),
+        (PROMPT, format!("stock sku:V --set 5 {town} --new-goods"), "Vase", 11),
+        ("", format!("stock sku:V --set 6 {town} --key script"), "offered twice", 12),
+        (PROMPT, format!("stock sku:V --set 6 {town} --key script"), "Vase", 12),
+        ("exec", format!("stock sku:V --set 7 {town}"), "offered twice", 13),
+        ("", format!("{delivery} {town}"), "a second time", 23),
+    ];
+    run(&branches(&["town"]).await, "typed_command_is_guarded_without_a_question", &lines).await;
+}
+
+#[tokio::test]
+async fn units_are_doubled_only_after_consent() {
+    let cluster = branches(&["town", "port"]).await;
+    let url = cluster.facade("");
     for (before, line, answer, succeeds, available) in [
         (PROMPT, "receive --reference DN --sku V:6", "", true, 6),
         (PROMPT, "receive --reference DN --sku V:6 --location town", "y", false, 6),
@@ -91,7 +148,7 @@ async fn units_are_doubled_only_after_consent() {
         let (test, line) = ("units_are_doubled_only_after_consent", format!("{line} --url {url}"));
         let Some(command) = start(test, before, &line) else { return };
         let output = finish(command, answer);
-        assert_eq!(offered().await, available, "{line}: {output:?}");
+        assert_eq!(offered(&cluster).await, available, "{line}: {output:?}");
         assert_eq!(output.status.success(), succeeds, "{line}: {output:?}");
     }
 
@@ -105,5 +162,5 @@ async fn units_are_doubled_only_after_consent() {
         json!({ "already_sold": true, "handed_over": true, "location": "town", "lines": sold });
     assert_eq!(cluster.http.post(&cluster.facade("/v1/orders"), &sale, None).await.status, 201);
     assert!(finish(command, "y").status.success());
-    assert_eq!(offered().await, 14);
+    assert_eq!(offered(&cluster).await, 14);
 }

@@ -8,7 +8,7 @@ use super::{
         CreateItem, DeleteItem, Item, ItemName, Items, Ledger, Page, PatchItem, PutItem, ReadItem,
         Reading, Search, Stock,
     },
-    prepare::{named_items, pending_write::PendingWrite},
+    prepare::{named_items, pending_write::PendingWrite, person},
     text::{
         amounts,
         show::{self, more},
@@ -16,7 +16,9 @@ use super::{
 };
 use crate::{
     api::{self, Consistency, ItemDetailsPage},
-    client::{ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request},
+    client::{
+        Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request,
+    },
 };
 
 pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
@@ -246,12 +248,39 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     (change.reference, change.unique_reference, change.happened_at, change.location) =
         args.fact.into_fields();
     change.new_goods = args.new_goods.then_some(true);
-    let adjust = match name {
-        ItemName::Number(number) => request::AdjustStock::of_item(number, &change),
-        ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, &change),
+    let send = async |change: &api::ChangeStockBody| {
+        let adjust = match &name {
+            ItemName::Number(number) => request::AdjustStock::of_item(*number, change),
+            ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, change),
+        };
+        write.send_if(args.if_version, adjust).await.map_err(ClientError::from)
     };
-    let item = write.execute_if(args.if_version, adjust).await?;
-    Ok(show_item(&item, decimals, args.writing.reading.json))
+    let is_typed = person::is_typed();
+    let first = guarded_if(is_typed, &write.client, &change).await?;
+    let mut result = send(&first).await;
+    // A person repeats the write of a script, or the reverse.
+    if matches!(&result, Err(ClientError::Refused(why)) if why.code == "idempotency_key_reused") {
+        let other = guarded_if(!is_typed, &write.client, &change).await?;
+        if other != first {
+            result = send(&other).await;
+        }
+    }
+    Ok(show_item(&write.finish(result)?, decimals, args.writing.reading.json))
+}
+
+/// Gives a typed count or delivery the defaults of `pygmy count` and `pygmy receive`.
+async fn guarded_if(
+    is_typed: bool,
+    client: &Client,
+    change: &api::ChangeStockBody,
+) -> Result<api::ChangeStockBody, ClientError> {
+    let mut change = change.clone();
+    let is_delivery = change.reason == "received" && change.reference.is_some();
+    if is_typed && (is_delivery || change.set.is_some()) && person::has_guard(client).await? {
+        change.unique_reference |= is_delivery;
+        change.new_goods.get_or_insert(false);
+    }
+    Ok(change)
 }
 
 pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> {
@@ -274,11 +303,9 @@ fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput
         CommandOutput::json(item, Exit::Ok)
     } else {
         let items = std::slice::from_ref(item);
-        CommandOutput {
-            text: show::items(items, None, decimals),
-            note: remedies(items),
-            exit: Exit::Ok,
-        }
+        let advice = item.advice.iter().map(|one| one.text.clone());
+        let note = advice.reduce(|a, b| format!("{a}\n{b}")).or_else(|| remedies(items));
+        CommandOutput { text: show::items(items, None, decimals), note, exit: Exit::Ok }
     }
 }
 

@@ -7,17 +7,21 @@ use indicatif::{ProgressBar, ProgressFinish};
 use super::{
     CommandError, CommandOutput, Exit, admin_error,
     args::{LocationCommand, SetLocation},
+    prepare::person,
     text::show,
 };
 use crate::{
     api::{Location, PutLocation},
     client::{
         Client,
-        request::{self, DeleteLocation, ListLocations},
+        request::{self, DeleteLocation, ListLocations, RequestError},
     },
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const GUARDED: &str = "All locations now withhold the units that a count finds while another one \
+    may have them. If no books have the goods yet, count them with --new-goods. To change that, \
+    run: pygmy location set main --withhold-found false";
 
 pub(super) async fn run(command: LocationCommand) -> Result<CommandOutput, CommandError> {
     match command {
@@ -44,7 +48,11 @@ pub(super) async fn run(command: LocationCommand) -> Result<CommandOutput, Comma
 async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     let (client, name) = (args.reading.remote.client()?, args.name);
     let all = list(&client).await?;
-    let has_setting = all.iter().any(|one| one.withhold_found);
+    let believes = name != "main"
+        && args.withhold_found.is_none()
+        && all.iter().all(|one| !one.withhold_found);
+    // No program relies on a store's first further location yet.
+    let main = all.first().filter(|_| all.len() == 1 && believes && person::is_typed()).cloned();
     let old = all.into_iter().find(|one| one.name == name);
     let (pooled, title) = old.map_or((true, None), |old| (old.pooled, old.title));
     let mut new = PutLocation::new(args.pooled.unwrap_or(pooled));
@@ -52,6 +60,11 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     new.withhold_found = args.withhold_found;
     let reply = client.execute(request::SetLocation::new(&name, &new)).await;
     let mut location = reply.map_err(|error| admin_error(error.into()))?;
+    let is_guarded = match main {
+        Some(main) => withhold_found(&client, main).await.is_ok(),
+        None => false,
+    };
+    location.withhold_found |= is_guarded;
     let progress = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
     while location.pending {
         progress.set_message("waiting until the change has reached all items");
@@ -63,10 +76,18 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     }
     Ok(match args.reading.json {
         true => CommandOutput::json(&location, Exit::Ok),
-        false => {
-            shown(&[location], name != "main" && args.withhold_found.is_none() && !has_setting)
+        false if is_guarded => {
+            CommandOutput { note: Some(GUARDED.to_owned()), ..shown(&[location], false) }
         }
+        false => shown(&[location], believes),
     })
+}
+
+/// Errors: among others, the feature level lacks that setting.
+async fn withhold_found(client: &Client, main: Location) -> Result<Location, RequestError> {
+    let mut new = PutLocation::new(main.pooled);
+    (new.title, new.withhold_found) = (main.title, Some(true));
+    client.execute(request::SetLocation::new(&main.name, &new)).await
 }
 
 /// `believes` says that the store has several locations, of which none withholds found units.

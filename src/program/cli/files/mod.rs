@@ -10,7 +10,7 @@ pub(super) mod stock_sheets;
 
 use std::{
     fs::{self, File},
-    io::{self, Cursor, IsTerminal, Read, Write},
+    io::{self, Cursor, Read, Write},
     path::Path,
     sync::Arc,
 };
@@ -18,7 +18,6 @@ use std::{
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use indicatif::{ProgressBar, ProgressStyle};
-use nix::unistd::{getpgrp, getpid, getsid};
 use pygmy_http::serve::Limits;
 use tokio::sync::{Semaphore, mpsc};
 
@@ -27,8 +26,10 @@ use super::{
     CommandError, CommandOutput, Exit,
     args::{Export, FileForm, Import, parse_time},
     no,
-    prepare::pending_write::PendingWrite,
-    print_error,
+    prepare::{
+        pending_write::PendingWrite,
+        person::{is_at_prompt, is_confirmed},
+    },
 };
 use crate::{
     api::ImportReport,
@@ -70,22 +71,6 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
 fn can_ask(args: &Import) -> bool {
     let is_decided = args.yes || args.dry_run || args.writing.key.is_some();
     is_at_prompt() && !is_decided && !args.writing.reading.json && args.file.is_file()
-}
-
-async fn is_confirmed(question: &str) -> bool {
-    print_error(question);
-    let answer = tokio::task::spawn_blocking(|| io::stdin().lines().next()?.ok()).await;
-    matches!(answer.ok().flatten().unwrap_or_default().to_lowercase().trim(), "y" | "yes")
-}
-
-/// Whether a person has typed this command, and can answer a question.
-fn is_at_prompt() -> bool {
-    let is_watched =
-        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
-    // Only a command that was typed at a prompt is a job of its own. One in a script belongs to the
-    // script's group, and one under `ssh -t` or `docker run -t` leads its session.
-    let is_typed = getpgrp() == getpid() && getsid(None).is_ok_and(|leader| leader != getpid());
-    is_typed && is_watched
 }
 
 async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError> {

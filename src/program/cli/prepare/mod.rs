@@ -1,5 +1,6 @@
-//! Turns arguments into the parts of a request: its key, its items and its charges.
+//! Turns arguments into the parts of a request: its key, items, charges and defaults.
 
 pub(super) mod charges;
 pub(super) mod named_items;
 pub(super) mod pending_write;
+pub(super) mod person;

@@ -93,16 +93,25 @@ impl PendingWrite {
         self.finish(self.send(request).await)
     }
 
+    /// Like [`send`](Self::send), if the changed object has this version.
+    pub(in crate::cli) async fn send_if<R: Request>(
+        &self,
+        version: Option<u64>,
+        request: R,
+    ) -> Result<R::Reply, RequestError> {
+        match version {
+            Some(version) => self.send(request.if_version(version)).await,
+            None => self.send(request).await,
+        }
+    }
+
     /// Like [`execute`](Self::execute), if the changed object has this version.
     pub(in crate::cli) async fn execute_if<R: Request>(
         &self,
         version: Option<u64>,
         request: R,
     ) -> Result<R::Reply, CommandError> {
-        match version {
-            Some(version) => self.execute(request.if_version(version)).await,
-            None => self.execute(request).await,
-        }
+        self.finish(self.send_if(version, request).await)
     }
 
     /// The result of the call. An unknown outcome comes with the flags of a safe retry.

@@ -69,14 +69,6 @@ impl<'a> Booking<'a> {
         }
     }
 
-    /// Keeps the store from doubling units, unless they are said to be new. Returns whether that
-    /// changes the request.
-    pub(super) fn doubt(&mut self) -> bool {
-        let is_open = self.terms.new_goods.is_none();
-        self.terms.new_goods.get_or_insert(false);
-        is_open
-    }
-
     pub(super) async fn run(&mut self, dry_run: bool) -> Result<StockReport, CommandError> {
         let is_long = self.parts.len() > 1;
         if is_long {

@@ -11,13 +11,13 @@ use jiff::Timestamp;
 use pygmy_table::stock::{Purpose, StockFile, StockRow};
 
 use self::booking::{Booking, Route};
-use super::{is_at_prompt, is_confirmed};
 use crate::{
     api::{Location, StockReport, StockSheet, StockSheetLine},
     cli::{
         CommandError, CommandOutput, Exit,
         args::{Correction, Count, Receive, SafetyStock, Sheet, Transfer},
         no,
+        prepare::person::{has_guard, is_at_prompt, is_confirmed, is_typed},
     },
     client::{
         Client, ClientError,
@@ -193,13 +193,19 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         let time = given_time.clone().or(saved).unwrap_or_else(|| Timestamp::now().to_string());
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
+    let StockSheet { part, undo, replace, expected, .. } = &job.terms;
+    let is_plain = part.is_none() && !(undo | replace | expected);
+    if is_plain
+        && (is_count || purpose == Purpose::Delivery)
+        && is_typed()
+        && has_guard(&client).await?
+    {
+        job.terms.new_goods.get_or_insert(false);
+    }
     let mut booking = Booking::new(&client, &job, routes)?;
     if job.asks != Asks::Never && !args.reading.json && is_at_prompt() {
         let typed = Timestamp::now();
-        let mut preview = booking.run(true).await?;
-        if preview.advice.iter().any(|advice| advice.code == "doubled") && booking.doubt() {
-            preview = booking.run(true).await?;
-        }
+        let preview = booking.run(true).await?;
         if let Some(question) = question(&preview, &job).filter(|_| !args.dry_run) {
             if !is_confirmed(&question).await {
                 return Err(no("nothing was changed".to_owned()));
