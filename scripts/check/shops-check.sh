@@ -34,12 +34,13 @@ find_prometheus() {
 
 # install_plugins released|present
 install_plugins() {
-    local from=$TARGET to
+    local from=$TARGET to shop
     [[ $1 == present ]] || from=$RELEASED
     for to in "$MEDUSA_DIR/node_modules/pygmy-medusa-plugin" \
         "$VENDURE_SCENES/../node_modules/pygmy-vendure-plugin"; do
         rm -r "$to" && mkdir "$to"
-        tar -xzf "$from"/*/"${to##*/}"-*.tgz -C "$to" --strip-components 1
+        shop=${to##*/pygmy-}
+        tar -xzf "$from/${shop%-plugin}/${to##*/}"-*.tgz -C "$to" --strip-components 1
     done
 }
 
