@@ -142,12 +142,11 @@ async fn read_list(cluster: &Cluster, path: &str, field: &str) -> Value {
 }
 
 /// Checks that a value contains the expected one. Objects may have further fields, because later
-/// versions add some. The `text` of an advice is a part of the detail, which they may reword.
+/// versions add some.
 fn expect_contains(found: &Value, expected: &Value, place: &str) {
     match (found, expected) {
         (Value::Object(found), Value::Object(expected)) => {
-            let is_prose = |field: &str| field == "text" && place.contains(" advice [");
-            for (field, expected) in expected.iter().filter(|(field, _)| !is_prose(field)) {
+            for (field, expected) in expected {
                 let place = format!("{place} {field}");
                 let found = found.get(field).unwrap_or_else(|| panic!("{place} is missing"));
                 expect_contains(found, expected, &place);
