@@ -153,7 +153,7 @@ pub(super) fn of_one(
 ) -> Result<Vec<Advice>> {
     let mut doubled = Doubled::new(after, fact.new_goods);
     let rows = after.rows_of_entry((entry, items.1.updated_ms))?;
-    for ((_, location), units) in &after.stock_differences(rows)? {
+    for ((_, location), units) in &after.stock_differences(&rows)? {
         let change_of = |quantity| Change { items, location, quantity, difference: Some(*units) };
         match (*change, reason, reference) {
             (StockChange::Set(counted), ..) => doubled.add_count(&change_of(counted), |_| false),

@@ -1,6 +1,6 @@
 //! The reads for a delivery or a count: the proposer's search, the preview, and the result.
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::{View, rows::Rows};
 use crate::{
@@ -75,14 +75,14 @@ impl View {
 
     /// The rows that an entry has added to the ledger. `ms` is its log time, or an earlier one.
     #[doc(hidden)]
-    pub fn rows_of_entry(&self, (index, ms): (LogIndex, LogTimeMs)) -> Result<Range<u64>> {
+    pub fn rows_of_entry(&self, (index, ms): (LogIndex, LogTimeMs)) -> Result<StockBooked> {
         let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
         let mut rows = Rows::new(self, self.state.catalog.ledger(), read, 0);
         rows.skip_until(&self.history.index().ledger(), ms)?;
         rows.skip(|row| row.index < index)?;
         let first = rows.next;
         rows.skip(|row| row.index == index)?;
-        Ok(first..rows.next)
+        Ok(StockBooked { rows: first..rows.next, ..StockBooked::default() })
     }
 
     /// The outcome that a request would have at a time, and the view after it.
@@ -104,16 +104,16 @@ impl View {
         Ok(booked.map(|booked| (booked, Self { state, history: Arc::clone(&self.history) })))
     }
 
-    /// How much the rows of a delivery or a count have changed each shelf.
+    /// How much a delivery or a count has changed each shelf that it has booked.
     #[doc(hidden)]
     pub fn stock_differences(
         &self,
-        booked: Range<u64>,
+        booked: &StockBooked,
     ) -> Result<BTreeMap<(ItemId, Arc<str>), i64>> {
         let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
-        let mut rows = Rows::new(self, self.state.catalog.ledger(), read, booked.start);
+        let mut rows = Rows::new(self, self.state.catalog.ledger(), read, booked.rows.start);
         let mut differences = BTreeMap::new();
-        while rows.next < booked.end
+        while rows.next < booked.rows.end
             && let Some(row) = rows.peek()?
         {
             if row.is_listed() {

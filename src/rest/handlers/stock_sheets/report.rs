@@ -22,7 +22,7 @@ pub(super) fn report(
     mut sheet: Resolved,
     booked: &StockBooked,
 ) -> pygmy_storage::Result<Response> {
-    let differences = after.stock_differences(booked.rows.clone())?;
+    let differences = after.stock_differences(booked)?;
     let Resolved { request, location: usual, steps, .. } = &sheet;
     let reference = request.reference.as_deref().unwrap_or_default();
     let is_part = part(&sheet).is_some();
