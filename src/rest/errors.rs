@@ -121,11 +121,11 @@ fn capitalized(mut text: String) -> String {
     text
 }
 
-const DOUBLED_DELIVERY: &str = " Goods that were passed on from there need only their transfer. If \
-    they have never been there, someone who may book at both locations must send all lines of this \
-    reference, of any item, with `replace` (pygmy receive --replace). If this is a further \
-    delivery or a share, or if the first one was corrected already, give it its own reference, or \
-    add `new_goods` (--new-goods).";
+const DOUBLED_DELIVERY: &str = " Do not enter the same goods again. Those that were passed on from \
+    another location need only their transfer. To correct or move the first entry, send all lines \
+    of its reference, of any item, with `replace` (pygmy receive --replace). If that reference is \
+    wrong, take it back with `undo` (--undo) first. Further goods need a reference of their own, \
+    such as DN-7/2 after DN-7/1, or `new_goods` (--new-goods).";
 const REPLACE_DELIVERY: &str = "A further delivery needs another reference. If the first one was a \
                                 mistake, send all of its lines again with `replace`.";
 const REPEATED_DELIVERY: &str = "Only a further delivery needs another reference, such as PO-7/2 \
@@ -259,7 +259,11 @@ fn advice(why: &LocationRefusal) -> &'static str {
         LocationRefusal::BeingSold { .. } => {
             " That sale confirms the reservation. If it was broken off, release the till's hold."
         }
-        LocationRefusal::Delivered { .. } => DOUBLED_DELIVERY,
+        LocationRefusal::Delivered { .. } | LocationRefusal::Arrived { .. } => DOUBLED_DELIVERY,
+        LocationRefusal::WhichCount { .. } => {
+            " Name the count whose goods are new with its `location` and `happened_at`, as in the \
+             item's `withheld_by`. `pygmy item` shows the command for each."
+        }
         LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
             " To use another location, first change the order's `pickup_location`."
         }
@@ -377,7 +381,10 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
                     .shortage(0, *item, *requested, *units)
                     .without_line()
             }
-            LocationRefusal::Unnamed { item, .. } | LocationRefusal::Delivered { item, .. } => {
+            LocationRefusal::Unnamed { item, .. }
+            | LocationRefusal::Delivered { item, .. }
+            | LocationRefusal::Arrived { item, .. }
+            | LocationRefusal::WhichCount { item, .. } => {
                 ApiError::new(Code::WrongState, detail).item(*item)
             }
             _ => ApiError::new(Code::WrongState, detail),
@@ -458,9 +465,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::BookedOtherwise { delivered_ms: Some(_), .. } => {
             Some(Advice::new("replace_delivery", REPLACE_DELIVERY))
         }
-        Rejection::Location(LocationRefusal::Delivered { .. }) => {
-            Some(Advice::new("doubled", DOUBLED_DELIVERY.trim_start()))
-        }
+        Rejection::Location(
+            LocationRefusal::Delivered { .. } | LocationRefusal::Arrived { .. },
+        ) => Some(Advice::new("doubled", DOUBLED_DELIVERY.trim_start())),
         _ => None,
     };
     let error = problem::advised(problem::limited(error, limit(rejection)), advice);

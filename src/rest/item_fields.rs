@@ -1,6 +1,8 @@
 //! Converts the fields of an item: from requests and files to commands, and from the state to
 //! replies and files. No other file of this crate names each optional field.
 
+use std::sync::Arc;
+
 use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
@@ -101,6 +103,7 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     (details.codes, details.incoming) = (codes(item), item.incoming(None));
     if level >= SHOWN_UNBOOKED {
         (details.unbooked, details.withheld) = (item.below_zero(), item.withheld());
+        details.withheld_by = item.withholding_counts().map(withholding_count).collect();
     }
     let is_unusual =
         |one: &Shelf| one.safety > 0 || one.bound() > 0 || one.units != 0 && one.location != *MAIN;
@@ -108,6 +111,15 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
         details.locations = item.used_shelves().map(|shelf| location(item, &shelf)).collect();
     }
     details
+}
+
+fn withholding_count(
+    (location, ms, units, has_earlier): (&Arc<str>, u64, u64, bool),
+) -> api::WithholdingCount {
+    let mut count = api::WithholdingCount::default();
+    (count.location, count.happened_at) = (location.to_string(), time(ms));
+    (count.units, count.with_earlier) = (units, has_earlier);
+    count
 }
 
 pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {

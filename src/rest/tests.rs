@@ -51,6 +51,7 @@ mod reads;
 mod refunds;
 mod refusals;
 mod reorder;
+mod repeated_deliveries;
 mod repetitions;
 mod reservations;
 mod retries;

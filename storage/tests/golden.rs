@@ -70,14 +70,16 @@ fn former_sku_has_golden_bytes() {
 
 #[test]
 fn withheld_units_have_golden_bytes() {
-    let bytes = b"\x05\x04\x02\x01\x01t\x09\x03\x06\x07\x08\x0c\x0d\x0e\x01\x01u\x0a\x0b";
+    let bytes = b"\x05\x04\x02\x01\x01t\x09\x03\x06\x07\x08\x0c\x0d\x0e\x01\x01\x01u\x0a\x0b";
     let discrepancies = Some(codec::decode(bytes, "a count").unwrap());
     let item = Item { discrepancies, ..item() };
     assert_eq!(item.withheld(), 5);
     let golden = "100101540158020300050101060507fb2c0100000000000000000000000000000000\
-                  0105040201017409030607080c0d0e0101750a0b00";
+                  0105040201017409030607080c0d0e010101750a0b00";
     check_sealed(&item, golden);
-    check_sealed(&Command::DismissWithheld(7), "102907");
+    let mut which = pygmy_storage::model::Dismissal::from(7);
+    (which.location, which.counted_ms) = (Some("t".to_owned()), Some(9));
+    check_sealed(&Command::DismissWithheld(which), "1029070101740109");
     let mut location = pygmy_storage::model::Location::default();
     location.withholds_found = Some(true);
     check_sealed(&location, "100000000101");

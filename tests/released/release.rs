@@ -45,7 +45,7 @@ pub(crate) const RELEASES: [Archive; 12] = [
     // Version 0.6.0, with a shelf below zero and 2,500 channel orders.
     Archive { file: "bcdcb34.tar.zst", time: "2027-01-02T06:00:00Z", ports: THREE_MEMBERS },
     // Version 0.7.0.
-    Archive { file: "level-16.tar.zst", time: "2027-01-04T18:04:00Z", ports: ONE_MEMBER },
+    Archive { file: "level-16.tar.zst", time: "2027-01-04T20:03:00Z", ports: ONE_MEMBER },
 ];
 
 /// The data of a single node at each feature level between those of the releases.

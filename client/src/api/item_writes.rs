@@ -64,6 +64,8 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing)]
     withheld: Computed,
     #[serde(default, skip_serializing)]
+    withheld_by: Computed,
+    #[serde(default, skip_serializing)]
     incoming: Computed,
     #[serde(default, skip_serializing)]
     advice: Computed,
@@ -125,6 +127,7 @@ impl PutItemBody {
             backordered: Computed,
             unbooked: Computed,
             withheld: Computed,
+            withheld_by: Computed,
             incoming: Computed,
             advice: Computed,
             codes: None,
@@ -365,6 +368,8 @@ pub struct PatchItemBody {
     unbooked: Computed,
     #[serde(default, skip_serializing)]
     withheld: Computed,
+    #[serde(default, skip_serializing)]
+    withheld_by: Computed,
     #[serde(default, skip_serializing)]
     incoming: Computed,
     #[serde(default, skip_serializing)]

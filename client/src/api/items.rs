@@ -76,6 +76,9 @@ pub struct ItemDetails {
     /// lower `available`. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub withheld: u64,
+    /// The counts that have found those units, oldest first. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withheld_by: Vec<super::WithholdingCount>,
     /// Its barcodes, and the numbers of its suppliers. Missing if it has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,

@@ -58,6 +58,22 @@ pub struct Locations {
     pub locations: Vec<Location>,
 }
 
+/// A count that withholds units of an item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct WithholdingCount {
+    /// The name of its location.
+    pub location: String,
+    /// Its time, RFC 3339.
+    pub happened_at: String,
+    /// The units that it withholds.
+    pub units: u64,
+    /// Whether they include units of earlier counts there. Missing if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub with_earlier: bool,
+}
+
 /// The units of an item at a location.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -64,7 +64,7 @@ pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRo
 pub use item_writes::{ItemCodes, NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
-pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer};
+pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer, WithholdingCount};
 pub use machines::{JoinToken, Machine, MachineRole, Machines, NewJoinToken};
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,

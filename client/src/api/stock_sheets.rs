@@ -30,9 +30,9 @@ pub struct StockSheet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
-    /// `true`: no other location has its further units in the books. `false`: units that a count
-    /// finds are withheld, and a delivery that another location has is refused. By default `false`
-    /// with `withhold_found`, `finish` or `full`.
+    /// `true`: no books have its further units yet. `false`: units that a count finds are withheld,
+    /// and a delivery that the books seem to have is refused. By default `false` with
+    /// `withhold_found`, `finish` or `full`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_goods: Option<bool>,
     /// For a delivery: the lines replace all that the reference has, at the time of the original.

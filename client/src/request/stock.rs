@@ -22,9 +22,16 @@ requests! {
         Parts::new(Method::POST, &["items", &id.to_string(), "stock"]).body(change)
     }
 
-    /// Offers the withheld units of an item again.
-    DismissWithheld(id: u64) -> ItemDetails {
+    /// Offers the units again that a count has withheld. If an item's `withheld_by` has several
+    /// counts, the location or the time must select one.
+    DismissWithheld<'a>(
+        id: u64,
+        location: Option<&'a str>,
+        happened_at: Option<&'a str>
+    ) -> ItemDetails {
         Parts::new(Method::DELETE, &["items", &id.to_string(), "withheld"])
+            .query("location", location)
+            .query("happened_at", happened_at)
     }
 
     /// Reads a page of the changes of an item's stock, including sales, newest first. A page may

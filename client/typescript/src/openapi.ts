@@ -483,7 +483,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Offers the withheld units of an item again */
+        /** Offers the units again that a count has withheld */
         delete: operations["dismiss_withheld"];
         options?: never;
         head?: never;
@@ -2071,6 +2071,8 @@ export interface components {
              * @description Units that a shelf lacked before its count, and that may be missing on another shelf. They lower `available`. Missing if there are none.
              */
             withheld?: number;
+            /** @description The counts that have found those units, oldest first. Missing if there are none. */
+            withheld_by?: components["schemas"]["WithholdingCount"][];
         };
         /** @description `POST /v1/items/{id}/codes`. */
         ItemCodes: {
@@ -4329,7 +4331,7 @@ export interface components {
             lines: components["schemas"]["StockSheetLine"][];
             /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
-            /** @description `true`: no other location has its further units in the books. `false`: units that a count finds are withheld, and a delivery that another location has is refused. By default `false` with `withhold_found`, `finish` or `full`. */
+            /** @description `true`: no books have its further units yet. `false`: units that a count finds are withheld, and a delivery that the books seem to have is refused. By default `false` with `withhold_found`, `finish` or `full`. */
             new_goods?: boolean | null;
             /** @description For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8. */
             part?: string | null;
@@ -4495,6 +4497,23 @@ export interface components {
             /** @description The state hash at `index`, as hex. Equal on every replica at the same index. */
             state_hash: string;
         };
+        /** @description A count that withholds units of an item. */
+        WithholdingCount: {
+            /**
+             * Format: date-time
+             * @description Its time, RFC 3339.
+             */
+            happened_at: string;
+            /** @description The name of its location. */
+            location: string;
+            /**
+             * Format: int64
+             * @description The units that it withholds.
+             */
+            units: number;
+            /** @description Whether they include units of earlier counts there. Missing if not. */
+            with_earlier?: boolean;
+        };
         /**
          * @description Whether a write took effect.
          * @enum {string}
@@ -4651,6 +4670,7 @@ export type Transfer = components['schemas']['Transfer'];
 export type UnknownSku = components['schemas']['UnknownSku'];
 export type UnshipOrder = components['schemas']['UnshipOrder'];
 export type Verification = components['schemas']['Verification'];
+export type WithholdingCount = components['schemas']['WithholdingCount'];
 export type WriteOutcome = components['schemas']['WriteOutcome'];
 export type $defs = Record<string, never>;
 export interface operations {
@@ -5776,7 +5796,12 @@ export interface operations {
     };
     dismiss_withheld: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description The `location` of the count, as in `withheld_by`. */
+                location?: string;
+                /** @description Its `happened_at`. */
+                happened_at?: string;
+            };
             header?: never;
             path: {
                 /**
@@ -5789,7 +5814,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description No units are withheld */
+            /** @description That count withholds no units */
             200: {
                 headers: {
                     [name: string]: unknown;

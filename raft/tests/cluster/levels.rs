@@ -170,7 +170,8 @@ async fn upgraded_follower_names_missing_level() {
     cluster.stop(upgraded).await;
     cluster.adjust(upgraded, |_| {});
     cluster.start(upgraded).await;
-    let error = refused(cluster.write(upgraded, None, Command::DismissWithheld(1), DEADLINE).await);
+    let error =
+        refused(cluster.write(upgraded, None, Command::DismissWithheld(1.into()), DEADLINE).await);
     assert!(matches!(error, WriteError::LevelTooLow(_)), "{error}");
 }
 

@@ -239,7 +239,7 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     let name = args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default()));
     if args.dismiss_withheld {
         let number = named_items::number(&write.client, &name).await?;
-        let item = write.execute(request::DismissWithheld::new(number)).await;
+        let item = write.execute(request::DismissWithheld::new(number, None, None)).await;
         let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
         return Ok(show_item(&item, decimals, args.writing.reading.json));
     }

@@ -1,6 +1,9 @@
-//! The warnings that another location may have the units of a count or a delivery in its books.
+//! The warnings that the books may have the units of a count or a delivery already.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use pygmy_client::api::Advice;
 use pygmy_storage::{
@@ -15,9 +18,6 @@ pub(super) const NAMED_ROWS_MAX: usize = 10;
 
 const HOW_TO_DOUBT: &str =
     "To prevent that at all locations, run `pygmy location set main --withhold-found true`.";
-pub(super) const HOW_TO_DISMISS: &str = "If all withheld units of an item are new goods, also \
-    those of earlier counts, someone with the scope `stock` can run `pygmy stock ITEM \
-    --dismiss-withheld`.";
 
 type Names = BTreeMap<ItemId, String>;
 
@@ -47,11 +47,12 @@ pub(super) struct Change<'a> {
 pub(super) struct Doubled<'a> {
     after: &'a View,
     new_goods: Option<bool>,
-    withheld: Names,
+    /// A count has withheld units of these, at those locations.
+    withheld: (Names, BTreeSet<Arc<str>>),
     /// A count has found units of these, and they are offered.
     believed: Names,
-    /// These were delivered again, and the first of them was at that location.
-    delivered: (Names, Option<Arc<str>>),
+    /// These were delivered again, and that text says where the books have the first of them.
+    delivered: (Names, Option<String>),
 }
 
 impl<'a> Doubled<'a> {
@@ -62,13 +63,16 @@ impl<'a> Doubled<'a> {
 
     /// `is_counted` says whether the request also counts the item at another location.
     pub(super) fn add_count(&mut self, change: &Change, is_counted: impl Fn(&Arc<str>) -> bool) {
-        let Change { items: (before, item), location, quantity, difference } = *change;
+        let Change { items: (_, item), location, quantity, difference } = *change;
         let Some(found @ 1..) = difference else { return };
         let doubts = self.after.state.locations().doubts(location, self.new_goods);
-        // Without the earlier item, only a doubted count is taken for the cause of withheld units.
-        let earlier = before.map_or(if doubts { 0 } else { u64::MAX }, Item::withheld);
-        let debt = item.withheld().saturating_sub(earlier);
-        self.withheld.extend((debt > 0).then(|| name(item)));
+        let is_own = |at, ms| at == location && Some(ms) == item.counted_at(location);
+        let own = item.withholding_counts().find(|(at, ms, ..)| is_own(*at, *ms));
+        let debt = own.map_or(0, |(_, _, units, _)| units);
+        if debt > 0 {
+            self.withheld.0.extend([name(item)]);
+            self.withheld.1.insert(Arc::clone(location));
+        }
         let is_left_out = |other: Shelf| {
             other.units > 0 && other.location != *location && !is_counted(&other.location)
         };
@@ -81,32 +85,52 @@ impl<'a> Doubled<'a> {
         }
     }
 
-    /// A delivery that is sent again with another location is probably meant to move there. May
-    /// wait for the disk.
+    /// A delivery that is sent again with another location or a similar reference is probably meant
+    /// to correct the first. May wait for the disk.
     pub(super) fn add_delivery(&mut self, reference: &str, changes: &[Change]) -> Result<()> {
-        if !self.after.state.locations().are_several() {
-            return Ok(());
-        }
         let shelves = changes.iter().map(|it| (it.items.1.id, Arc::clone(it.location)));
-        let others = self.after.delivered_elsewhere(reference, shelves)?;
-        let others: BTreeMap<_, _> = others.into_keys().collect();
-        for &Change { items: (before, item), location, quantity, difference } in changes {
-            let is_share = |other| {
-                before.is_some_and(|it| it.expects_share(reference, (location, quantity), other))
+        let others = self.after.delivered_already(reference, shelves)?.into_iter();
+        let others: BTreeMap<_, _> = others.map(|((id, at), rest)| (id, (at, rest))).collect();
+        // The log has compared the doubted ones.
+        let (locations, new_goods) = (self.after.state.locations(), self.new_goods);
+        let is_believed = |it: &&Change| !locations.doubts_delivery(it.location, new_goods);
+        let booked = || changes.iter().filter(|it| it.difference.is_some()).filter(is_believed);
+        let mut units = BTreeMap::<_, u64>::new();
+        booked().for_each(|it| *units.entry(it.items.1.id).or_default() += it.quantity);
+        for &Change { items: (before, item), location, quantity, .. } in booked() {
+            // A retry no longer knows what the order has lacked.
+            let is_share = |other| match before {
+                Some(before) => before.expects_share(reference, (location, quantity), other),
+                None => item.expected_lines().iter().any(|line| line.is_served_by(reference)),
             };
-            if let Some(other) =
-                others.get(&item.id).filter(|at| difference.is_some() && !is_share(at))
-            {
-                self.delivered.0.extend([name(item)]);
-                self.delivered.1.get_or_insert_with(|| Arc::clone(other));
-            }
+            let other = others.get(&item.id).filter(|(at, it)| !is_share((at, it.single_units())));
+            let order = item.complete_order(reference).filter(|(_, more)| *more >= units[&item.id]);
+            let place = match (other, order) {
+                (Some((at, earlier)), _) => match &earlier.reference {
+                    Some(similar) => format!("{at} has the delivery {similar:?}"),
+                    None => format!("{at} has this delivery"),
+                },
+                (None, Some((order, _))) => format!("{order:?} has got all of its units"),
+                (None, None) => continue,
+            };
+            self.delivered.0.extend([name(item)]);
+            self.delivered.1.get_or_insert(place);
         }
         Ok(())
     }
 
+    /// The remedy for the units that a booked count has withheld.
+    pub(super) fn how_to_dismiss(&self) -> String {
+        format!(
+            "If the goods that this count has found are new, someone with the scope `stock` can \
+             run `pygmy stock ITEM --dismiss-withheld --location {}`.",
+            self.withheld.1.first().filter(|_| self.withheld.1.len() == 1).map_or("NAME", |it| it)
+        )
+    }
+
     /// Each warning, followed by its remedy. `how_to_offer` is that for withheld units.
     pub(super) fn advice(self, how_to_offer: &str) -> Vec<Advice> {
-        let withheld = listed(&self.withheld).map(|names| {
+        let withheld = listed(&self.withheld.0).map(|names| {
             format!(
                 "Units of {names} are withheld from the offer, because another location may have \
                  them in its books. Enter the forgotten transfer or delivery with its true time, \
@@ -120,11 +144,11 @@ impl<'a> Doubled<'a> {
                  they are offered twice."
             )
         });
-        let delivered = listed(&self.delivered.0).zip(self.delivered.1).map(|(names, at)| {
+        let delivered = listed(&self.delivered.0).zip(self.delivered.1).map(|(names, place)| {
             format!(
-                "{at} has this delivery of {names} already, so this adds the units a second time. \
-                 If they have arrived only once, someone who may book at both locations must send \
-                 all lines of this reference, of any item, with `replace`."
+                "{place} of {names} already, so this adds the units a second time. If they have \
+                 arrived only once, keep one entry, and correct it by sending all of its lines, of \
+                 any item, with `replace` (pygmy receive --replace)."
             )
         });
         let state = &self.after.state;
@@ -163,5 +187,6 @@ pub(super) fn of_one(
             _ => {}
         }
     }
-    Ok(doubled.advice(HOW_TO_DISMISS))
+    let remedy = doubled.how_to_dismiss();
+    Ok(doubled.advice(&remedy))
 }

@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
+use jiff::tz::TimeZone;
 use pygmy_client::api::{self, AMOUNT_MAX, Consistency, policy_range};
 use pygmy_http::{endpoints::paths, prefer, problem::ApiError};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     disk::level::STOCKROOM,
     model::{
-        ChangeStock, Command, Outcome, Precondition, StockChange, StockFact, StockPolicy,
-        StockReason,
+        ChangeStock, Command, Dismissal, Outcome, Precondition, StockChange, StockFact,
+        StockPolicy, StockReason,
     },
     query::View,
 };
@@ -24,6 +25,7 @@ use crate::{
     blocking::read_blocking,
     errors,
     extract::{self, Id, Json, Params, PathText, parse_write},
+    facts::is_name,
     handlers::locations::Located,
     item_fields,
     node_api::Api,
@@ -118,7 +120,8 @@ async fn book(
 ) -> Result<Response, ApiError> {
     let before = api.node.peek(|state| {
         let item = sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku(sku));
-        let may_double = state.level() >= STOCKROOM && state.locations().are_several();
+        let is_note = change.reason == StockReason::Received && change.fact.is_unique;
+        let may_double = state.level() >= STOCKROOM && (is_note || state.locations().are_several());
         item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()
     });
     let earlier = before.ok().flatten().map(|item| (item, change.clone()));
@@ -224,12 +227,17 @@ fn check_change(
     path = paths::ITEM_WITHHELD,
     operation_id = "dismiss_withheld",
     tag = "items",
-    summary = "Offers the withheld units of an item again",
+    summary = "Offers the units again that a count has withheld",
     description = "A count can withhold the units that its shelf lacked in the books, since they \
-        may have come from another shelf. Send this if the other shelves are right.",
-    params(("id" = u64, Path, description = "The item number"), openapi::Write),
+        may have come from another shelf. Send this if they are new goods. If the item's \
+        `withheld_by` has several counts, the parameters must select one.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::WhichCount,
+        openapi::Write,
+    ),
     responses(
-        (status = 200, description = "No units are withheld", body = api::ItemDetails,
+        (status = 200, description = "That count withholds no units", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
@@ -240,10 +248,17 @@ pub(super) async fn dismiss_withheld(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
-    params: Params,
+    mut params: Params,
 ) -> Result<Response, ApiError> {
-    parse_write(|| params.finish())?;
-    let reply = api.write(&headers, Command::DismissWithheld(id)).await?;
+    let mut which = Dismissal::from(id);
+    which.location = params.form_field("location");
+    which.counted_ms = params.time_in("happened_at", &TimeZone::UTC);
+    if which.location.as_deref().is_some_and(|name| !is_name(name)) {
+        params.refuse("location", "is not the name of a location");
+    }
+    let own = parse_write(|| params.finish().and_then(|()| api.author(&headers)))?.location;
+    which.location = which.location.or(own.as_deref().map(str::to_owned));
+    let reply = api.write(&headers, Command::DismissWithheld(which)).await?;
     Ok(changed_reply(&api, (&headers, &reply)))
 }
 

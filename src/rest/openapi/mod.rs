@@ -9,7 +9,7 @@ pub(super) use self::{
         Changes, Count, DryRun, EXPORTS, Expected, Export, Groups, IfAbsent, IfMatch, IfMatchRead,
         IfNoneMatch, Import, Items, Ledger, Location, NewGoods, Orders, Page, Papers, Period,
         Probe, Read, ReadStale, Replace, Reservations, Sheet, SheetLocation, Source, Transfer,
-        WAIT_MS_MAX, Write,
+        WAIT_MS_MAX, WhichCount, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,

@@ -53,6 +53,10 @@ parameters! {
     /// The filter by place.
     Location:
         query("location", "Only what is at this location; in a ledger, its movements.", text());
+    /// One of the counts that withhold units of an item.
+    WhichCount:
+        query("location", "The `location` of the count, as in `withheld_by`.", text()),
+        query("happened_at", "Its `happened_at`.", text());
     /// The location of a file's rows.
     SheetLocation: query("location", "For a file: the field `location`.", text());
     /// Whether the further units in a file are new.

@@ -11,7 +11,7 @@ use super::{
     shipping::ok,
     stock_sheets::file,
 };
-use crate::fixtures::store::{Store, TestRequest, get, post, put};
+use crate::fixtures::store::{Store, TestRequest, get, post, put, request};
 
 fn withhold_found(name: &str, is_on: bool) -> TestRequest {
     put(&format!("/v1/locations/{name}"), &json!({ "pooled": true, "withhold_found": is_on }))
@@ -303,6 +303,91 @@ async fn take_back(store: &Store, reference: &str) {
     let differences =
         store.get(&format!("/v1/export?what=differences&reference={reference}")).await;
     ok(store, file("/v1/counts?reference=back&map=expected=quantity", differences.text())).await;
+}
+
+#[tokio::test]
+async fn dismissal_releases_the_units_of_one_count() {
+    let dismiss = |query: &str| request("DELETE", &format!("/v1/items/1/withheld?{query}"));
+    // Town has got 3 lamps from the depot, and the later count finds 2 new ones.
+    for (place, counted, offer) in [("town", 8, 10), ("outlet", 6, 8)] {
+        let store = doubting_lamps().await;
+        ok(&store, count("a", "town", 6, json!({ "happened_at": minutes_ago(10) }))).await;
+        ok(&store, count("b", place, counted, json!({}))).await;
+        refused(&store, dismiss(""), Code::WrongState).await;
+        refused(&store, dismiss("location=main"), Code::WrongState).await;
+        let counts = store.item(1).await["withheld_by"].clone();
+        assert_eq!(table(&counts, "location units"), ["town 3".to_owned(), format!("{place} 2")]);
+        let time = counts[1]["happened_at"].as_str().unwrap();
+        let own = || dismiss(&format!("location={place}&happened_at={time}"));
+        assert_eq!(ok(&store, own()).await["withheld"], 3);
+        refused(&store, own(), Code::WrongState).await;
+        assert_eq!(available(&store).await, offer);
+        assert_eq!(ok(&store, dismiss("")).await["withheld"], Value::Null);
+        assert_consistent(&store);
+    }
+}
+
+#[tokio::test]
+async fn token_dismisses_the_count_of_its_location() {
+    let store = doubting_lamps().await;
+    ok(&store, count("a", "town", 5, json!({}))).await;
+    let token = json!({ "name": "t", "scopes": ["stock"], "location": "outlet" });
+    let created = ok(&store, post("/v1/tokens", &token)).await;
+    let bearer = format!("Bearer {}", created["secret"].as_str().unwrap());
+    let dismiss = || request("DELETE", "/v1/items/1/withheld").header("authorization", &bearer);
+    refused(&store, dismiss(), Code::WrongState).await;
+    ok(&store, count("a", "outlet", 5, json!({}))).await;
+    assert_eq!(ok(&store, dismiss()).await["withheld"], 2);
+}
+
+#[tokio::test]
+async fn sum_of_several_counts_is_marked() {
+    let store = doubting_lamps().await;
+    for (counted, minutes) in [(4, 30), (6, 20), (7, 10)] {
+        let time = json!({ "happened_at": minutes_ago(minutes) });
+        ok(&store, count(&minutes.to_string(), "town", counted, time)).await;
+    }
+    let counts = &store.item(1).await["withheld_by"];
+    assert_eq!(table(counts, "units with_earlier"), ["3 true", "1 null"]);
+    refused(&store, request("DELETE", "/v1/items/1/withheld?location=Twn"), Code::Invalid).await;
+}
+
+#[tokio::test]
+async fn counts_with_one_time_are_marked() {
+    let (store, time) = (doubting_lamps().await, json!({ "happened_at": minutes_ago(10) }));
+    for (reference, counted) in [("a", 4), ("b", 6)] {
+        ok(&store, count(reference, "town", counted, time.clone())).await;
+    }
+    assert_eq!(table(&store.item(1).await["withheld_by"], "units with_earlier"), ["3 true"]);
+}
+
+#[tokio::test]
+async fn units_of_a_removed_location_are_dismissed_last() {
+    let store = doubting_lamps().await;
+    let moved = json!({ "reference": "T", "from": "van", "to": "town" });
+    for step in [
+        count("a", "van", 2, json!({})),
+        post("/v1/transfers", &of(2, moved)),
+        request("DELETE", "/v1/locations/van"),
+        count("a", "outlet", 5, json!({})),
+    ] {
+        assert!(store.send(step).await.status.is_success());
+    }
+    let dismiss = |query| request("DELETE", &format!("/v1/items/1/withheld{query}"));
+    refused(&store, dismiss(""), Code::WrongState).await;
+    assert_eq!(ok(&store, dismiss("?location=outlet")).await["withheld"], 2);
+    assert_eq!(ok(&store, dismiss("")).await["withheld"], Value::Null);
+}
+
+#[tokio::test]
+async fn retry_of_a_count_keeps_its_advice() {
+    let overdrawn = lamps().await;
+    ok(&overdrawn, till("town", 5)).await;
+    for store in [lamps().await, doubting_lamps().await, overdrawn] {
+        let send = || ok(&store, count("a", "town", 5, json!({})).key("k"));
+        let advice = send().await["advice"].clone();
+        assert_eq!((&advice[0]["code"], &send().await["advice"]), (&json!("doubled"), &advice));
+    }
 }
 
 #[tokio::test]

@@ -202,9 +202,8 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
         Command::ChannelOrder(request) => channel_order::call(state, (request, author), fetched),
-        Command::DismissWithheld(id) => {
-            existing(state, *id).map(|item| Outcome::Item(stock::dismiss_withheld(state, item)))
-        }
+        Command::DismissWithheld(which) => existing(state, which.item)
+            .and_then(|item| stock::dismiss_withheld(state, item, which).map(Outcome::Item)),
         Command::SetCountPart(part) => count_parts::set(state, part),
         Command::BookUnknownSkus(_) => {
             channel_order::unknown::book(state, fetched.and_then(|it| it.channel_order.as_ref()))

@@ -163,6 +163,15 @@ impl Item {
         self.discrepancies.as_ref().map_or(0, |known| known.withheld())
     }
 
+    /// The counts that withhold units. The item can withhold further ones, whose count is
+    /// forgotten.
+    #[doc(hidden)]
+    pub fn withholding_counts(
+        &self,
+    ) -> impl Iterator<Item = super::discrepancies::Withholding<'_>> {
+        self.discrepancies.iter().flat_map(|known| known.withholding_counts())
+    }
+
     /// The units of both kinds that the pool may still have in its books, and the bound ones that
     /// their shelves lack.
     #[inline]

@@ -31,7 +31,10 @@ pub use self::{
     },
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
     proposal::Proposal,
-    stock::{BookStock, Booking, ChangeStock, FinishCount, StockBooked, StockChange, StockFact},
+    stock::{
+        BookStock, Booking, ChangeStock, Dismissal, EarlierDelivery, FinishCount, StockBooked,
+        StockChange, StockFact,
+    },
     unique::ReferenceSearch,
 };
 pub(crate) use self::{items::*, searched::*, stock::*};
@@ -182,9 +185,9 @@ pub enum Command {
         name: String,
         location: Option<Location>,
     },
-    /// Offers the withheld units of an item again.
+    /// Offers the units again that a count has withheld.
     #[doc(hidden)]
-    DismissWithheld(#[serde(with = "Added::<16>")] ItemId),
+    DismissWithheld(#[serde(with = "Added::<16>")] Dismissal),
     /// Adds or replaces a part of an open count. Without lines, it removes the part.
     #[doc(hidden)]
     SetCountPart(CountPart),

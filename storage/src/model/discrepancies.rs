@@ -4,12 +4,14 @@
 //! two errors cancel out until one of these shelves is counted. This record keeps the counted half,
 //! so that the offer stays right until the other half is found.
 
+mod dismissal;
 mod stocktake;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::dismissal::Withholding;
 use super::{LogTimeMs, Shelf, clamped};
 
 #[doc(hidden)]
@@ -48,6 +50,8 @@ struct CountDifference {
     debt_ms: LogTimeMs,
     /// By [`Part`].
     units: [u64; PARTS],
+    /// Whether it includes units that earlier counts have found.
+    has_earlier: bool,
 }
 
 impl CountDifference {
@@ -171,6 +175,10 @@ impl Discrepancies {
         // Believed units matter only beside a debt, and an opening count finds some of every item.
         let found = if self.withheld > 0 || !self.lows.is_empty() { found } else { 0 };
         let surplus = debt + doubted - kept[0] - kept[1];
+        // Two counts with one time share their record.
+        for same in self.counts_after(shelf, shelf.counted_ms.saturating_sub(1)) {
+            same.has_earlier |= debt + doubted > 0 && same.unexplained() > 0;
+        }
         self.note(shelf, &[missed, kept[0], found, kept[1], surplus], low.at_ms);
         if debt + doubted > 0 {
             self.limit_withheld(elsewhere);
@@ -238,7 +246,7 @@ impl Discrepancies {
         units[..parts.len()].copy_from_slice(parts);
         let (location, at_ms) = (Arc::clone(&shelf.location), shelf.counted_ms);
         let debt_ms = if units[Part::Debt as usize] > 0 { ms } else { 0 };
-        let new = CountDifference { location, at_ms, debt_ms, units };
+        let new = CountDifference { location, at_ms, debt_ms, units, has_earlier: false };
         let own = (0..self.counts.len()).filter(|at| self.counts[*at].location == new.location);
         let merge = |into: &mut CountDifference, other: CountDifference| {
             into.debt_ms = into.debt_ms.max(other.debt_ms);
@@ -251,6 +259,7 @@ impl Discrepancies {
             }
             [first, second] => {
                 let oldest = self.counts.remove(first);
+                self.counts[second - 1].has_earlier = oldest.unexplained() > 0;
                 merge(&mut self.counts[second - 1], oldest);
             }
             _ => self.counts.reserve_exact(1),
@@ -286,11 +295,6 @@ impl Discrepancies {
         for part in [Part::Doubted, Part::Debt] {
             self.release(part, self.withheld_by_counts().saturating_sub(self.withheld));
         }
-    }
-
-    pub(crate) fn dismiss(&mut self) {
-        self.limit_withheld(0);
-        self.release(Part::Surplus, u64::MAX);
     }
 
     fn release(&mut self, part: Part, mut most: u64) {

@@ -32,15 +32,26 @@ impl Item {
         lines.fold(0, |sum, line| sum.saturating_add(line.incoming()))
     }
 
+    fn order_of(&self, delivery: &str) -> Option<&Arc<str>> {
+        let served = self.expected_lines().iter().filter(|line| line.is_served_by(delivery));
+        served.map(|line| &line.reference).max_by_key(|it| (delivery.starts_with(&***it), it.len()))
+    }
+
+    /// The order of a delivery if it lacks nothing of this item, and the units beyond it.
+    pub fn complete_order(&self, delivery: &str) -> Option<(&Arc<str>, u64)> {
+        let order = self.order_of(delivery)?;
+        let mut own = self.expected_lines().iter().filter(|line| line.reference == *order);
+        let add = |sum: u64, line: &ExpectedLine| {
+            Some(sum.saturating_add(line.arrived.checked_sub(line.units)?))
+        };
+        Some((order, own.try_fold(0, add)?))
+    }
+
     /// Counts delivered units for the line that they serve, or takes them back. Goods for a branch
     /// may arrive at the depot, so the location only chooses among several lines.
     pub(crate) fn note_arrival(&mut self, reference: &str, location: &str, units: i64) {
+        let Some(order) = self.order_of(reference).cloned() else { return };
         let Some(lines) = self.expected.as_mut().map(Arc::make_mut) else { return };
-        let served = lines.iter().filter(|line| line.is_served_by(reference));
-        let Some(order) = served.map(|it| Arc::clone(&it.reference)).max_by_key(|it| it.len())
-        else {
-            return;
-        };
         let mut own: Vec<_> = lines.iter_mut().filter(|line| line.reference == order).collect();
         own.sort_by_key(|line| *line.location != *location);
         let mut taken = units.min(0).unsigned_abs();
@@ -52,17 +63,21 @@ impl Item {
         share_surplus(&mut own);
     }
 
-    /// Whether the order of a delivery lacks just these units at a location, and also has a share
-    /// for the `other` one.
+    /// Whether the order of a delivery lacks just these units, beside an `other` delivery: at a
+    /// location if the other one has a share, too, or in all if the two differ in their units.
     pub fn expects_share(
         &self,
         reference: &str,
         (location, units): (&str, u64),
-        other: &str,
+        (other, other_units): (&str, Option<u64>),
     ) -> bool {
         let lines = || self.expected_lines().iter().filter(|line| line.is_served_by(reference));
-        lines().any(|line| *line.location == *location && line.incoming() == units)
-            && lines().any(|line| *line.location == *other)
+        let sum = |of: fn(&ExpectedLine) -> u64| lines().map(of).fold(0, u64::saturating_add);
+        let differs = |other: u64| other != units && other <= sum(|line| line.arrived);
+        sum(ExpectedLine::incoming) == units && other_units.is_some_and(differs)
+            || location != other
+                && lines().any(|line| *line.location == *location && line.incoming() == units)
+                && lines().any(|line| *line.location == *other)
     }
 
     /// Replaces the lines with a reference. What has arrived for the old ones counts for the new.

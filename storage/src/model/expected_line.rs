@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::spelling::spelling;
+
 /// The units of one item that are on order for one location.
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,9 +25,10 @@ impl ExpectedLine {
         self.units.saturating_sub(self.arrived)
     }
 
-    /// Whether a delivery with this reference belongs to it.
+    /// Whether a delivery with this reference belongs to it, in any spelling.
     pub fn is_served_by(&self, reference: &str) -> bool {
-        let rest = reference.strip_prefix(&*self.reference);
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        let (own, ends) = (spelling(&self.reference), reference.match_indices('/'));
+        let mut ends = ends.map(|(at, _)| at).chain([reference.len()]);
+        ends.any(|end| spelling(&reference[..end]) == own)
     }
 }

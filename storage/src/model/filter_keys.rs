@@ -35,10 +35,15 @@ pub(crate) fn reference_hash(reference: &str) -> u64 {
     u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("it has 32 bytes"))
 }
 
-/// The same for the ledger, whose summaries keep these hashes in memory. Among a million of them,
-/// one search in 4,000 reads a chunk in vain.
-pub(crate) fn short_reference_hash(reference: &str) -> u32 {
-    (reference_hash(reference) & 0xffff_ffff) as u32
+/// The same for the ledger, whose summaries keep the hashes of [spellings](super::spelling) in
+/// memory. Among a million of them, one search in 4,000 reads a chunk in vain.
+pub(crate) fn spelling_hash(spelling: &str) -> u32 {
+    (reference_hash(spelling) & 0xffff_ffff) as u32
+}
+
+/// The further hash that all parts of a reference share.
+pub(crate) fn parts_hash(spelling: &str) -> u32 {
+    !spelling_hash(spelling)
 }
 
 pub(crate) fn actor_key(actor: &str) -> u64 {

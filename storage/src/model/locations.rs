@@ -114,10 +114,15 @@ impl Locations {
         own.or(self.main_withholds_found) == Some(true)
     }
 
-    /// Whether another location may have the further units of a fact in its books. Then those of a
-    /// count are withheld, and a delivery that another location has is refused.
+    /// Whether another location may have the further units of a count in its books. Then they are
+    /// withheld.
     pub fn doubts(&self, name: &str, new_goods: Option<bool>) -> bool {
-        self.are_several() && new_goods.map_or_else(|| self.withholds_found(name), |is_new| !is_new)
+        self.are_several() && self.doubts_delivery(name, new_goods)
+    }
+
+    /// Whether a delivery is refused if the books seem to have it already.
+    pub fn doubts_delivery(&self, name: &str, new_goods: Option<bool>) -> bool {
+        new_goods.map_or_else(|| self.withholds_found(name), |is_new| !is_new)
     }
 
     pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {
@@ -233,12 +238,34 @@ pub enum LocationRefusal {
         reservation: u64,
         seconds: u64,
     },
-    #[error("this delivery has brought {units} of {name} to {location} already")]
+    #[error(
+        "the delivery {reference:?} {} brought {units} of {name} to {location} already",
+        if *has_others { "and others have" } else { "has" }
+    )]
     Delivered {
         #[serde(with = "Added::<16>")]
         item: ItemId,
         name: String,
         location: Arc<str>,
         units: u64,
+        reference: Arc<str>,
+        has_others: bool,
+    },
+    #[error("all units of {name} that {order:?} expects have arrived already")]
+    Arrived {
+        #[serde(with = "Added::<16>")]
+        item: ItemId,
+        name: String,
+        order: Arc<str>,
+    },
+    #[error(
+        "{} that withholds units of {name} fits this request",
+        if *is_ambiguous { "more than one count" } else { "no count" }
+    )]
+    WhichCount {
+        #[serde(with = "Added::<16>")]
+        item: ItemId,
+        name: String,
+        is_ambiguous: bool,
     },
 }

@@ -42,6 +42,7 @@ mod reservations;
 mod senders;
 mod shelves;
 mod source;
+pub(crate) mod spelling;
 mod state_hash;
 mod stockroom_refusal;
 mod tokens;
@@ -82,12 +83,13 @@ pub use self::{
     command::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
         BookStock, Booking, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder,
-        Command, ConfirmCharged, CreateItem, DeleteItem, EditOrder, Erase, ErasedOrder,
-        FinishCount, ImportOutcome, ImportRefusal, ImportStock, ImportedSums, ItemFlags, KeyClaim,
-        KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange, PastLine, PastOrder,
-        PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch, PlaceOrders,
-        Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReferenceSearch,
-        ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked, StockChange, StockFact,
+        Command, ConfirmCharged, CreateItem, DeleteItem, Dismissal, EarlierDelivery, EditOrder,
+        Erase, ErasedOrder, FinishCount, ImportOutcome, ImportRefusal, ImportStock, ImportedSums,
+        ItemFlags, KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange,
+        PastLine, PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
+        PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
+        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked,
+        StockChange, StockFact,
     },
     currency::Currency,
     discrepancies::Discrepancies,

@@ -78,6 +78,15 @@ impl ChunkIndex {
         self.stock_references.find(reference, &self.ledger(), chunks)
     }
 
+    /// The same for the parts of the reference with this spelling, in indexed chunks.
+    pub(crate) fn ledger_chunks_with_parts(
+        &self,
+        spelling: &str,
+        chunks: Range<u64>,
+    ) -> BTreeSet<u64> {
+        self.stock_references.find_parts(spelling, chunks)
+    }
+
     /// Adds the summaries of newly completed chunks to the batch of a checkpoint, and more keys to
     /// a few old ones. They take effect with [`extend`](Self::extend), when the batch is durable.
     /// Calls `throttle` after each old one.

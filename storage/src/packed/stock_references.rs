@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{CHUNK_ROWS, ReferenceIndex, Summaries, Summary};
-use crate::model::{reference_keys, short_reference_hash};
+use crate::model::{parts_hash, reference_keys, spelling::spelling, spelling_hash};
 
 #[derive(Debug, Default)]
 pub(super) struct StockReferences {
@@ -43,7 +43,17 @@ impl StockReferences {
         self.unindexed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Those of some chunks with summaries that may have a reference.
+    /// Those of some indexed chunks that may have a part of the reference with this spelling.
+    pub(super) fn find_parts(&self, spelling: &str, chunks: Range<u64>) -> BTreeSet<u64> {
+        let mut found = BTreeSet::new();
+        if !chunks.is_empty() {
+            self.index.rows(parts_hash(spelling).into(), chunks, |indexed| found.extend(indexed));
+        }
+        found
+    }
+
+    /// Those of some chunks with summaries that may have a reference. If they are indexed, it can
+    /// be written in any way.
     pub(super) fn find(
         &self,
         reference: &str,
@@ -53,7 +63,7 @@ impl StockReferences {
         if chunks.is_empty() {
             return BTreeSet::new();
         }
-        let (hash, keys) = (short_reference_hash(reference), reference_keys(reference));
+        let (hash, keys) = (spelling_hash(&spelling(reference)), reference_keys(reference));
         // These come first, because a chunk enters the index before it leaves this set.
         let mut found: Vec<u64> = self.unindexed().range(chunks.clone()).copied().collect();
         found.retain(|chunk| {

@@ -16,7 +16,9 @@ use crate::{
     },
     model::{
         Imported, ItemId, LedgerRow, LogTimeMs, MAIN, Order, RareRow, Source, StockReason,
-        customer_key, item_key, reference_keys, short_reference_hash,
+        customer_key, item_key, parts_hash, reference_keys,
+        spelling::{spelling, spelling_of_whole},
+        spelling_hash,
     },
 };
 
@@ -187,8 +189,8 @@ pub struct Summary {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub item_span: Option<RangeInclusive<ItemId>>,
-    /// The sorted hashes of the references that are no sales. In the ledger, they replace the
-    /// references in `filter`.
+    /// The sorted hashes of the references that are no sales, and of those that they are parts of.
+    /// In the ledger, they replace the references in `filter`.
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub stock_references: Box<[u32]>,
@@ -319,7 +321,11 @@ impl Summary {
         let detailed = if detail >= Detail::Kinds { &chunk.rows[..] } else { &[] };
         let mut references = Vec::from_iter(detailed.iter().filter_map(|it| it.stock_reference()));
         references.dedup();
-        let hashes: BTreeSet<_> = references.into_iter().map(short_reference_hash).collect();
+        let mut hashes = BTreeSet::new();
+        for reference in references {
+            hashes.insert(spelling_hash(&spelling(reference)));
+            hashes.extend(spelling_of_whole(reference).as_deref().map(parts_hash));
+        }
         Self {
             item_span: span_of(detailed.iter().flat_map(|row| row.items())),
             stock_references: hashes.into_iter().collect(),

@@ -13,8 +13,8 @@ use crate::{
         checks::facts::{age_days, location_of},
     },
     model::{
-        Author, BookStock, COUNT_AGE_DAYS, Command, ItemId, LogIndex, LogTimeMs, MAIN, Rejection,
-        Source, StockBooked, StockPast, StockSearch,
+        Author, BookStock, COUNT_AGE_DAYS, Command, Delivered, ItemId, LogIndex, LogTimeMs, MAIN,
+        Rejection, Source, StockBooked, StockPast, StockSearch,
     },
 };
 
@@ -42,7 +42,8 @@ impl View {
         });
         let mut search = StockSearch { shelves: shelves.collect(), ..StockSearch::default() };
         if let Some(fact) = command.stock_fact().filter(|fact| !fact.is_unique) {
-            let doubts = |(_, at): &(_, Arc<str>)| state.locations().doubts(at, fact.new_goods);
+            let doubts =
+                |(_, at): &(_, Arc<str>)| state.locations().doubts_delivery(at, fact.new_goods);
             question.delivery.take_if(|_| !search.shelves.keys().any(doubts));
             if question.delivery.is_none() && !fact.needs_search() {
                 return Ok(());
@@ -58,19 +59,19 @@ impl View {
         Ok(())
     }
 
-    /// The units that the newest deliveries with a reference have brought to the other shelves of
-    /// the items that lie on these.
+    /// What the newest deliveries with a reference have brought to the other shelves of the items
+    /// that lie on these, and those with a similar one to any of them.
     #[doc(hidden)]
-    pub fn delivered_elsewhere(
+    pub fn delivered_already(
         &self,
         reference: &str,
         shelves: impl Iterator<Item = (ItemId, Arc<str>)>,
-    ) -> Result<BTreeMap<(ItemId, Arc<str>), i64>> {
+    ) -> Result<Delivered> {
         let shelves = shelves.map(|shelf| (shelf, StockPast::default())).collect();
         let (mut search, history) = (StockSearch { shelves, ..Default::default() }, &self.history);
         let question = Question::of_delivery(reference);
         question.read(&self.state, Some(history), Replay::Backward, &mut search)?;
-        Ok(search.elsewhere)
+        Ok(search.delivered)
     }
 
     /// The rows that an entry has added to the ledger. `ms` is its log time, or an earlier one.

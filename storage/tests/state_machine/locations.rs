@@ -99,6 +99,36 @@ fn reference_of_all_deliveries_is_compared_with_the_newest_of_an_item() {
 }
 
 #[test]
+fn similar_references_are_found_in_packed_chunks() {
+    let deliver = |item, reference: &str| {
+        let mut sheet = sheet(item, "main", StockChange::Delta(1), Booking::Units);
+        (sheet.reason, sheet.reference) = (StockReason::Received, Some(reference.to_owned()));
+        sheet.fact.is_unique = true;
+        Command::BookStock(sheet)
+    };
+    let mut m = with_branches();
+    for command in [withhold_found("main"), put(1, 100, 0), put(2, 100, 0)] {
+        m.run(command);
+    }
+    let search = |m: &Machine, mut command| {
+        m.view().search_reference(&mut command).unwrap();
+        command
+    };
+    // These searches are from before all rows, so `apply` reads them.
+    let asked = ["dn7", "d5", "D6"].map(|reference| search(&m, deliver(1, reference)));
+    let others = (0..2 * CHUNK_ROWS).map(|number| deliver(2, &format!("X/{number}")));
+    for command in [deliver(1, "DN-07"), deliver(1, "D5/town")].into_iter().chain(others) {
+        m.run(search(&m, command));
+    }
+    let mut m = m.restarted();
+    let fresh = ["dn7", "d5", "D7"].map(|reference| search(&m, deliver(1, reference)));
+    for commands in [asked, fresh] {
+        let refused = commands.map(|command| matches!(m.run(command), Outcome::Rejected(_)));
+        assert_eq!(refused, [true, true, false]);
+    }
+}
+
+#[test]
 fn sweep_survives_sales_restart_and_maintenance() {
     let mut m = with_branches();
     for id in 1..=300 {

@@ -199,7 +199,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         20 => Command::ReserveNodeId { at_least: other },
         30.. if !is_latest && units < 3 => Command::RaiseLevel(Level::LATEST),
         30.. if is_latest => latest_command(m, step),
-        21 if units > 3 && state.level() > FACTS => Command::DismissWithheld(item),
+        21 if units > 3 && state.level() > FACTS => Command::DismissWithheld(item.into()),
         21 | 22 if units > 1 && state.level() > FACTS => {
             super::stockroom::random(m, item, units, other)
         }

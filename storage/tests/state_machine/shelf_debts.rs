@@ -3,8 +3,8 @@
 use pygmy_storage::{
     disk::{Level, level::FACTS},
     model::{
-        Booking, Command, Item, Location, Outcome, PlaceOrder, Rejection, StockChange, StockFact,
-        StockReason,
+        Booking, Command, Dismissal, Item, Location, Outcome, PlaceOrder, Rejection, StockChange,
+        StockFact, StockReason,
     },
 };
 use rand::SeedableRng;
@@ -122,7 +122,7 @@ fn each_explanation_releases_withheld_units() {
     assert_eq!(Lamps::with_two_withheld().bring_to_town(9, 2), [3, 0]);
     assert_eq!(Lamps::with_two_withheld().deliver(9, "town", 2), [5, 0]);
     assert_eq!(Lamps::with_two_withheld().count(12, "main", 3), [3, 0]);
-    assert_eq!(Lamps::with_two_withheld().run(Command::DismissWithheld(1)), [5, 0]);
+    assert_eq!(Lamps::with_two_withheld().run(Command::DismissWithheld(1.into())), [5, 0]);
     let mut lamps = Lamps::with_two_withheld();
     assert_eq!([lamps.count(12, "main", 5), lamps.count(12, "van", 4)], [[3, 2], [5, 0]]);
 }
@@ -305,13 +305,23 @@ fn released_units_release_no_others() {
     let dismissed = || {
         let mut lamps = Lamps::withholding_found();
         lamps.count(11, "town", 23);
-        lamps.run(Command::DismissWithheld(1));
+        lamps.run(Command::DismissWithheld(1.into()));
         assert_eq!(lamps.count(12, "van", 6), [26, 2]);
         lamps
     };
     assert_eq!(dismissed().deliver(9, "town", 20), [26, 2]);
     assert_eq!(dismissed().count(13, "town", 3), [6, 2]);
     assert_eq!(dismissed().deliver(9, "main", 1), [27, 2]);
+}
+
+/// Town has got 20 new lamps, and has passed all of its 23 on to the van.
+#[test]
+fn dismissed_units_can_be_among_those_of_a_later_count() {
+    let mut lamps = Lamps::withholding_found();
+    assert_eq!([lamps.count(11, "town", 23), lamps.count(12, "van", 27)], [[19, 9], [0, 28]]);
+    let mut town = Dismissal::from(1);
+    town.location = Some("town".to_owned());
+    assert_eq!(lamps.run(Command::DismissWithheld(town)), [5, 23]);
 }
 
 #[test]

@@ -1480,6 +1480,19 @@ class Verification(TypedDict):
     """The state hash at `index`, as hex. Equal on every replica at the same index."""
 
 
+class WithholdingCount(TypedDict):
+    """A count that withholds units of an item."""
+
+    happened_at: str
+    """Its time, RFC 3339."""
+    location: str
+    """The name of its location."""
+    units: int
+    """The units that it withholds."""
+    with_earlier: NotRequired[bool]
+    """Whether they include units of earlier counts there. Missing if not."""
+
+
 WriteOutcome: TypeAlias = Literal['applied', 'not_applied', 'unknown']
 """Whether a write took effect."""
 
@@ -1666,6 +1679,11 @@ class GetItemPricesParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
+
+
+class DismissWithheldParametersQuery(TypedDict):
+    location: NotRequired[str]
+    happened_at: NotRequired[str]
 
 
 ListJournalParametersQuery = TypedDict(
@@ -2213,6 +2231,8 @@ class Item(TypedDict):
     """Log index of the last change; the item's ETag."""
     withheld: NotRequired[int]
     """Units that a shelf lacked before its count, and that may be missing on another shelf. They lower `available`. Missing if there are none."""
+    withheld_by: NotRequired[list[WithholdingCount]]
+    """The counts that have found those units, oldest first. Missing if there are none."""
 
 
 class ItemPage(TypedDict):
@@ -2632,7 +2652,7 @@ class StockSheet(TypedDict):
     location: NotRequired[str | None]
     """Where it has happened; by default at the token's location."""
     new_goods: NotRequired[bool | None]
-    """`true`: no other location has its further units in the books. `false`: units that a count finds are withheld, and a delivery that another location has is refused. By default `false` with `withhold_found`, `finish` or `full`."""
+    """`true`: no books have its further units yet. `false`: units that a count finds are withheld, and a delivery that the books seem to have is refused. By default `false` with `withhold_found`, `finish` or `full`."""
     part: NotRequired[str | None]
     """For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]

@@ -201,9 +201,11 @@ async fn book(
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);
     let after =
         api.read_until(Freshness::AtIndex(reply.applied.index), deadline).await.map_err(lost)?;
-    let response = read_blocking(move || report([&before.view, &after.view], sheet, &booked))
-        .await
-        .map_err(lost)?;
+    let is_replayed = before.view.index() >= reply.applied.index;
+    let response =
+        read_blocking(move || report([&before.view, &after.view], sheet, (&booked, is_replayed)))
+            .await
+            .map_err(lost)?;
     Ok(with_write_headers(&reply, response))
 }
 
@@ -227,10 +229,10 @@ fn preview(
     author: &Author,
 ) -> pygmy_storage::Result<Result<Response, ApiError>> {
     if !matches!(sheet.command(), Some(Command::BookStock(_))) {
-        return report([view, view], sheet, &StockBooked::default()).map(Ok);
+        return report([view, view], sheet, (&StockBooked::default(), false)).map(Ok);
     }
     match view.preview_stock((&sheet.request, author), wall_clock_ms())? {
-        Ok((booked, after)) => report([view, &after], sheet, &booked).map(Ok),
+        Ok((booked, after)) => report([view, &after], sheet, (&booked, false)).map(Ok),
         Err(why) => Ok(Err(problem::recorded(errors::rejection(&why), false))),
     }
 }

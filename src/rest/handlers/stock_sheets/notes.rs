@@ -13,7 +13,7 @@ use pygmy_table::stock::Purpose;
 
 use super::resolved::Resolved;
 use crate::{
-    handlers::doubled::{Change, Doubled, HOW_TO_DISMISS, NAMED_ROWS_MAX, listed, name},
+    handlers::doubled::{Change, Doubled, NAMED_ROWS_MAX, listed, name},
     render::wall_clock_ms,
 };
 
@@ -36,13 +36,18 @@ pub(super) struct Shelved {
     pub(super) location: Arc<str>,
 }
 
-pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) -> Result<()> {
+/// The first view of a replayed request has that request already.
+pub(super) fn add(
+    (views, is_replayed): ([&View; 2], bool),
+    sheet: &mut Resolved,
+    results: &[Shelved],
+) -> Result<()> {
     let reference = sheet.request.reference.clone().unwrap_or_default();
     let (request, [before, after]) = (&sheet.request, views);
     let mut notes = Vec::from_iter(overdrawn(sheet, results));
     let mut doubled = Doubled::new(after, request.fact.new_goods);
     let changes = results.iter().map(|Shelved { line, item, location }| Change {
-        items: (before.item(item.id).map(|it| &**it), item),
+        items: (before.item(item.id).filter(|_| !is_replayed).map(|it| &**it), item),
         location,
         quantity: line.quantity,
         difference: (line.status != "already_booked").then_some(line.difference),
@@ -53,6 +58,7 @@ pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) 
                 doubled.add_delivery(&reference, &changes.collect::<Vec<_>>())?;
             }
             notes.extend(still_short(after, &reference));
+            notes.extend(beyond_order(&reference, results));
         }
         (Purpose::Count, _) => {
             for change in changes {
@@ -72,7 +78,7 @@ pub(super) fn add(views: [&View; 2], sheet: &mut Resolved, results: &[Shelved]) 
         _ => {}
     }
     let report = &mut sheet.report;
-    let afterwards = format!("{HOW_TO_DISMISS} {HOW_TO_RESEND}");
+    let afterwards = format!("{} {HOW_TO_RESEND}", doubled.how_to_dismiss());
     let advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
     // An earlier level has none of the remedies.
     if after.state.level() >= STOCKROOM {
@@ -124,6 +130,14 @@ fn still_short(after: &View, reference: &str) -> Option<String> {
             )
         },
     ))
+}
+
+fn beyond_order(reference: &str, results: &[Shelved]) -> Option<String> {
+    let surplus = results.iter().filter_map(|Shelved { item, .. }| {
+        let ((_, units), (id, name)) = (item.complete_order(reference)?, name(item));
+        (units > 0).then(|| (id, format!("{units} of {name}")))
+    });
+    listed(&surplus.collect()).map(|names| format!("Beyond the order, the books have got {names}."))
 }
 
 /// Two counts of one shelf do not add up, although each may have had only one aisle.

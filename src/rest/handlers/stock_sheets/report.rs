@@ -20,7 +20,7 @@ use crate::render::{json_reply, short_title};
 pub(super) fn report(
     [before, after]: [&View; 2],
     mut sheet: Resolved,
-    booked: &StockBooked,
+    (booked, is_replayed): (&StockBooked, bool),
 ) -> pygmy_storage::Result<Response> {
     let differences = after.stock_differences(booked)?;
     let Resolved { request, location: usual, steps, .. } = &sheet;
@@ -58,7 +58,7 @@ pub(super) fn report(
         results.push(Shelved { line, item, location });
     }
     if !is_part {
-        notes::add([before, after], &mut sheet, &results)?;
+        notes::add(([before, after], is_replayed), &mut sheet, &results)?;
     }
     let mut report = sheet.report;
     report.lines = results.into_iter().map(|result| result.line).collect();

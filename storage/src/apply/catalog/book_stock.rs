@@ -37,8 +37,8 @@ pub(crate) fn one(
         return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
-    let paper = (&request.fact, request.reference.as_deref());
-    check_elsewhere(state, (&item, request.change, &at), paper, search)?;
+    let paper = (request.fact.new_goods, request.reason, request.reference.as_deref());
+    check_repeated(state, (&item, request.change, &at), paper, search)?;
     let movement = plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
     movement.with_reference(request.reference.as_deref().map(Arc::from)).book(state, &mut item);
     Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
@@ -65,6 +65,7 @@ pub(crate) fn many(
         existing(state, id)?.has_room_for(*moved).then_some(()).ok_or(Rejection::Overflow)
     };
     if request.replaces {
+        search.map_or(Ok(()), |search| check_added_lines(state, request, search))?;
         for (id, one) in correction::plan(state, (request, &name), search.map(|it| &it.paper))? {
             add(id, one.at.location.clone(), Line::Moves(one))?;
         }
@@ -195,10 +196,10 @@ fn plan_line(
             location: at.location,
         }),
         (None, Booking::Units | Booking::Expected(())) => {
-            check_elsewhere(
+            check_repeated(
                 state,
                 (item, change, &at),
-                (fact, request.reference.as_deref()),
+                (fact.new_goods, request.reason, request.reference.as_deref()),
                 search,
             )?;
             Ok(Some(Line::Moves(plan(state, (item, past), (change, request.reason), fact, at)?)))
@@ -220,22 +221,50 @@ fn plan_line(
     }
 }
 
-/// Refuses a doubted delivery that another location has, unless its order has a share for both.
-fn check_elsewhere(
+/// Refuses a doubted delivery that the books seem to have: at another location, under a similar
+/// reference, or in an order that is complete. An order can have a share for each location.
+fn check_repeated(
     state: &State,
     (item, change, at): (&Item, StockChange, &Spot),
-    (fact, reference): (&StockFact, Option<&str>),
+    (new_goods, reason, reference): (Option<bool>, StockReason, Option<&str>),
     search: Option<&StockSearch>,
 ) -> Result<(), LocationRefusal> {
-    let doubted = search.filter(|_| state.locations().doubts(at.shelf(), fact.new_goods));
-    let Some((search, reference)) = doubted.zip(reference) else { return Ok(()) };
+    let is_doubted =
+        reason == StockReason::Received && state.locations().doubts_delivery(at.shelf(), new_goods);
+    let Some((search, own)) = search.filter(|_| is_doubted).zip(reference) else { return Ok(()) };
     let share = (&**at.shelf(), units(change).unsigned_abs());
-    let shelves = search.elsewhere.range((item.id, Arc::default())..);
-    for ((_, location), units) in shelves.take_while(|((id, _), _)| *id == item.id) {
-        if !item.expects_share(reference, share, location) {
-            let (name, location, units) = (item.name(), Arc::clone(location), units.unsigned_abs());
-            return Err(LocationRefusal::Delivered { item: item.id, name, location, units });
+    let shelves = search.delivered.range((item.id, Arc::default())..);
+    for ((_, location), earlier) in shelves.take_while(|((id, _), _)| *id == item.id) {
+        if !item.expects_share(own, share, (location, earlier.single_units())) {
+            return Err(LocationRefusal::Delivered {
+                item: item.id,
+                name: item.name(),
+                location: Arc::clone(location),
+                units: earlier.units,
+                reference: earlier.reference.clone().unwrap_or_else(|| own.into()),
+                has_others: earlier.has_others,
+            });
         }
+    }
+    item.complete_order(own).map_or(Ok(()), |(order, _)| {
+        Err(LocationRefusal::Arrived { item: item.id, name: item.name(), order: Arc::clone(order) })
+    })
+}
+
+/// The items that a replacement adds to its delivery are doubted by default, because no released
+/// program sends one.
+fn check_added_lines(
+    state: &State,
+    request: &BookStock,
+    search: &StockSearch,
+) -> Result<(), Rejection> {
+    let booked: BTreeSet<_> = search.paper.lines.keys().map(|((item, ..), _)| *item).collect();
+    let new_goods = request.fact.new_goods.or(Some(false));
+    let paper = (new_goods, request.reason, request.reference.as_deref());
+    let added = request.lines.iter().filter(|((id, _), _)| !booked.contains(id));
+    for ((id, location), change) in added.filter(|(_, change)| units(**change) > 0) {
+        let at = state.source().spot().at(location.as_ref());
+        check_repeated(state, (&*existing(state, *id)?, *change, &at), paper, Some(search))?;
     }
     Ok(())
 }

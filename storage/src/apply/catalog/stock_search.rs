@@ -10,16 +10,19 @@ use crate::{
     Result,
     disk::level::{COMPARED_REPETITIONS, STOCKROOM},
     model::{
-        BookStock, Booking, Command, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN, Order,
-        PAPER_LINES_MAX, StockChange, StockReason, StockSearch,
+        BookStock, Booking, Command, EarlierDelivery, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN,
+        Order, PAPER_LINES_MAX, StockChange, StockReason, StockSearch,
+        spelling::{covers, spelling},
     },
     packed::{CHUNK_ROWS, ChunkIndex, History, Summaries, chunks_before},
     state::State,
 };
 
-/// The newest chunks in which a reference that need not be unique is looked for. A program can give
-/// the same one to all of its deliveries.
+/// The newest chunks in which a reference that need not be unique, or a part, is looked for. A
+/// program can give the same one to all of its deliveries.
 const COMPARED_CHUNKS_MAX: usize = 16;
+/// The shelves for which a search notes another reference. One of them refuses the request.
+const SIMILAR_MAX: usize = 1000;
 
 /// What a command asks of the history.
 #[derive(Default)]
@@ -30,8 +33,8 @@ pub(crate) struct Question<'a> {
     to: Option<&'a str>,
     /// The reason and the reference, if they are to be unique.
     unique: Option<(StockReason, &'a str)>,
-    /// The reference of a delivery, which the other shelves of its items may have.
-    pub(crate) delivery: Option<&'a str>,
+    /// The reference of a delivery that the books may have already, and its spelling.
+    pub(crate) delivery: Option<(&'a str, String)>,
     /// The change, if it is the only one.
     single: Option<StockChange>,
     /// Whether it needs all that the reference has booked.
@@ -83,14 +86,15 @@ impl<'a> Question<'a> {
             unique: (reference.as_deref().map(|text| (reason, text)))
                 .filter(|_| fact.is_unique && !reason.is_of_sale()),
             delivery: (reference.as_deref())
-                .filter(|_| reason == StockReason::Received && state.level() >= STOCKROOM),
+                .filter(|_| reason == StockReason::Received && state.level() >= STOCKROOM)
+                .map(|text| (text, spelling(text))),
             replaces: matches!(command, Command::BookStock(BookStock { replaces: true, .. })),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
     }
 
     pub(crate) fn of_delivery(reference: &'a str) -> Self {
-        Self { delivery: Some(reference), ..Self::default() }
+        Self { delivery: Some((reference, spelling(reference))), ..Self::default() }
     }
 
     /// Those of these chunks that may have its reference.
@@ -100,18 +104,28 @@ impl<'a> Question<'a> {
         replay: Replay,
         search: &StockSearch,
     ) -> BTreeSet<u64> {
-        let reference = self.unique.map(|(_, reference)| reference).or(self.delivery);
-        let all = reference.map(|text| index.ledger_chunks_with(text, chunks)).unwrap_or_default();
-        // Replicas differ in the chunks that have summaries, so `apply` leaves none out.
-        if self.unique.is_some() || replay == Replay::Forward {
+        // Read first, because a summary can only get more keys meanwhile.
+        let summaries = index.ledger();
+        let summary = |chunk: &u64| usize::try_from(*chunk).ok().and_then(|at| summaries.get(at));
+        let with = |reference| index.ledger_chunks_with(reference, chunks.clone());
+        let mut all = self.unique.map(|(_, reference)| with(reference)).unwrap_or_default();
+        let Some((reference, spelling)) = &self.delivery else { return all };
+        let mut compared = index.ledger_chunks_with_parts(spelling, chunks.clone());
+        if self.unique.is_none() {
+            compared.append(&mut with(reference));
+        }
+        if replay == Replay::Forward {
+            // Replicas differ in the chunks that are indexed, so `apply` leaves none out.
+            all.extend(chunks.filter(|chunk| summary(chunk).is_none_or(|it| !it.has_kinds)));
+            all.append(&mut compared);
             return all;
         }
-        let summaries = index.ledger();
         let has_item = |chunk: &u64| {
-            let summary = usize::try_from(*chunk).ok().and_then(|at| summaries.get(at));
-            summary.is_none_or(|it| search.shelves.keys().any(|(id, _)| it.may_have_item(*id)))
+            let items = || search.shelves.keys().map(|(id, _)| *id);
+            summary(chunk).is_none_or(|it| items().any(|id| it.may_have_item(id)))
         };
-        all.into_iter().rev().filter(has_item).take(COMPARED_CHUNKS_MAX).collect()
+        all.extend(compared.into_iter().rev().filter(has_item).take(COMPARED_CHUNKS_MAX));
+        all
     }
 
     /// Continues a search to the end of the history.
@@ -163,15 +177,10 @@ impl<'a> Question<'a> {
             search.paper.add(row);
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
-        let Some(past) = search.shelves.get_mut(&shelf) else {
-            let is_correction = row.reason == StockReason::Correction && row.delta < 0;
-            if (row.reason == StockReason::Received || is_correction)
-                && self.delivery.is_some_and(|own| row.reference.as_deref() == Some(own))
-            {
-                search.add_elsewhere(state, row);
-            }
-            return;
-        };
+        if let Some((reference, spelling)) = &self.delivery {
+            search.add_delivered(state, row, (reference, spelling), &shelf);
+        }
+        let Some(past) = search.shelves.get_mut(&shelf) else { return };
         let Some(item) = state.item_since(row.item, row.index) else { return };
         if is_own && self.to == row.destination().map(|name| &**name) {
             past.is_repeated |= self.single.is_some_and(|change| match change {
@@ -242,19 +251,35 @@ impl Departure {
 }
 
 impl StockSearch {
-    /// Adds a row of the delivery, or of its correction, from a shelf for which the command has no
-    /// line.
-    fn add_elsewhere(&mut self, state: &State, row: &LedgerRow) {
+    /// Adds a row of a similar delivery, of this one on a shelf for which the command has no line,
+    /// or of their correction.
+    fn add_delivered(
+        &mut self,
+        state: &State,
+        row: &LedgerRow,
+        (own, spelling): (&str, &str),
+        shelf: &(ItemId, Arc<str>),
+    ) {
+        let is_correction = row.reason == StockReason::Correction && row.delta < 0;
+        let is_delivery = row.reason == StockReason::Received || is_correction;
+        let Some(reference) = row.reference.as_ref().filter(|_| is_delivery) else { return };
+        let other = (**reference != *own).then(|| Arc::clone(reference));
         let next = self.shelves.range((row.item, Arc::default())..).next();
         if next.is_none_or(|((item, _), _)| *item != row.item)
+            || other.is_none() && !is_correction && self.shelves.contains_key(shelf)
+            || other.is_some() && !covers(spelling, reference)
             || state.item_since(row.item, row.index).is_none()
         {
             return;
         }
-        let shelf = (row.item, Arc::clone(row.source.shelf()));
-        let units = self.elsewhere.remove(&shelf).unwrap_or(0).saturating_add(row.delta);
-        if units > 0 && self.elsewhere.len() < PAPER_LINES_MAX {
-            self.elsewhere.insert(shelf, units);
+        let known = self.delivered.remove(shelf);
+        let most = if other.is_some() && known.is_none() { SIMILAR_MAX } else { PAPER_LINES_MAX };
+        let first = || EarlierDelivery { reference: other.clone(), ..EarlierDelivery::default() };
+        let mut sum = known.unwrap_or_else(first);
+        sum.units = sum.units.saturating_add_signed(row.delta);
+        sum.has_others |= sum.reference != other;
+        if sum.units > 0 && self.delivered.len() < most {
+            self.delivered.insert(shelf.clone(), sum);
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{item_change::update_item, shelves, withheld};
 use crate::{
-    model::{Event, Item, Shelf},
+    model::{Dismissal, Event, Item, LocationRefusal, Rejection, Shelf},
     state::State,
 };
 
@@ -44,16 +44,38 @@ pub(crate) fn sweep(state: &mut State) {
     }
 }
 
-/// Offers the withheld units of an item again, because the office knows that they exist.
-pub(crate) fn dismiss_withheld(state: &mut State, item: Arc<Item>) -> Arc<Item> {
+/// Offers the withheld units of one count again, because the office knows that they exist. Once no
+/// count has any, a request that names none releases those whose count is forgotten.
+pub(crate) fn dismiss_withheld(
+    state: &mut State,
+    item: Arc<Item>,
+    Dismissal { location, counted_ms, .. }: &Dismissal,
+) -> Result<Arc<Item>, Rejection> {
+    location.as_deref().map(|name| state.locations().find(name)).transpose()?;
+    let names_count = location.is_some() || counted_ms.is_some();
+    let counts = Vec::from_iter(item.withholding_counts().filter(|(at, ms, ..)| {
+        location.as_ref().is_none_or(|name| *name == ***at) && counted_ms.is_none_or(|it| it == *ms)
+    }));
     if item.withheld() == 0 {
-        return item;
+        return Ok(Arc::clone(&item));
     }
-    let mut item = Arc::unwrap_or_clone(item);
-    if let Some(known) = &mut item.discrepancies {
-        Arc::make_mut(known).dismiss();
+    let is_clear = match counts[..] {
+        [] => !names_count,
+        [(_, _, units, _)] => names_count || units == item.withheld(),
+        _ => false,
+    };
+    if !is_clear {
+        let (item, name, is_ambiguous) = (item.id, item.name(), !counts.is_empty());
+        return Err(LocationRefusal::WhichCount { item, name, is_ambiguous }.into());
     }
-    update_item(state, item, Event::StockChanged)
+    let mut changed = Item::clone(&item);
+    if let Some(known) = changed.discrepancies.as_mut().map(Arc::make_mut) {
+        match counts.first() {
+            Some((location, ms, ..)) => known.dismiss_count(location, *ms),
+            None => known.limit_withheld(0),
+        }
+    }
+    Ok(update_item(state, changed, Event::StockChanged))
 }
 
 /// Lets the sweep find the shelves that have fallen below zero at an earlier level.

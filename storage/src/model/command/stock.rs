@@ -102,7 +102,7 @@ impl BookStock {
 pub struct StockFact {
     pub happened_ms: Option<LogTimeMs>,
     /// Whether an item gets only one change with this reason and reference.
-    pub(crate) is_unique: bool,
+    pub is_unique: bool,
     /// The proposer adds it after it has taken the fingerprint.
     pub(crate) search: Option<Box<StockSearch>>,
     pub location: Option<String>,
@@ -123,6 +123,22 @@ impl StockFact {
     }
 }
 
+/// See [`Command::DismissWithheld`]. It is refused if several counts fit.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Dismissal {
+    pub item: ItemId,
+    pub location: Option<String>,
+    pub counted_ms: Option<LogTimeMs>,
+}
+
+impl From<ItemId> for Dismissal {
+    fn from(item: ItemId) -> Self {
+        Self { item, ..Self::default() }
+    }
+}
+
 /// What the first rows of the history say about the items of a command. `apply` reads the others.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StockSearch {
@@ -133,9 +149,32 @@ pub(crate) struct StockSearch {
     /// What a replacement replaces. It stops growing above the limit of a paper.
     #[serde(with = "Since::<16>")]
     pub(crate) paper: BookedPaper,
-    /// The units that a delivery has at the other shelves of its items, with the same limit.
+    /// What a delivery has at the other shelves of its items, and what similar references have at
+    /// any of them, with the same limit.
     #[serde(with = "Since::<16>")]
-    pub(crate) elsewhere: BTreeMap<(ItemId, Arc<str>), i64>,
+    pub(crate) delivered: Delivered,
+}
+
+pub(crate) type Delivered = BTreeMap<(ItemId, Arc<str>), EarlierDelivery>;
+
+/// What a shelf seems to have of a delivery.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EarlierDelivery {
+    /// The first reference, if that is not the one of the request.
+    pub reference: Option<Arc<str>>,
+    pub(crate) units: u64,
+    /// Whether further references have some of these units.
+    pub(crate) has_others: bool,
+}
+
+#[doc(hidden)]
+impl EarlierDelivery {
+    /// The units, if they are of one reference.
+    pub fn single_units(&self) -> Option<u64> {
+        (!self.has_others).then_some(self.units)
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -216,8 +216,8 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("unknown location", count_part("x")),
         ],
         DismissWithheld => [
-            accepted("none withheld", C::DismissWithheld(OPEN)),
-            refused("unknown item", C::DismissWithheld(UNKNOWN)),
+            accepted("none withheld", C::DismissWithheld(OPEN.into())),
+            refused("unknown item", C::DismissWithheld(UNKNOWN.into())),
         ],
         BookUnknownSkus => [accepted("none due", C::BookUnknownSkus(OPEN))],
         NoteRefusals => [accepted("one", C::NoteRefusals(vec![Default::default()]))],

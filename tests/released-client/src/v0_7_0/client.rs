@@ -8,7 +8,8 @@ use pygmy_client::api::{Advice, ChangeStockBody, ChannelHold, ChannelHoldLine, C
     NewItemBody, NewOrderBody, NewReservationBody, OrderDetails, PastOrder, PatchItemBody,
     PatchOrder, PreviewRow, ProblemDetails, PutItemBody, PutLocation, ReservationDetails,
     SalesReport, SalesRow, Scope, StockPaper, StockPaperLine, StockPaperPage, StockPaperPart,
-    StockReport, StockReportLine, StockSheet, StockSheetLine, Token, Transfer, UnknownSku};
+    StockReport, StockReportLine, StockSheet, StockSheetLine, Token, Transfer, UnknownSku,
+    WithholdingCount};
 use pygmy_client::request::{AddCodes, DismissWithheld, GetItems, ListChannels, ListPapers, Request};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -19,7 +20,7 @@ use utoipa::ToSchema;
 paths! {
     [pygmy_client::api, pygmy::client::api, pygmy::api] {Advice, ChannelRefusal, ChannelStatus,
         ChannelList, FieldLimit, ItemCodes, StockPaper, StockPaperLine, StockPaperPage,
-        StockPaperPart, UnknownSku}
+        StockPaperPart, UnknownSku, WithholdingCount}
     [pygmy_client::request, pygmy::client::request] {AddCodes, DismissWithheld, ListChannels,
         ListPapers}
 }
@@ -53,7 +54,9 @@ structs! {
     open Identity {clerk: bool, shop: bool}
     open ImportReport {advice: Vec<Advice>}
     open ItemCodes {codes: Vec<String>}
-    open ItemDetails {unbooked: u64, withheld: u64, codes: Vec<String>, incoming: u64}
+    open ItemDetails {unbooked: u64, withheld: u64, withheld_by: Vec<WithholdingCount>, codes:
+        Vec<String>, incoming: u64}
+    open WithholdingCount {location: String, happened_at: String, units: u64, with_earlier: bool}
     open ItemFileRow {codes: Option<Vec<String>>}
     open ItemLocation {available: Option<u64>, bound: u64, refill: u64}
     open Location {withhold_found: bool}
@@ -101,8 +104,8 @@ traits! {
     [Clone + Debug + Default + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync +
         ToSchema] for Advice, ChannelRefusal, ChannelStatus, ChannelList, FieldLimit, ItemCodes,
         StockPaper, StockPaperLine, StockPaperPage, StockPaperPart, UnknownSku;
-    [Clone + Copy + Debug + Send + Sync] for AddCodes<'static>, DismissWithheld;
-    [Request<Reply = ItemDetails>] for AddCodes<'static>, DismissWithheld;
+    [Clone + Copy + Debug + Send + Sync] for AddCodes<'static>, DismissWithheld<'static>;
+    [Request<Reply = ItemDetails>] for AddCodes<'static>, DismissWithheld<'static>;
     [Clone + Copy + Debug + Default + Send + Sync] for ListChannels;
     [Request<Reply = ChannelList>] for ListChannels;
     [Clone + Debug + Send + Sync] for ListPapers;
@@ -125,8 +128,9 @@ functions! {
     (<AddCodes<'a>>) {
         fn new['a](id: u64, codes: &'a ItemCodes) -> AddCodes<'a>;
     }
-    (<DismissWithheld>) {
-        fn new(id: u64) -> DismissWithheld;
+    (<DismissWithheld<'static>>) {
+        fn new(id: u64, location: Option<&'static str>, happened_at: Option<&'static str>)
+            -> DismissWithheld<'static>;
     }
     (<GetItems>) {
         fn with_code(code: impl Into<String>) -> GetItems;
