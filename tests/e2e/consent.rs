@@ -1,7 +1,7 @@
-//! The questions and the defaults that a person at a terminal gets, and never a script.
+//! The questions that a person at a terminal gets, and that change nothing for a script.
 
 use std::{
-    io::{BufRead, BufReader, Write},
+    io::{BufRead, BufReader, Read, Write},
     process::{Child, Command, Output, Stdio},
 };
 
@@ -81,86 +81,134 @@ async fn offered(cluster: &Cluster) -> Value {
     vases.json()["items"][0]["available"].clone()
 }
 
-/// Runs each line after the shell's words, and checks its output and the offered vases.
-async fn run(cluster: &Cluster, test: &str, lines: &[(&str, String, &str, u64)]) {
-    for (before, line, says, available) in lines {
+/// Waits for a question that a script need not answer. Returns the output so far.
+fn until_question(command: &mut Child) -> String {
+    let (mut output, mut text) = (BufReader::new(command.stdout.as_mut().unwrap()), String::new());
+    while !text.contains("Without an answer") && output.read_line(&mut text).unwrap() > 0 {}
+    text
+}
+
+/// The shell's words, the line, the answer if it must ask, a part of its output, and the vases that
+/// are offered then.
+type Step<'a> = (&'a str, String, Option<&'a str>, &'a str, u64);
+
+async fn run(cluster: &Cluster, test: &str, steps: &[Step<'_>]) {
+    for (before, line, answer, says, available) in steps {
         let line = format!("{line} --url {}", cluster.facade(""));
-        let Some(command) = start(test, before, &line) else { return };
-        let output = String::from_utf8(finish(command, "").stdout).unwrap();
+        let Some(mut command) = start(test, before, &line) else { return };
+        let mut output = until_question(&mut command);
+        assert_eq!(output.contains("Without an answer"), answer.is_some(), "{line}: {output}");
+        output += &String::from_utf8(finish(command, answer.unwrap_or("")).stdout).unwrap();
         assert!(output.contains(says), "{line}: {output}");
         assert_eq!(offered(cluster).await, *available, "{line}: {output}");
     }
 }
 
 #[tokio::test]
-async fn typed_first_location_guards_scripts() {
-    let lines = [
-        ("", "stock sku:V --delta 10".into(), "Vase", 10),
-        (PROMPT, "location set town".into(), "now withhold", 10),
-        ("", "stock sku:V --set 3 --location town".into(), "are withheld", 10),
-        ("", "location set main --withhold-found false".into(), "main", 10),
-        (PROMPT, "location set port".into(), "can offer them twice", 10),
+async fn first_location_offers_the_guard() {
+    let steps = [
+        ("", "stock sku:V --delta 10".into(), None, "Vase", 10),
+        (PROMPT, "location set town".into(), Some("n"), "can offer them twice", 10),
+        ("", "location remove town".into(), None, "Removed", 10),
+        (PROMPT, "location set town".into(), Some(""), "now withhold", 10),
+        ("", "stock sku:V --set 3 --location town".into(), None, "are withheld", 10),
+        ("", "location set main --withhold-found false".into(), None, "main", 10),
+        (PROMPT, "location set port".into(), None, "can offer them twice", 10),
     ];
-    run(&branches(&[]).await, "typed_first_location_guards_scripts", &lines).await;
+    run(&branches(&[]).await, "first_location_offers_the_guard", &steps).await;
 }
 
 #[tokio::test]
-async fn typed_command_is_guarded_without_a_question() {
+async fn delivery_is_doubled_only_after_consent() {
+    let (one, town) = ("stock sku:V --delta 10 --reference", "--location town");
+    let (sheet, nothing) = ("receive --sku V:10 --reference", "nothing was changed");
+    let steps = [
+        (PROMPT, format!("{one} DN"), None, "Vase", 10),
+        (PROMPT, format!("{one} DN"), Some(""), nothing, 10),
+        (PROMPT, "stock sku:V --delta 9 --reference DN".into(), Some("y"), nothing, 10),
+        (PROMPT, format!("{one} DN {town}"), Some(""), nothing, 10),
+        (PROMPT, format!("{sheet} dn"), Some(""), nothing, 10),
+        ("", format!("{one} DN --yes"), None, "already", 10),
+        ("", format!("{sheet} DN {town} --yes"), None, "to main already", 10),
+        (PROMPT, format!("{sheet} DN {town}"), Some("new"), "Vase", 20),
+        (PROMPT, format!("{one} DN --new-goods"), None, "Vase", 30),
+        (PROMPT, format!("{one} DN --key k"), None, "Vase", 40),
+        ("", format!("{one} DN"), None, "a second time", 50),
+    ];
+    run(&branches(&["town"]).await, "delivery_is_doubled_only_after_consent", &steps).await;
+}
+
+#[tokio::test]
+async fn found_units_are_offered_only_after_consent() {
     let piped = format!("{PROMPT} printf 'SKU,Counted\\nV,3\\n' |");
-    let (delivery, town) = ("stock sku:V --delta 10 --reference DN", "--location town");
-    let lines = [
-        (PROMPT, format!("{delivery} --key typed"), "Vase", 10),
-        ("", format!("{delivery} --key typed"), "Vase", 10),
-        (PROMPT, delivery.to_owned(), "already", 10),
-        (PROMPT, format!("{delivery} {town}"), "to main already", 10),
-        (PROMPT, format!("receive --reference DN --sku V:10 {town} --yes"), "to main already", 10),
-        (PROMPT, format!("stock sku:V --set 1 {town}"), "are withheld", 10),
-        (PROMPT, format!("count --sku V:2 {town} --yes"), "are withheld", 10),
-        (&piped, format!("count - {town}"), "are withheld", 10),
-        (PROMPT, format!("count --sku V:4 {town} --json"), "are withheld", 10),
-        (PROMPT, format!("stock sku:V --set 5 {town} --new-goods"), "Vase", 11),
-        ("", format!("stock sku:V --set 6 {town} --key script"), "offered twice", 12),
-        (PROMPT, format!("stock sku:V --set 6 {town} --key script"), "Vase", 12),
-        ("exec", format!("stock sku:V --set 7 {town}"), "offered twice", 13),
-        ("", format!("{delivery} {town}"), "a second time", 23),
+    let (town, withheld) = ("--location town", "are withheld");
+    let steps = [
+        (PROMPT, "count --sku V:20".into(), None, "Vase", 20),
+        (PROMPT, format!("count --sku V:1 {town}"), Some("n"), "nothing was changed", 20),
+        (PROMPT, format!("stock sku:V --set 1 {town}"), Some(""), withheld, 20),
+        ("", format!("count --sku V:2 {town} --yes"), None, withheld, 20),
+        (&piped, format!("count - {town}"), Some(""), withheld, 20),
+        (PROMPT, format!("count --sku V:4 {town} --json"), Some("y"), withheld, 20),
+        ("", format!("count --sku V:5 {town} --full"), None, withheld, 20),
+        (PROMPT, format!("count --sku V:6 {town}"), Some("new"), "Vase", 21),
+        (PROMPT, format!("count --sku V:7 {town}"), Some("x\nx\nx\nquit"), "is no answer", 21),
+        (PROMPT, format!("stock sku:V --set 7 {town} --new-goods"), None, "Vase", 22),
+        ("", format!("stock sku:V --set 8 {town}"), None, "offered twice", 23),
+        ("exec", format!("count --sku V:9 {town}"), None, "offered twice", 24),
+        ("", "location set main --withhold-found true".into(), None, "main", 24),
+        ("", format!("count --sku V:10 {town}"), None, withheld, 24),
     ];
-    run(&branches(&["town"]).await, "typed_command_is_guarded_without_a_question", &lines).await;
+    run(&branches(&["town"]).await, "found_units_are_offered_only_after_consent", &steps).await;
 }
 
+/// Each count finds 2 vases, and 1 is sold while it asks.
 #[tokio::test]
-async fn units_are_doubled_only_after_consent() {
-    let cluster = branches(&["town", "port"]).await;
+async fn count_keeps_the_sales_during_its_question() {
+    let cluster = branches(&["town"]).await;
     let url = cluster.facade("");
-    for (before, line, answer, succeeds, available) in [
-        (PROMPT, "receive --reference DN --sku V:6", "", true, 6),
-        (PROMPT, "receive --reference DN --sku V:6 --location town", "y", false, 6),
-        (PROMPT, "receive --reference DN --sku V:6 --location town --new-goods", "", true, 12),
-        ("", "receive --reference DN --sku V:1 --location port", "", true, 13),
-        (PROMPT, "count --sku V:7 --location town", "", false, 13),
-        (PROMPT, "count --sku V:7 --location town", "y", true, 13),
-        (PROMPT, "count --sku V:8 --location town --new-goods", "", true, 14),
-        ("", "count --sku V:9 --location town --full", "", true, 14),
-        ("", "count --sku V:10 --location town", "", true, 15),
-        ("", "location set main --withhold-found true", "", true, 15),
-        ("", "count --sku V:11 --location town", "", true, 15),
-        ("", "stock sku:V --set 12 --location town --new-goods", "", true, 16),
-    ] {
-        let (test, line) = ("units_are_doubled_only_after_consent", format!("{line} --url {url}"));
-        let Some(command) = start(test, before, &line) else { return };
-        let output = finish(command, answer);
-        assert_eq!(offered(&cluster).await, available, "{line}: {output:?}");
-        assert_eq!(output.status.success(), succeeds, "{line}: {output:?}");
-    }
-
-    // The count withholds 1 more, and keeps the sale of 2 that comes while it asks.
-    let line = format!("count --sku V:13 --location town --url {url}");
-    let mut command = start("", PROMPT, &line).unwrap();
-    let mut lines = BufReader::new(command.stdout.as_mut().unwrap()).lines();
-    assert!(lines.any(|line| line.unwrap().contains("Book this?")));
-    let sold = json!([{ "sku": "V", "quantity": 2 }]);
+    pygmy_ok(&["receive", "--sku", "V:10", "--reference", "DN", "--url", &url]).await;
+    let sold = json!([{ "sku": "V", "quantity": 1 }]);
     let sale =
         json!({ "already_sold": true, "handed_over": true, "location": "town", "lines": sold });
-    assert_eq!(cluster.http.post(&cluster.facade("/v1/orders"), &sale, None).await.status, 201);
-    assert!(finish(command, "y").status.success());
-    assert_eq!(offered(&cluster).await, 14);
+    for (count, available) in [("count --sku V:2", 11), ("stock sku:V --set 3", 12)] {
+        let line = format!("{count} --location town --url {url}");
+        let test = "count_keeps_the_sales_during_its_question";
+        let Some(mut command) = start(test, PROMPT, &line) else { return };
+        assert!(until_question(&mut command).contains("offered twice"));
+        assert_eq!(cluster.http.post(&cluster.facade("/v1/orders"), &sale, None).await.status, 201);
+        assert!(finish(command, "new").status.success());
+        assert_eq!(offered(&cluster).await, available, "{count}");
+    }
+}
+
+/// To the program, a sourced script looks like a person.
+#[tokio::test]
+async fn unanswered_commands_book_like_those_of_a_script() {
+    let cluster = branches(&["town"]).await;
+    let (url, test) = (cluster.facade(""), "unanswered_commands_book_like_those_of_a_script");
+    pygmy_ok(&["receive", "--sku", "V:10", "--reference", "DN", "--url", &url]).await;
+    let lines = [
+        "count --sku V:3 --location town",
+        "stock sku:V --delta 10 --reference DN --location main",
+    ];
+    for command in lines.map(|line| start(test, PROMPT, &format!("{line} --url {url}"))) {
+        let (Some(mut command), mut output) = (command, String::new()) else { return };
+        command.stdout.as_mut().unwrap().read_to_string(&mut output).unwrap();
+        assert!(command.wait().unwrap().success(), "{output}");
+        assert!(output.contains("Without an answer"), "{output}");
+    }
+    assert_eq!(offered(&cluster).await, 23);
+
+    // The shell has read one line, and the next one is not for the program.
+    let line = format!("count --sku V:4 --location town --url {url}; read next; echo \"<$next>\"");
+    let command = start(test, &format!("read first; {PROMPT}"), &line).unwrap();
+    let output = String::from_utf8(finish(command, "one\ntwo").stdout).unwrap();
+    assert!(output.contains("<two>"), "{output}");
+    assert_eq!(offered(&cluster).await, 24);
+
+    let mut command = start(test, PROMPT, &line.replace("V:4", "V:5")).unwrap();
+    assert!(until_question(&mut command).contains("Without an answer"));
+    let output = String::from_utf8(finish(command, "pygmy count later.csv").stdout).unwrap();
+    assert!(output.contains("<pygmy count later.csv>"), "{output}");
+    assert_eq!(offered(&cluster).await, 25);
 }

@@ -1,4 +1,4 @@
-//! Subcommands for items and their stock.
+//! Subcommands for items and their ledgers.
 
 use pygmy_table::{HasOptionalFields, amount};
 
@@ -6,9 +6,9 @@ use super::{
     CommandError, CommandOutput, Exit,
     args::{
         CreateItem, DeleteItem, Item, ItemName, Items, Ledger, Page, PatchItem, PutItem, ReadItem,
-        Reading, Search, Stock,
+        Reading, Search,
     },
-    prepare::{named_items, pending_write::PendingWrite, person},
+    prepare::{named_items, pending_write::PendingWrite},
     text::{
         amounts,
         show::{self, more},
@@ -16,9 +16,7 @@ use super::{
 };
 use crate::{
     api::{self, Consistency, ItemDetailsPage},
-    client::{
-        Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request,
-    },
+    client::{ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request},
 };
 
 pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
@@ -228,61 +226,6 @@ pub(super) async fn prices(args: ReadItem) -> Result<CommandOutput, CommandError
     Ok(CommandOutput::ok(format!("{text}lowest price of the last 30 days: {lowest}")))
 }
 
-pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
-    if args.delta.is_some_and(i64::is_negative) && args.reason == "received" {
-        return Err(CommandError::usage(
-            "a negative --delta needs its reason; add --reason damaged or --reason correction",
-        ));
-    }
-    let write = PendingWrite::new(&args.writing)?;
-    let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
-    let name = args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default()));
-    if args.dismiss_withheld {
-        let number = named_items::number(&write.client, &name).await?;
-        let item = write.execute(request::DismissWithheld::new(number, None, None)).await;
-        let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
-        return Ok(show_item(&item, decimals, args.writing.reading.json));
-    }
-    let mut change = api::ChangeStockBody::default();
-    (change.delta, change.set, change.reason) = (args.delta, args.set, args.reason);
-    (change.reference, change.unique_reference, change.happened_at, change.location) =
-        args.fact.into_fields();
-    change.new_goods = args.new_goods.then_some(true);
-    let send = async |change: &api::ChangeStockBody| {
-        let adjust = match &name {
-            ItemName::Number(number) => request::AdjustStock::of_item(*number, change),
-            ItemName::Sku(sku) => request::AdjustStock::of_sku(sku, change),
-        };
-        write.send_if(args.if_version, adjust).await.map_err(ClientError::from)
-    };
-    let is_typed = person::is_typed();
-    let first = guarded_if(is_typed, &write.client, &change).await?;
-    let mut result = send(&first).await;
-    // A person repeats the write of a script, or the reverse.
-    if matches!(&result, Err(ClientError::Refused(why)) if why.code == "idempotency_key_reused") {
-        let other = guarded_if(!is_typed, &write.client, &change).await?;
-        if other != first {
-            result = send(&other).await;
-        }
-    }
-    Ok(show_item(&write.finish(result)?, decimals, args.writing.reading.json))
-}
-
-/// Gives a typed count or delivery the defaults of `pygmy count` and `pygmy receive`.
-async fn guarded_if(
-    is_typed: bool,
-    client: &Client,
-    change: &api::ChangeStockBody,
-) -> Result<api::ChangeStockBody, ClientError> {
-    let mut change = change.clone();
-    let is_delivery = change.reason == "received" && change.reference.is_some();
-    if is_typed && (is_delivery || change.set.is_some()) && person::has_guard(client).await? {
-        change.unique_reference |= is_delivery;
-        change.new_goods.get_or_insert(false);
-    }
-    Ok(change)
-}
-
 pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = LedgerQuery { limit: Some(limit.into()), cursor };
@@ -298,7 +241,7 @@ pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> 
     Ok(CommandOutput { text: show::ledger(&page.rows), note, exit: Exit::Ok })
 }
 
-fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput {
+pub(super) fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput {
     if json {
         CommandOutput::json(item, Exit::Ok)
     } else {
@@ -319,8 +262,22 @@ fn remedies(items: &[api::ItemDetails]) -> Option<String> {
     let withheld = items.iter().any(|item| item.withheld > 0).then_some(
         "Withheld units are not offered, because a counted shelf may have got them from another \
          one. Enter that transfer or delivery with its true --happened-at, or count the other \
-         shelves. If those are right, run: pygmy stock ITEM --dismiss-withheld",
+         shelves. If all units of a line are new goods, offer them again:",
     );
-    let all: Vec<_> = unbooked.into_iter().chain(withheld).collect();
+    let mut all: Vec<_> = unbooked.into_iter().chain(withheld).map(str::to_owned).collect();
+    match items {
+        [item] if !item.withheld_by.is_empty() => {
+            all.extend(item.withheld_by.iter().map(|count| {
+                let api::WithholdingCount { location, happened_at, units, .. } = count;
+                let by = if count.with_earlier { "several counts together" } else { "one count" };
+                format!(
+                    "  {units} withheld by {by}: pygmy stock {} --dismiss-withheld --location \
+                     {location} --happened-at {happened_at}",
+                    item.id
+                )
+            }))
+        }
+        _ => all.extend(withheld.map(|_| "  pygmy stock ITEM --dismiss-withheld".to_owned())),
+    }
     (!all.is_empty()).then(|| all.join("\n"))
 }

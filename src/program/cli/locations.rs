@@ -7,7 +7,7 @@ use indicatif::{ProgressBar, ProgressFinish};
 use super::{
     CommandError, CommandOutput, Exit, admin_error,
     args::{LocationCommand, SetLocation},
-    prepare::person,
+    prepare::person::{Prompt, has_guard},
     text::show,
 };
 use crate::{
@@ -19,6 +19,8 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const QUESTION: &str = "If people carry goods between locations, a count can offer them twice. \
+    Shall all locations withhold the units that a count finds, until they are explained? [Y/n]";
 const GUARDED: &str = "All locations now withhold the units that a count finds while another one \
     may have them. If no books have the goods yet, count them with --new-goods. To change that, \
     run: pygmy location set main --withhold-found false";
@@ -51,8 +53,7 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     let believes = name != "main"
         && args.withhold_found.is_none()
         && all.iter().all(|one| !one.withhold_found);
-    // No program relies on a store's first further location yet.
-    let main = all.first().filter(|_| all.len() == 1 && believes && person::is_typed()).cloned();
+    let main = all.first().filter(|_| all.len() == 1 && believes).cloned();
     let old = all.into_iter().find(|one| one.name == name);
     let (pooled, title) = old.map_or((true, None), |old| (old.pooled, old.title));
     let mut new = PutLocation::new(args.pooled.unwrap_or(pooled));
@@ -60,11 +61,15 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     new.withhold_found = args.withhold_found;
     let reply = client.execute(request::SetLocation::new(&name, &new)).await;
     let mut location = reply.map_err(|error| admin_error(error.into()))?;
-    let is_guarded = match main {
-        Some(main) => withhold_found(&client, main).await.is_ok(),
-        None => false,
-    };
-    location.withhold_found |= is_guarded;
+    let mut is_guarded = false;
+    if let Some((main, prompt)) = main.zip(Prompt::open())
+        && has_guard(&client).await.unwrap_or(false)
+        && let Some("" | "y" | "yes") =
+            prompt.ask((QUESTION.to_owned(), &["", "y", "yes"]), "they do not").await
+    {
+        withhold_found(&client, main).await.map_err(|error| admin_error(error.into()))?;
+        (is_guarded, location.withhold_found) = (true, true);
+    }
     let progress = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
     while location.pending {
         progress.set_message("waiting until the change has reached all items");
@@ -83,7 +88,6 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     })
 }
 
-/// Errors: among others, the feature level lacks that setting.
 async fn withhold_found(client: &Client, main: Location) -> Result<Location, RequestError> {
     let mut new = PutLocation::new(main.pooled);
     (new.title, new.withhold_found) = (main.title, Some(true));
@@ -92,8 +96,8 @@ async fn withhold_found(client: &Client, main: Location) -> Result<Location, Req
 
 /// `believes` says that the store has several locations, of which none withholds found units.
 fn shown(locations: &[Location], believes: bool) -> CommandOutput {
-    let note = "If people carry goods between locations, a program's count can offer them twice. \
-                To prevent that, run: pygmy location set main --withhold-found true";
+    let note = "If people carry goods between locations, a count can offer them twice. To \
+                prevent that, run: pygmy location set main --withhold-found true";
     let note = believes.then(|| note.to_owned());
     CommandOutput { text: show::locations(locations), note, exit: Exit::Ok }
 }

@@ -17,6 +17,7 @@ mod personal_data;
 mod prepare;
 mod refill;
 mod reservations;
+mod stock;
 mod text;
 
 use std::{
@@ -302,7 +303,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Ledger(args) => items::ledger(args).await,
         Command::Changes(args) => changes::changes(args).await,
         Command::PutItem(args) => items::put_item(args).await,
-        Command::Stock(args) => items::stock(args).await,
+        Command::Stock(args) => stock::run(args).await,
         Command::Receive(args) => stock_sheets::receive(args).await,
         Command::Count(args) => stock_sheets::count(args).await,
         Command::Location(command) => locations::run(command).await,

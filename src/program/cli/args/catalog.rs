@@ -254,12 +254,14 @@ pub(in crate::cli) struct Stock {
     /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
-    /// No other location has the further units in its books, so offer them
+    /// No books have the further units yet, so offer them
     #[arg(long, conflicts_with = "dismiss_withheld")]
     pub(in crate::cli) new_goods: bool,
-    /// Offer the units again that a count has withheld
-    #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version"])]
-    #[arg(conflicts_with_all = ["reference", "happened_at", "location"])]
+    /// Ask nothing; withhold the units that a count finds, and refuse a repeated delivery
+    #[arg(long, conflicts_with = "dismiss_withheld")]
+    pub(in crate::cli) yes: bool,
+    /// Offer the units again that a count has withheld; --location and --happened-at select one
+    #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version", "reference"])]
     pub(in crate::cli) dismiss_withheld: bool,
     /// Reason of the change; with --set the default is count. A note goes into --reference
     #[arg(long, default_value = "received", value_parser = REASONS)]

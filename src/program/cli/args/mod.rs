@@ -355,8 +355,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
   pygmy stock 5 --delta 20
   pygmy stock sku:RR-1 --delta -1 --reason damaged
   pygmy stock 5 --set 50 --reason count --reference inventory-7
-Typed at a prompt, from feature level 16, it books a delivery once for its --reference, and
-withholds the units that a count finds while another location may have them.")]
+At a prompt, from feature level 16, it asks if the books may have the units already.")]
     Stock(Stock),
     /// Add the units of a delivery to the stock, from a file
     #[command(after_help = "Examples:

@@ -19,7 +19,7 @@ pub(in crate::cli) struct Receive {
     /// The goods are on order, and have not arrived
     #[arg(long)]
     pub(in crate::cli) expected: bool,
-    /// The supplier has split the delivery, so book it although another location has it
+    /// These are further goods or a share, so book them although the books seem to have them
     #[arg(long, conflicts_with_all = ["list", "undo"])]
     pub(in crate::cli) new_goods: bool,
     #[command(flatten)]
@@ -57,7 +57,7 @@ pub(in crate::cli) struct Count {
     /// Discard the parts of an open count, or its one --part
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Book it without a question at a terminal
+    /// Ask nothing, and withhold the found units that another location may have
     #[arg(long)]
     pub(in crate::cli) yes: bool,
     #[command(flatten)]
@@ -119,7 +119,7 @@ pub(in crate::cli) struct Correction {
     /// Take back all that the reference has
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Book it without a question at a terminal
+    /// Ask nothing, and refuse a delivery that the books seem to have
     #[arg(long)]
     pub(in crate::cli) yes: bool,
 }

@@ -155,4 +155,6 @@ async fn empty_reorder_list_explains_reorder_points() {
 async fn withheld_units_are_listed_and_dismissed() {
     assert!(sent("items --below-zero").await.line.contains("below_zero=true"));
     assert_eq!(sent("stock 5 --dismiss-withheld").await.line, "DELETE /v1/items/5/withheld");
+    let one = sent("stock 5 --dismiss-withheld --location town").await;
+    assert_eq!(one.line, "DELETE /v1/items/5/withheld?location=town");
 }

@@ -62,6 +62,10 @@ impl<'a> Booking<'a> {
         self.parts.extend(file::split(lines).into_iter().map(|part| (route.clone(), part.lines)));
     }
 
+    pub(super) fn set_new_goods(&mut self, answer: Option<bool>) {
+        self.terms.new_goods = answer;
+    }
+
     /// Gives a time to a count that has none. Otherwise a later request would undo the sales since.
     pub(super) fn date_count(&mut self, time: Timestamp) {
         if self.job.purpose == Purpose::Count && !self.job.terms.finish && !self.terms.undo {

@@ -17,7 +17,7 @@ use crate::{
         CommandError, CommandOutput, Exit,
         args::{Correction, Count, Receive, SafetyStock, Sheet, Transfer},
         no,
-        prepare::person::{has_guard, is_at_prompt, is_confirmed, is_typed},
+        prepare::person::{Prompt, doubts, has_guard, is_at_prompt, is_confirmed},
     },
     client::{
         Client, ClientError,
@@ -39,8 +39,9 @@ struct Job {
 /// When a person at a terminal is asked before the booking.
 #[derive(Clone, Copy, PartialEq)]
 enum Asks {
+    /// `--yes` has given the safe answer, or the command adds no units.
     Never,
-    /// If another location may have the units in its books.
+    /// If the books may have the units already.
     IfDoubled,
     /// The command takes units away.
     Always,
@@ -194,24 +195,34 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
     let StockSheet { part, undo, replace, expected, .. } = &job.terms;
-    let is_plain = part.is_none() && !(undo | replace | expected);
-    if is_plain
-        && (is_count || purpose == Purpose::Delivery)
-        && is_typed()
-        && has_guard(&client).await?
-    {
-        job.terms.new_goods.get_or_insert(false);
+    let may_double = (is_count || purpose == Purpose::Delivery)
+        && part.is_none()
+        && !(undo | replace | expected)
+        && job.terms.new_goods.is_none();
+    if may_double && job.asks == Asks::Never && has_guard(&client).await? {
+        job.terms.new_goods = Some(false);
     }
-    let mut booking = Booking::new(&client, &job, routes)?;
-    if job.asks != Asks::Never && !args.reading.json && is_at_prompt() {
-        let typed = Timestamp::now();
-        let preview = booking.run(true).await?;
-        if let Some(question) = question(&preview, &job).filter(|_| !args.dry_run) {
-            if !is_confirmed(&question).await {
+    let (mut booking, typed) = (Booking::new(&client, &job, routes)?, Timestamp::now());
+    match (job.asks, Prompt::open().filter(|_| !args.dry_run)) {
+        (Asks::Always, Some(_)) if !args.reading.json && is_at_prompt() => {
+            let preview = booking.run(true).await?;
+            let warnings =
+                String::from_iter(preview.advice.iter().map(|it| it.text.clone() + "\n"));
+            let summary = report::summary(&preview, &job);
+            if !is_confirmed(&format!("{summary}\n{warnings}Book this? [y/N]")).await {
                 return Err(no("nothing was changed".to_owned()));
             }
             booking.date_count(typed);
         }
+        (Asks::IfDoubled, Some(prompt)) if may_double => {
+            let preview = booking.run(true).await?;
+            if let Some(warnings) = doubts(&preview.advice) {
+                let text = format!("{}\n{warnings}", report::summary(&preview, &job));
+                booking.set_new_goods(prompt.new_goods(&text, is_count).await?);
+                booking.date_count(typed);
+            }
+        }
+        _ => {}
     }
     let reference = job.terms.reference.as_deref().unwrap_or_default();
     let mut whole = booking.run(args.dry_run).await.map_err(|mut error| {
@@ -239,13 +250,6 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         report::summary(&whole, &job)
     };
     Ok(CommandOutput { text, note: (!notes.is_empty()).then(|| notes.join("\n")), exit: Exit::Ok })
-}
-
-/// What to ask a person after this preview, if anything.
-fn question(preview: &StockReport, job: &Job) -> Option<String> {
-    let warnings: String = preview.advice.iter().map(|one| format!("{}\n", one.text)).collect();
-    (job.asks == Asks::Always || !warnings.is_empty())
-        .then(|| format!("{}\n{warnings}Book this? [y/N]", report::summary(preview, job)))
 }
 
 fn is_repeated(report: &StockReport, Job { terms, .. }: &Job) -> bool {
