@@ -186,7 +186,7 @@ function needsVersion(method, path, body) {
   const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
   const isMovement = ["received", "damaged"].includes(body?.reason);
   if (kind === "items" && (isMovement || body?.happened_at)) return false;
-  if (/\/(withheld|codes)$/.test(path)) return false;
+  if (/\/(withheld|codes)(\?|$)/.test(path)) return false;
   const isPatch = kind === "items" && method === "PATCH";
   return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// Keeps the same units out of the books of two locations, unless a count says that they are new.
+// Keeps the same units from entering the books twice, unless a count says that they are new.
 //
 // The answer is a checkbox, because a scanner's Enter would confirm a dialog of the browser.
 
@@ -13,14 +13,15 @@ export const adviceIn = (reports, wanted) => {
   return [...new Set(all.filter(({ code }) => code === wanted).map(({ text }) => text))];
 };
 
-/** The page's words for the refusal of a delivery that another location has. */
+/** The page's words for the refusal of a delivery that the books seem to have. */
 export const SPLIT =
-  "Goods that were passed on from there need only their transfer. If they have never been there, " +
-  "the office must move the delivery with “Replace” under “Papers”. If the supplier has split " +
-  "it, give this share its own reference.";
+  "Do not enter the same goods again. Those that were passed on from another location need only " +
+  "their transfer, and the office can correct or move the first entry with “Replace” under " +
+  "“Papers”, or take it back there. Give further goods or a share a reference of their own.";
 
-/** Whether the store has several locations, and takes `new_goods`. */
-export const asksForNewGoods = async (signal) => hasLocations() && (await hasWithheld(signal));
+/** Whether the store takes `new_goods`. For a count, that matters only with several locations. */
+export const asksForNewGoods = async (isCount, signal) =>
+  (!isCount || hasLocations()) && (await hasWithheld(signal));
 
 export const newGoodsBox = () =>
   checkbox("These goods are new, and not from another location", "new_goods");

@@ -3,7 +3,7 @@
 import { prepare, url } from "./api.js";
 import { ask, units } from "./dialog.js";
 import { badge, button, card, h, link, table } from "./dom.js";
-import { count, number, withSku } from "./format.js";
+import { count, number, time, withSku } from "./format.js";
 import { hasLocations, shelvesOf, titleOf } from "./locations.js";
 import { putAside } from "./pickup.js";
 import { usedColumns } from "./source.js";
@@ -24,12 +24,15 @@ function setSafetyStock(item, { location, safety_stock = 0 }) {
   });
 }
 
-function dismissWithheld(item) {
+function dismissWithheld(item, { location, happened_at, units: found } = {}) {
   ask({
     action: "Offer again",
     subject: withSku(item),
-    hint: "Do this only if the other shelves are right, or missing units will be sold.",
-    request: () => prepare("DELETE", `/v1/items/${item.id}/withheld`),
+    hint:
+      `Do this only if the ${count(found ?? item.withheld, "unit")} did not come from another ` +
+      "shelf, or missing units will be sold.",
+    request: () =>
+      prepare("DELETE", url(`/v1/items/${item.id}/withheld`, { location, happened_at })),
     done: ({ title, available }) => `“${title}” has ${count(available, "unit")} available.`,
   });
 }
@@ -52,16 +55,20 @@ export function belowZero(item) {
     "goods from another shelf. Enter that transfer or delivery with its true time, or count the ",
     "other shelves.",
   ];
+  function offer(one) {
+    const about = one && `${count(one.units, "unit")} at ${titleOf(one.location)}`;
+    const when = one?.with_earlier ? "from several counts up to" : "counted";
+    return h(
+      "div.row",
+      one && h("span", `${about}, ${when} ${time(one.happened_at)}`),
+      can("stock") && button("Offer again", () => dismissWithheld(item, one), { about }),
+    );
+  }
   return card(
     unbooked ? "Below zero" : "Withheld",
     unbooked && h("p.note.warn", lacking),
     withheld && h("p.note.warn", counted),
-    withheld &&
-      can("stock") &&
-      h(
-        "div.row",
-        button("Offer again", () => dismissWithheld(item)),
-      ),
+    withheld && (item.withheld_by ?? [undefined]).map(offer),
   );
 }
 

@@ -297,7 +297,7 @@ export function page({ id, query, signal }) {
     show("plain", "Checking…");
     try {
       if (file) fileTime ??= await identify().then(storeTime);
-      asks = !kind.isTransfer && (await asksForNewGoods(signal));
+      asks = !kind.isTransfer && (await asksForNewGoods(kind.isCount, signal));
       for (const send of requests(true)) if (own === edits) reports.push(await send());
       if (own === edits) offer(reports);
     } catch (problem) {

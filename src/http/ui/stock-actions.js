@@ -65,7 +65,8 @@ const USED_NOTE = {
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
 async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
-  const [item, isUnique, asks] = await Promise.all([get(path), hasFacts(), asksForNewGoods()]);
+  const answers = [get(path), hasFacts(), asksForNewGoods(false)];
+  const [item, isUnique, asks] = await Promise.all(answers);
   const fact = { reason: "received", unique_reference: isUnique || undefined };
   return {
     action: "Receive",
@@ -164,7 +165,7 @@ async function countForm(item, change, place) {
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
-  const asks = await asksForNewGoods();
+  const asks = await asksForNewGoods(true);
   function request({ set, reference, location, new_goods }) {
     const body = { set: Number(set), reason: "count", reference, location };
     if (!at) return change("POST", "/stock", body);

@@ -201,6 +201,7 @@ export async function shelfBelowZeroHasRemedies() {
   await api("POST", "/v1/items/40002/stock", { set: 0, reason: "count", location: "town" });
   await see(page, ".note.warn", "withholds 2 units");
   await see(page, "tr:first-child [data-title='On hand − committed']", /^5$/);
+  await see(page, ".row", "2 units at High Street, counted");
   await audit(page);
   await act(page, "Offer again", {}, "5 units available");
 }
@@ -217,7 +218,7 @@ export async function doubledUnitsNeedConsent() {
   }
   const available = async (id) => (await api("GET", `/v1/items/${id}`)).available;
   const consent = page.getByLabel("These goods are new");
-  const refusal = /to main already.* give this share its own reference\./;
+  const refusal = /to main already.* a reference of their own\./;
   await open(page, `/items/${first}?location=town`);
   const delivery = await openForm(page, "Receive");
   await fill(delivery, { "Received units": "6", Reference: "DN-77" });
