@@ -24,10 +24,19 @@ mod procfs {
     /// Whether one of its threads is no zombie. The last one closes the listeners and releases the
     /// lock of the data directory, after the command line has disappeared.
     pub(crate) fn is_alive(pid: Pid) -> bool {
-        let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-        threads
-            .filter_map(|task| fs::read_to_string(task.path().join("status")).ok())
-            .any(|status| !status.contains("State:\tZ"))
+        // A listing of the threads can end early while they exit, but their number is exact.
+        fs::read_to_string(format!("/proc/{pid}/status")).is_ok_and(|status| has_thread(&status))
+    }
+
+    fn has_thread(status: &str) -> bool {
+        !(status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n"))
+    }
+
+    #[test]
+    fn zombie_lives_while_it_has_further_threads() {
+        let status = |state, threads| format!("Name:\tp\nState:\t{state}\nThreads:\t{threads}\n");
+        let cases = [("S", 1), ("Z", 12), ("Z", 2), ("Z", 1)];
+        assert_eq!(cases.map(|(a, b)| has_thread(&status(a, b))), [true, true, true, false]);
     }
 }
 
