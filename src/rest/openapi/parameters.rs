@@ -55,8 +55,12 @@ parameters! {
         query("location", "Only what is at this location; in a ledger, its movements.", text());
     /// One of the counts that withhold units of an item.
     WhichCount:
-        query("location", "The `location` of the count, as in `withheld_by`.", text()),
-        query("happened_at", "Its `happened_at`.", text());
+        query(
+            "location",
+            "The `location` of the count, as in `withheld_by`.",
+            text().pattern(Some("^[A-Za-z0-9_-]{1,64}$")),
+        ),
+        query("happened_at", "Its `happened_at`.", time());
     /// The location of a file's rows.
     SheetLocation: query("location", "For a file: the field `location`.", text());
     /// Whether the further units in a file are new.
