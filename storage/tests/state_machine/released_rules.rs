@@ -2,15 +2,22 @@
 //! in its release. Otherwise members of two versions would differ during an upgrade.
 //!
 //! Version 0.6.0 has written `released_rules.txt` up to level 15, and 0.7.0 the rest. So its lines
-//! never change, and neither do the commands that `random_commands` draws at these levels.
+//! never change, and neither do the commands that `random_commands` draws at these levels. The same
+//! holds for `released_rules/branches.txt`, which 0.7.0 has written.
+//!
+//! If a line differs, [`trace`] finds the command.
+
+mod branches;
+mod trace;
 
 use pygmy_storage::{
     disk::{Level, codec, level::FACTS},
-    model::{Booking, Command, Proposal, StockChange, StockFact},
+    model::{Applied, Booking, Command, Proposal, StockChange, StockFact},
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
+use self::trace::Trace;
 use super::{
     Machine, at,
     locations::{NAMES, sheet},
@@ -55,24 +62,76 @@ pub(super) fn draw(m: &Machine, has_branches: bool, random: &mut ChaCha8Rng) -> 
     proposal
 }
 
-/// The hash of all outcomes and of the last state, for a store that begins at a level.
+/// A store, and the outcomes of all its commands.
+struct Recording {
+    machine: Machine,
+    outcomes: Vec<Applied>,
+    trace: Option<Trace>,
+}
+
+impl Recording {
+    fn new(name: &str) -> Self {
+        Self { machine: Machine::memory(), outcomes: Vec::new(), trace: Trace::of_run(name) }
+    }
+
+    /// A leader refuses a command of a later level before the log.
+    fn has_level_for(&self, proposal: &Proposal) -> bool {
+        proposal.encode()[0] <= self.machine.state().level().number()
+    }
+
+    fn apply(&mut self, proposal: &Proposal) {
+        let applied = self.machine.apply(proposal);
+        if let Some(trace) = &mut self.trace {
+            trace.add(proposal, &applied, self.machine.state().state_hash());
+        }
+        self.outcomes.push(applied);
+    }
+
+    /// The hash of all outcomes and of the last state.
+    fn into_hash(self) -> u128 {
+        self.trace.into_iter().for_each(Trace::finish);
+        codec::hash128(0, &codec::encode(&(self.outcomes, self.machine.state().state_hash())))
+    }
+}
+
+/// The hash of a store that begins at a level.
 fn run(level: Level, seed: u64) -> u128 {
-    let (mut m, mut random) = (Machine::memory(), ChaCha8Rng::seed_from_u64(seed));
-    let mut outcomes = Vec::new();
+    let mut recording = Recording::new(&format!("level-{level}-seed-{seed}"));
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
     for number in 0..300 {
         let proposal = match number {
             0 => at(1000, Command::RaiseLevel(level)),
             1 => at(0, stock_policy(!seed.is_multiple_of(4))),
             200 => at(0, Command::RaiseLevel(FACTS)),
-            _ => draw(&m, !seed.is_multiple_of(3), &mut random),
+            _ => draw(&recording.machine, !seed.is_multiple_of(3), &mut random),
         };
         let is_accepted = match proposal.command {
             Command::RaiseLevel(_) => number % 200 == 0,
-            _ => proposal.encode()[0] <= m.state().level().number(),
+            _ => recording.has_level_for(&proposal),
         };
-        outcomes.extend(is_accepted.then(|| m.apply(&proposal)));
+        if is_accepted {
+            recording.apply(&proposal);
+        }
     }
-    codec::hash128(0, &codec::encode(&(outcomes, m.state().state_hash())))
+    recording.into_hash()
+}
+
+/// The hash of a store with branches at level 16.
+fn run_with_branches(seed: u64) -> u128 {
+    let mut recording = Recording::new(&format!("branches-seed-{seed}"));
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    recording.apply(&at(1000, Command::RaiseLevel(Level::new(16))));
+    recording.apply(&at(0, stock_policy(true)));
+    for command in branches::set_up(&mut random) {
+        recording.apply(&at(0, command));
+    }
+    for _ in 0..300 {
+        let proposal = branches::draw(&recording.machine, &mut random);
+        if recording.has_level_for(&proposal) {
+            recording.apply(&proposal);
+        }
+    }
+    recording.into_hash()
 }
 
 #[test]
@@ -84,4 +143,14 @@ fn released_levels_keep_outcomes_and_hashes() {
         lines += &format!("level {level}, seeds from {first}: {sum:032x}\n");
     }
     assert!(lines == include_str!("released_rules.txt"), "the hashes are now:\n{lines}");
+}
+
+#[test]
+fn level_16_keeps_rules_of_branches() {
+    let mut lines = String::new();
+    for first in (0..400).step_by(20) {
+        let sum = (first..first + 20).fold(0, |sum, seed| sum ^ run_with_branches(seed));
+        lines += &format!("level 16, seeds from {first}: {sum:032x}\n");
+    }
+    assert!(lines == include_str!("released_rules/branches.txt"), "the hashes are now:\n{lines}");
 }
