@@ -154,7 +154,7 @@ impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
     /// The newest level that this build supports.
-    pub const LATEST: Self = Self(16);
+    pub const LATEST: Self = Self(17);
 
     /// The level with this number.
     pub const fn new(number: u8) -> Self {
