@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Fills a single node of some build, and stores its data for tests/released.
 
-    scripts/store-level.py PROGRAM [--draft]
+    scripts/store-level.py PROGRAM [--draft | --archive]
 
 Writes tests/released/level-N.tar.zst, where N is the feature level of the program. The store has
 the kinds of records of that level. `--draft` is for the first builds of levels 9 and 10, and writes
-level-N-draft.tar.zst. Needs tar and zstd.
+level-N-draft.tar.zst. `--archive` writes archive-N.tar.zst, which has an archive of the log in
+place of the data directory and the backup: a base of the empty store, and all writes as segments.
+Needs tar and zstd.
 """
 
 import json
@@ -77,7 +79,8 @@ def await_level() -> int:
     while True:
         try:
             call("GET", "/v1/items")
-            return int(call("GET", "/v1/cluster")["level"])
+            # A new cluster of the first builds with levels begins at level 1.
+            return int(call("POST", "/v1/cluster/level", {})["level"])
         except OSError:
             if time.monotonic() > deadline:
                 raise
@@ -127,12 +130,15 @@ def share_stock() -> None:
 
 def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[str, object]:
     """Writes the records. Returns some orders with their idempotency keys."""
-    call("PUT", "/v1/policy/currency", {"currency": "EUR"})
+    if level >= 4:
+        call("PUT", "/v1/policy/currency", {"currency": "EUR"})
     for item in [*range(1, 41), 800]:
         title = f"Book {item} " + "über Größe " * (60 if item > 30 else 1)
-        fields = {"title": title, "topic": "T", "price_cents": 100 + item, "sku": f"S-{item}"}
+        fields = {"title": title, "topic": "T", "price_cents": 100 + item}
+        fields |= {"sku": f"S-{item}"} if level >= 3 else {}
         call("PUT", f"/v1/items/{item}", {**fields, "stock": 6 if item == 800 else 1000})
-    call("PATCH", "/v1/items/1", {"price_cents": 111, "metadata": {"binding": "soft"}})
+    metadata = {"metadata": {"binding": "soft"}} if level >= 4 else {}
+    call("PATCH", "/v1/items/1", {"price_cents": 111, **metadata})
     # Their pages have each title once from level 6 on.
     for cart in range(40):
         lines = [{"item": item, "quantity": 1} for item in range(31, 41)]
@@ -148,8 +154,9 @@ def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[s
     for number in range(1, 30):
         place(number)
     call("POST", "/v1/orders/3/cancel", {"reason": "late"})
-    returned = {"lines": [{"item": 4, "quantity": 1}], "restock": True, "reason": "torn"}
-    call("POST", "/v1/orders/4/return", returned)
+    if level >= 4:
+        returned = {"lines": [{"item": 4, "quantity": 1}], "restock": True, "reason": "torn"}
+        call("POST", "/v1/orders/4/return", returned)
     del keys["key-2"]
     if level >= 8:
         call("POST", "/v1/orders/5/return", {"refund_cents": 10})
@@ -162,7 +169,8 @@ def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[s
     for first in range(100, 5600, 500):
         orders = [{**order(n), "idempotency_key": f"key-{n}"} for n in range(first, first + 500)]
         call("POST", "/v1/orders/batch", {"atomic": True, "orders": orders})
-    call("POST", "/v1/customers/erase", {"customer": "c77", "reference": True})
+    if level >= 4:
+        call("POST", "/v1/customers/erase", {"customer": "c77", "reference": True})
     if level >= 8:
         call("PUT", "/v1/policy/stock", {"commit_until_shipped": True})
         for units in (1, 2):
@@ -196,9 +204,23 @@ def read_list(path: str, field: str) -> list[object]:
         cursor = f"&cursor={page['next_cursor']}"
 
 
-def record(program: Path, directory: Path, is_draft: bool) -> int:
+def await_archived() -> None:
+    """Waits until the archive has all entries that the node has applied."""
+    applied = call("GET", "/v1/cluster")["members"][0]["applied_index"]
+    deadline = time.monotonic() + 60
+    while (call("GET", "/v1/cluster").get("archive", {}).get("restorable_index") or 0) < applied:
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"the archive has not reached index {applied} within 60 s")
+        time.sleep(0.1)
+
+
+def record(program: Path, directory: Path, is_draft: bool, is_archive: bool) -> int:
     """Fills the running node, and writes `expected/`. Returns its level."""
     level = await_level()
+    if is_archive:
+        (directory / "archive").mkdir()
+        call("PATCH", "/v1/cluster/settings", {"archive_to": str(directory / "archive")})
+        await_archived()
     years = [2018, 2019] if level >= 9 else []
     kind = BranchFacts if level >= 16 else Facts
     facts = kind(program, directory, f"http://{API}") if level >= 15 else None
@@ -208,8 +230,13 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
         "imports": [past_orders(year, True) for year in years],
     }
     token = ["token", "create", "web", "--scope", "order", "--config", "node1.toml"]
-    subprocess.run([program, *token], cwd=directory, check=True, stdout=subprocess.DEVNULL)
-    if level >= 10 and not is_draft:
+    if level >= 4:
+        subprocess.run([program, *token], cwd=directory, check=True, stdout=subprocess.DEVNULL)
+    else:
+        # With this document, the test would erase a customer, which these levels cannot.
+        del expected["imports"]
+    # A change of the settings would begin a new base, and a restore would skip the segments.
+    if level >= 10 and not is_draft and not is_archive:
         call("PATCH", "/v1/cluster/settings", {"keep_days": 7})
         expected["settings"] = call("GET", "/v1/cluster/settings")
     while not list(directory.glob("node1/data/files/snapshot-*[0-9]")):
@@ -225,31 +252,35 @@ def record(program: Path, directory: Path, is_draft: bool) -> int:
     (directory / "expected").mkdir()
     for name, document in documents.items():
         (directory / "expected" / f"{name}.json").write_text(json.dumps(document))
+    if is_archive:
+        await_archived()
     backup = ["backup", "store.backup", "--url", f"http://{API}"]
     subprocess.run([program, *backup], cwd=directory, check=True)
     # The node is killed, so its last entries may be in the log only.
     return level
 
 
-def main(program: Path, is_draft: bool) -> None:
+def main(program: Path, is_draft: bool, is_archive: bool) -> None:
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         (directory / "node1.toml").write_text(CONFIG)
         node = subprocess.Popen([program, "serve", "--config", "node1.toml"], cwd=directory)
         try:
-            level = record(program, directory, is_draft)
+            level = record(program, directory, is_draft, is_archive)
         finally:
             node.kill()
             node.wait()
         file = f"level-{level}{'-draft' if is_draft else ''}.tar.zst"
+        content = ["expected", "node1", "store.backup"]
+        if is_archive:
+            file, content = f"archive-{level}.tar.zst", ["archive", "expected"]
         archive = Path(__file__).resolve().parents[1] / "tests/released" / file
         pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf"]
-        content = ["expected", "node1", "store.backup"]
         subprocess.run([*pack, archive, *content], cwd=directory, check=True)
         print(f"wrote {archive} at {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--draft"]):
+    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--draft"], ["--archive"]):
         sys.exit(__doc__)
-    main(Path(sys.argv[1]).resolve(), len(sys.argv) > 2)
+    main(Path(sys.argv[1]).resolve(), "--draft" in sys.argv, "--archive" in sys.argv)

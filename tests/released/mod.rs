@@ -8,7 +8,8 @@
 //!
 //! Those of single feature levels have one node, and some no backup; `scripts/store-level.py`
 //! writes them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which
-//! stores data that the members have in common only once.
+//! stores data that the members have in common only once. `archive-16.tar.zst` has the archive of a
+//! log in `archive/`, in place of data directories and backup.
 //!
 //! The wall clock of the processes is set to the time at which the data was written, because
 //! idempotency keys and reservations expire.
@@ -27,7 +28,7 @@ use pygmy_harness::{
     process::pygmy_ok,
     sweep,
 };
-use release::{Archive, LEVELS, RELEASES, Release};
+use release::{Archive, LEVELS, LOG_ARCHIVE, RELEASES, Release};
 use serde_json::{Value, json};
 
 /// Clusters that one test runs at a time. With all at once, reads on two CPUs miss their deadline.
@@ -39,19 +40,18 @@ fn chosen(archives: &[Archive]) -> impl Iterator<Item = &Archive> {
 }
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
-async fn expect_release(cluster: &Cluster, release: &Release) {
+async fn expect_release(cluster: &Cluster, release: &Release, next_order: u64) {
     expect_content(cluster, release).await;
     expect_keys_replay(cluster, release).await;
     expect_writes_replay(cluster, release).await;
     cluster.verify().await;
-    expect_new_writes(cluster, release).await;
+    expect_new_writes(cluster, release, next_order).await;
     cluster.verify().await;
 }
 
 /// Sends new writes for stored orders, items and reservations. The id of the new order also proves
 /// that no replayed request has placed an order.
-async fn expect_new_writes(cluster: &Cluster, release: &Release) {
-    let count = release.count("orders");
+async fn expect_new_writes(cluster: &Cluster, release: &Release, next_order: u64) {
     let post = async |path: &str, body: Value, status: u16| {
         let reply = cluster.http.post(&cluster.facade(path), &body, None).await;
         assert_eq!(reply.status, status, "POST {path}: {reply:?}");
@@ -66,11 +66,11 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
         post("/v1/customers/erase", json!({ "customer": "c78" }), 200).await;
     }
     let order = json!({ "lines": [{ "item": 800, "quantity": 1 }] });
-    assert_eq!(post("/v1/orders", order, 201).await["id"], count + 1);
+    assert_eq!(post("/v1/orders", order, 201).await["id"], next_order);
     let cancelled = post("/v1/orders/1/cancel", json!({}), 200).await;
     assert_eq!((&cancelled["id"], &cancelled["status"]), (&json!(1), &json!("cancelled")));
     let confirmed = post("/v1/reservations/1/confirm", json!({}), 201).await;
-    assert_eq!(confirmed["id"], count + 2);
+    assert_eq!(confirmed["id"], next_order + 1);
     let received =
         post("/v1/items/800/stock", json!({ "delta": 5, "reason": "received" }), 200).await;
     assert_eq!(received["available"], 6 - 1 + 5);
@@ -93,7 +93,8 @@ async fn open_data_directories(archive: &Archive) {
     cluster.set_clocks(release.time);
     cluster.start_all();
     cluster.await_serving().await;
-    expect_release(&cluster, &release).await;
+    let next_order = u64::try_from(release.count("orders")).unwrap() + 1;
+    expect_release(&cluster, &release, next_order).await;
 
     // A member without a state database rebuilds it from the released snapshot and log.
     let last = cluster.names().pop().unwrap();
@@ -118,10 +119,34 @@ async fn restore_backup(archive: &Archive) {
     let checked = pygmy_ok(&["backup", "--check", backup]).await;
     let counts = format!("{} orders, {} items", release.count("orders"), release.count("items"));
     assert!(checked.contains(&counts), "{checked}");
-    let config = cluster.config("node1");
-    pygmy_ok(&["restore", "--config", config.to_str().unwrap(), backup]).await;
+    expect_backup_restores(&mut cluster, &release).await;
+}
+
+async fn expect_backup_restores(cluster: &mut Cluster, release: &Release) {
+    let (config, backup) = (cluster.config("node1"), release.backup());
+    let (config, backup) = (config.to_str().unwrap(), backup.to_str().unwrap());
+    let report = pygmy_ok(&["restore", "--json", "--config", config, backup]).await;
+    let report: Value = serde_json::from_str(&report).unwrap();
     cluster.set_clocks(release.time);
     cluster.start_all();
     cluster.await_serving().await;
-    expect_release(&cluster, &release).await;
+    expect_release(cluster, release, report["next_order"].as_u64().unwrap()).await;
+}
+
+/// The replay compares its state hashes with those of the release, so this also proves that the
+/// released entries keep their effect.
+#[tokio::test]
+async fn released_log_archive_restores() {
+    let mut cluster = Cluster::prepare(Spec::one());
+    let release = LOG_ARCHIVE.unpack(cluster.directory());
+    let archive = cluster.directory().join("archive");
+    let drill = cluster.directory().join("drill");
+    let drill = drill.to_str().unwrap();
+    // A single node, because a cluster would continue the archive at its recorded path.
+    let restore = ["restore", "--single", "--skip-orders", "0", "--json", "--data", drill];
+    let report = pygmy_ok(&[&restore[..], &[archive.to_str().unwrap()]].concat()).await;
+    let report: Value = serde_json::from_str(&report).unwrap();
+    assert_eq!(report["point"]["verified_index"], report["point"]["index"], "{report}");
+    pygmy_ok(&["backup", "--data", drill, release.backup().to_str().unwrap()]).await;
+    expect_backup_restores(&mut cluster, &release).await;
 }

@@ -22,7 +22,7 @@ const ONE_MEMBER: &[(u16, u16)] = &[(27101, 27111)];
 const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
 
 /// The archives that have a backup, oldest first.
-pub(crate) const RELEASES: [Archive; 12] = [
+pub(crate) const RELEASES: [Archive; 13] = [
     // Written by commit e829025, with format version 1.
     Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
@@ -46,10 +46,15 @@ pub(crate) const RELEASES: [Archive; 12] = [
     Archive { file: "bcdcb34.tar.zst", time: "2027-01-02T06:00:00Z", ports: THREE_MEMBERS },
     // Version 0.7.0.
     Archive { file: "level-16.tar.zst", time: "2027-01-04T20:03:00Z", ports: ONE_MEMBER },
+    // Version 0.7.0, with an open count and an expected delivery.
+    Archive { file: "fdaf3da.tar.zst", time: "2027-01-04T23:09:00Z", ports: THREE_MEMBERS },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
-pub(crate) const LEVELS: [Archive; 6] = [
+pub(crate) const LEVELS: [Archive; 8] = [
+    // Written by the commits e8bc6bb and 112f638.
+    Archive { file: "level-2.tar.zst", time: "2027-01-05T04:18:00Z", ports: ONE_MEMBER },
+    Archive { file: "level-3.tar.zst", time: "2027-01-05T04:18:00Z", ports: ONE_MEMBER },
     // Written by the commits bf11195, eed1fc1, db3bb89, bc05a69, dee84b5 and ee07e3e.
     Archive::of_level("level-5.tar.zst"),
     Archive::of_level("level-6.tar.zst"),
@@ -58,6 +63,11 @@ pub(crate) const LEVELS: [Archive; 6] = [
     Archive::of_level("level-9.tar.zst"),
     Archive::of_level("level-10.tar.zst"),
 ];
+
+/// An archive of the log that version 0.7.0 has written: a base of the empty store, and segments
+/// with the commands of all levels up to 16. Earlier releases have the same format.
+pub(crate) const LOG_ARCHIVE: Archive =
+    Archive { file: "archive-16.tar.zst", time: "2027-01-05T04:08:00Z", ports: ONE_MEMBER };
 
 /// An unpacked archive.
 pub(crate) struct Release {
