@@ -6,13 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use pygmy_harness::skipped;
+use pygmy_harness::{ports::free_port, skipped};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// A URL of a closed port.
 fn unreachable_url() -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("binds");
-    format!("http://{}", listener.local_addr().expect("has an address"))
+    format!("http://127.0.0.1:{}", free_port())
 }
 
 fn pygmy(line: &[&str], input: &str) -> Output {

@@ -157,14 +157,8 @@ mod tests {
     use crate::{
         Client, Timeouts,
         api::{NewOrder, NewOrderLine},
-        mock::{Mock, MockReply, MockRequest, item, order},
+        mock::{Mock, MockReply, MockRequest, closed_address, item, order},
     };
-
-    /// An address without a listener.
-    async fn free_address() -> String {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("binds");
-        listener.local_addr().expect("has one").to_string()
-    }
 
     fn one_unit() -> NewOrder {
         let lines = vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }];
@@ -195,7 +189,7 @@ mod tests {
             other => panic!("{other}"),
         })
         .await;
-        let (first, second) = (free_address().await, free_address().await);
+        let (first, second) = (closed_address(), closed_address());
         let store = client(&[&first, &second, &mock.url]);
         assert_eq!(store.item(5).await.expect("an item").id, 5);
         // The second call goes to the same address at once.
@@ -219,7 +213,7 @@ mod tests {
             })
         };
         let (one, same, another) = (of("c1").await, of("c1").await, of("c2").await);
-        let store = client(&[&one.url, &same.url, &free_address().await]);
+        let store = client(&[&one.url, &same.url, &closed_address()]);
         store.place_order(&one_unit()).await.expect("an order");
         store.item(5).await.expect("an item");
         let checks = same.seen().iter().filter(|seen| seen.line == "GET /v1/cluster").count();
@@ -268,7 +262,7 @@ mod tests {
         let first = Mock::start(answer.clone()).await;
         let second = Mock::start(answer).await;
         // At first the third member leads, and is unreachable.
-        let third = free_address().await;
+        let third = closed_address();
         let of = |mock: &Mock| mock.url.trim_start_matches("http://").to_owned();
         *apis.lock().expect("free") = vec![of(&first), of(&second), third.clone()];
         *leader.lock().expect("free") = "node2".to_owned();

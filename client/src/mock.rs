@@ -12,7 +12,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 
 use crate::{Client, ClientError, api::header, send::Call};
 
@@ -166,6 +166,17 @@ impl Mock {
     pub fn seen(&self) -> Vec<MockRequest> {
         self.seen.lock().expect("not poisoned").clone()
     }
+}
+
+/// An address that refuses connections. Its port stays bound until the process ends, because the
+/// kernel could give a released port to the mock of another test.
+pub fn closed_address() -> String {
+    static BOUND: Mutex<Vec<TcpSocket>> = Mutex::new(Vec::new());
+    let socket = TcpSocket::new_v4().expect("a socket");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("binds");
+    let address = socket.local_addr().expect("has an address");
+    BOUND.lock().expect("not poisoned").push(socket);
+    address.to_string()
 }
 
 async fn receive(request: Request<Incoming>) -> MockRequest {

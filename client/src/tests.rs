@@ -285,14 +285,15 @@ async fn lost_connection_is_retried_with_same_key() {
     assert_eq!(key(&requests[0]), key(&requests[1]));
 }
 
+#[test]
+fn closed_address_cannot_get_a_listener() {
+    assert!(std::net::TcpListener::bind(crate::mock::closed_address()).is_err());
+}
+
 #[tokio::test]
 async fn unreachable_address_fails_fast() {
-    let free = std::net::TcpListener::bind("127.0.0.1:0")
-        .expect("binds")
-        .local_addr()
-        .expect("an address");
     let timeouts = Timeouts { total: Duration::from_secs(60), ..short() };
-    let store = Client::with_timeouts(&free.to_string(), timeouts).expect("valid");
+    let store = Client::with_timeouts(&crate::mock::closed_address(), timeouts).expect("valid");
     let begun = Instant::now();
     let error = store.place_order(&one_unit(1)).await.expect_err("no listener");
     assert!(matches!(error, ClientError::Unavailable { .. }), "{error:?}");

@@ -8,7 +8,10 @@ import random
 import re
 import socket
 import sys
+import threading
 import time
+from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -17,7 +20,8 @@ TIMEOUT_S = 60
 POLL_S = 0.02
 NODES = ("node1", "node2", "node3")
 ROOT = Path(__file__).parents[2]
-_used_ports = set()
+# As in tests/harness/src/ports.rs, a UDP socket on the first port of a block reserves the block.
+PORT_BLOCKS = range(10_000, 27_000, 32)
 
 
 def until(condition, what):
@@ -29,18 +33,34 @@ def until(condition, what):
     return result
 
 
-def free_address():
-    """The port is below the ephemeral ones, so no connection takes it while its server restarts."""
-    while True:
-        port = random.randrange(10_000, 32_000)
-        with socket.socket() as candidate:
-            try:
-                candidate.bind(("127.0.0.1", port))
-            except OSError:
+def _free_ports() -> Iterator[int]:
+    with ExitStack() as reservations:
+        for first in random.sample(PORT_BLOCKS, len(PORT_BLOCKS)):
+            reservation = reservations.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+            if not _binds(reservation, first):
                 continue
-        if port not in _used_ports:
-            _used_ports.add(port)
-            return f"127.0.0.1:{port}"
+            for port in range(first, first + PORT_BLOCKS.step):
+                with socket.socket() as probe:
+                    is_free = _binds(probe, port)
+                if is_free:
+                    yield port
+
+
+def _binds(candidate: socket.socket, port: int) -> bool:
+    try:
+        candidate.bind(("127.0.0.1", port))
+    except OSError:
+        return False
+    return True
+
+
+_ports, _ports_lock = _free_ports(), threading.Lock()
+
+
+def free_address() -> str:
+    """An address that no other test and no outgoing connection takes, even while it is unused."""
+    with _ports_lock:
+        return f"127.0.0.1:{next(_ports)}"
 
 
 def send(url, method, path, body=None, headers=()):

@@ -5,7 +5,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 
 import { ask, eventually } from "../../vendure/scenes/script.js";
 import type { Business } from "./business.js";
-import { DIR, freePort } from "./medusa.js";
+import { DIR } from "./medusa.js";
+import { freePort } from "./ports.js";
 
 /** Starts Prometheus with the shipped rules, which here wait seconds in place of minutes. */
 async function watch({ store }: Business): Promise<() => Promise<string[]>> {

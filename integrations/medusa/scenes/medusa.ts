@@ -2,9 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { promisify } from "node:util";
 
 import { Client as Database } from "pg";
@@ -12,6 +10,7 @@ import { Client as Database } from "pg";
 import { ask, eventually, TIMEOUT_MS } from "../../vendure/scenes/script.js";
 import { ca } from "../../vendure/scenes/tls.js";
 import { Wire } from "../../vendure/scenes/wire.js";
+import { freePort } from "./ports.js";
 import { Stripe } from "./stripe.js";
 
 /** Units by SKU. */
@@ -36,14 +35,6 @@ export type Place = Record<"location" | "shipping", string>;
 
 export const DIR = process.env.SCENES_DIR ?? "";
 export const PROVIDER = "pp_stripe_stripe";
-
-export async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, "127.0.0.1");
-  await once(probe, "listening");
-  const { port } = probe.address() as AddressInfo;
-  await once(probe.close(), "close");
-  return port;
-}
 
 export class Medusa {
   readonly wire = new Wire();

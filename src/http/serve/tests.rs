@@ -17,7 +17,7 @@ use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, Interest},
-    net::TcpStream,
+    net::{TcpSocket, TcpStream},
     sync::{Notify, oneshot},
     task::JoinHandle,
     time::timeout,
@@ -34,6 +34,8 @@ const LONG: Duration = Duration::from_secs(600);
 
 struct Running {
     address: SocketAddr,
+    /// Keeps other tests from getting the port once the server has stopped.
+    _port: TcpSocket,
     stop: Option<oneshot::Sender<()>>,
     served: JoinHandle<Result<()>>,
     entered: Arc<AtomicUsize>,
@@ -60,14 +62,17 @@ impl Running {
             .route("/broken", get(|| async { stream(false) }))
             .route("/endless", get(|| async { endless() }))
             .route("/length", post(|body: Bytes| async move { body.len().to_string() }));
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
+        let port = TcpSocket::new_v4().unwrap();
+        port.set_reuseaddr(true).unwrap();
+        port.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let address = port.local_addr().unwrap();
+        let listener = TcpListener::bind(address).await.unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let stopped = async move {
             let _ = stopped.await;
         };
         let served = tokio::spawn(serve(listener, app, limits, stopped, drain));
-        Self { address, stop: Some(stop), served, entered, release }
+        Self { address, stop: Some(stop), served, entered, release, _port: port }
     }
 
     async fn connect(&self) -> TcpStream {

@@ -19,6 +19,7 @@ use axum::{
 use futures_util::StreamExt;
 use http::{HeaderMap, HeaderName, Method, StatusCode, header::HOST};
 use pygmy_client::api::{Change, ChangePage, Cluster, Member, Problem, WriteOutcome, header};
+use pygmy_harness::ports::free_port;
 use pygmy_http::{
     app::App,
     changed_items,
@@ -148,7 +149,8 @@ impl Store {
         let changed = watch::Sender::new(());
         let mut nodes = Vec::new();
         for (n, (name, roles)) in members.iter().enumerate() {
-            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            // A port that the kernel chooses could go to another test while this node is killed.
+            let listener = TcpListener::bind(("127.0.0.1", free_port())).await.unwrap();
             let address = listener.local_addr().unwrap();
             let node = Arc::new(Node {
                 name: (*name).to_owned(),

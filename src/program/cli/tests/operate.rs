@@ -150,11 +150,7 @@ async fn verify_compares_all_members() {
         ran.out
     );
 
-    let closed = std::net::TcpListener::bind("127.0.0.1:0")
-        .expect("binds")
-        .local_addr()
-        .expect("an address");
-    let front = status(vec![address(&a), closed.to_string()]).await;
+    let front = status(vec![address(&a), mock::closed_address()]).await;
     let ran = pygmy(&front.url, &["verify", "--json", "--member-timeout", "1"]).await;
     assert_eq!(ran.exit, Exit::No);
     let report: Value = serde_json::from_str(&ran.out).expect("JSON");
