@@ -241,7 +241,7 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
     cluster.stop_all().await;
 
     let drill = Drill::new(&[archive, "--identity", text(&key)]);
-    let (report, view) = drill.restore(&["--time", good_time]).await;
+    let (report, view) = drill.restore(&["--time", good_time, "--skip-orders", "0"]).await;
     assert_eq!(customers(&view), [None, Some("bob".to_owned())]);
     assert_eq!((&report["tokens"], &report["next_order"]), (&json!(["shop"]), &json!(4)));
     let settings = &view.state.registry().get("settings").unwrap().value;
@@ -280,7 +280,7 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
     assert!(!is_root || files(&data).iter().all(|file| file.metadata().unwrap().uid() == 12345));
     cluster.start_all();
     cluster.await_serving().await;
-    assert_eq!(buy_archived(&cluster, "eve").await["id"], 4);
+    assert!(buy_archived(&cluster, "eve").await["id"].as_u64() > Some(1_000_000));
     cluster.verify().await;
     assert!(before.iter().all(|file| file.exists()));
     drill.expect_refused(&[], &["several clusters", &cluster.status().await.cluster_id]).await;
@@ -374,7 +374,8 @@ async fn archive_begins_again_after_loss_and_gap() {
     assert_eq!(drill.restore(&[]).await.0["orders"], 5);
     let last_good = format!("last good time is {}", before_gap["placed_at"].as_str().unwrap());
     drill.expect_refused(&["--index", &index(&in_gap).to_string()], &[&last_good]).await;
-    let (report, view) = drill.restore(&["--index", &index(&before_gap).to_string()]).await;
+    let point = index(&before_gap).to_string();
+    let (report, view) = drill.restore(&["--index", &point, "--skip-orders", "0"]).await;
     assert_eq!(customers(&view), [None, Some("bob".into()), Some("cy".into())], "{report}");
     assert_eq!((&report["next_order"], &report["unread"]), (&json!(6), &Value::Null));
 

@@ -86,7 +86,8 @@ async fn backup_under_load_restores_cluster() {
         let config = cluster.config("node2");
         let restore = ["restore", "--config", config.to_str().unwrap(), path, "--json"];
         let report: Value = serde_json::from_str(&pygmy_ok(&restore).await).unwrap();
-        assert_eq!((&report["index"], &report["orders"]), (&backup["index"], &backup["orders"]));
+        assert_eq!(report["point"]["index"], backup["index"]);
+        assert_eq!(report["orders"], backup["orders"]);
         let again = pygmy(&restore).await;
         assert_eq!(again.status.code(), Some(1), "{again:?}");
         let error = String::from_utf8(again.stderr).unwrap();
@@ -121,11 +122,11 @@ async fn backup_under_load_restores_cluster() {
         }
         expect_marks(&cluster, &marks).await;
 
-        // New orders continue the ids and indexes of the backup.
+        // New orders continue the indexes of the backup.
         let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
         let new = cluster.http.post(&cluster.facade("/v1/orders"), &order, None).await;
         assert_eq!(new.status, 201, "{new:?}");
-        assert_eq!(new.json()["id"].as_u64(), Some(orders + 1));
+        assert_eq!(new.json()["id"], report["next_order"]);
         assert!(new.json()["index"].as_u64().unwrap() > index, "{new:?}");
         let buyers = Buyers::start(4, &stores, &[1, 2]);
         buyers.await_confirmed(100).await;
@@ -176,4 +177,35 @@ async fn single_node_restores_backup() {
     let again: Value = serde_json::from_str(&again).unwrap();
     assert_eq!(again["id"], 1, "{again}");
     assert!(process.stop().await.success());
+}
+
+/// The shop may still cancel a lost order, or release a lost reservation, by its number.
+#[tokio::test]
+async fn repeated_restore_gives_no_number_twice() {
+    let node = Single::prepare();
+    let (mut process, url) = (node.start().await, node.url.clone());
+    let file = node.directory.path().join("store.backup");
+    let file = file.to_str().unwrap();
+    pygmy_ok(&["load", CATALOG, "--url", &url]).await;
+    pygmy_ok(&["backup", file, "--url", &url]).await;
+    let new_number = async |command: &str| {
+        let printed = pygmy_ok(&[command, "5", "--json", "--url", &url]).await;
+        serde_json::from_str::<Value>(&printed).unwrap()["id"].as_u64().unwrap()
+    };
+    let mut lost_order = new_number("buy").await;
+    let mut lost_reservation = new_number("reserve").await;
+    for _ in 0..2 {
+        process.kill();
+        fs::remove_dir_all(&node.data).unwrap();
+        pygmy_ok(&["restore", "--single", "--data", node.data.to_str().unwrap(), file]).await;
+        process = node.start().await;
+        let order = new_number("buy").await;
+        let reservation = new_number("reserve").await;
+        assert!(order > lost_order, "order {order} follows {lost_order}");
+        assert!(reservation > lost_reservation, "{reservation} follows {lost_reservation}");
+        let cancelled = pygmy(&["cancel", &lost_order.to_string(), "--url", &url]).await;
+        assert_eq!(cancelled.status.code(), Some(1), "{cancelled:?}");
+        lost_order = order;
+        lost_reservation = reservation;
+    }
 }

@@ -12,9 +12,8 @@ pub enum StartError {
          part any more. If the cluster has other members, move the directory away and start this \
          node with `--join`: it then joins as a new member and gets all data from them. Otherwise \
          move the directory to DIR, keep a copy of it, and save its last checkpoint with \
-         `pygmy backup --data DIR FILE`. That may lack the newest orders, so run \
-         `pygmy restore FILE --skip-orders 1000`, with this node's `--config`, or its `--single` \
-         and `--data`"
+         `pygmy backup --data DIR FILE`, which may lack the newest orders. Then run \
+         `pygmy restore FILE`, with this node's `--config`, or its `--single` and `--data`"
     )]
     LogDamaged {
         /// The data directory.

@@ -81,8 +81,8 @@ def tries_it_on_one_machine():
     run("pygmy up --example", "pygmy kill node2", "pygmy start node2")
     until("pygmy status")
     run("pygmy buy 5", "pygmy backup store.backup", "pygmy down", "pygmy down --delete")
-    run("pygmy up --restore store.backup --skip-orders 10000", "pygmy order 1")
-    run("pygmy buy 5", "pygmy order 10002", "pygmy down --delete")
+    run("pygmy up --restore store.backup", "pygmy order 1")
+    run("pygmy buy 5", "! pygmy order 2", "pygmy down --delete")
     os.chdir("..")
     start("single", "pygmy serve --single")
     run("pygmy wait", "pygmy load config/catalog.csv", "pygmy buy 5 --customer ada")
@@ -284,7 +284,7 @@ def loses_all_machines_and_goes_back():
         with at(name):
             run("rm -r ./*")
     run("pygmy cluster init --no-start", f"mv {ROOT[0]}/key.txt .")
-    run(dated(documented("/mnt/archive --time"), time) + " --skip-orders 10000")
+    run(dated(documented("/mnt/archive --time"), time))
     serve("node1")
     until("pygmy cluster machines")
     for name in THREE[1:]:

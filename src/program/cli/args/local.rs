@@ -36,8 +36,8 @@ pub(in crate::cli) struct Up {
     /// Start with the data of this backup or archive; the cluster must have no data
     #[arg(long, value_name = "FILE", conflicts_with_all = ["example", "catalog"])]
     pub(in crate::cli) restore: Option<PathBuf>,
-    /// With --restore, skip this many further numbers of orders and of reservations, which lost
-    /// ones may have had
+    /// With --restore, skip exactly this many numbers of orders and of reservations; 0 leaves no
+    /// gap [default: all numbers that lost ones may have had]
     #[arg(long, value_name = "N", requires = "restore")]
     #[arg(conflicts_with_all = ["example", "catalog"])]
     #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]

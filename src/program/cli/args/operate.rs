@@ -309,10 +309,11 @@ pub(in crate::cli) struct Restore {
     #[arg(long, value_name = "SECONDS", default_value_t = Restore::TIMEOUT_S)]
     #[arg(value_parser = seconds())]
     pub(in crate::cli) timeout: u64,
-    /// Skip this many further numbers of orders and of reservations, which lost ones may have had
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    /// Skip exactly this many numbers of orders and of reservations; 0 leaves no gap [default: all
+    /// numbers that lost ones may have had]
+    #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]
-    pub(in crate::cli) skip_orders: u64,
+    pub(in crate::cli) skip_orders: Option<u64>,
     /// Do all of the work in a temporary folder, and leave the data directory as it is
     #[arg(long)]
     pub(in crate::cli) dry_run: bool,

@@ -122,7 +122,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
         // After the restore, the same command could not be repeated.
         check_startable(local, &processes)?;
-        let (timeout, skip_orders) = (Restore::TIMEOUT_S, args.skip_orders.unwrap_or(0));
+        let (timeout, skip_orders) = (Restore::TIMEOUT_S, args.skip_orders);
         let backup = Restore { file, timeout, skip_orders, ..Restore::default() };
         restored = restore::restore_node(local, first, backup).await?;
         say(&restored.text);

@@ -1,7 +1,7 @@
 //! The commands that a restore applies after the restored point. They pass through `apply` like all
 //! others, so the state stays consistent with its hash.
 
-use anyhow::{bail, ensure};
+use anyhow::bail;
 use pygmy_raft::archive::{Position, Replay};
 use pygmy_rest::{
     backup_record::BackupRecord,
@@ -10,10 +10,12 @@ use pygmy_rest::{
 };
 use pygmy_storage::{
     disk::level::REGISTRY,
-    model::{Command, Outcome, Registry, RegistryChange, SKIPPED_NUMBER_MAX, TokenChange},
+    model::{Command, Outcome, Registry, RegistryChange, TokenChange},
     persist::CarryOver,
 };
 use serde::Serialize;
+
+use super::numbers::LastNumbers;
 
 /// The later erasures and revocations that a restore has repeated.
 #[derive(Debug, Default, PartialEq, Serialize)]
@@ -59,23 +61,17 @@ pub(super) fn repeat(replay: &mut Replay, mut carried: CarryOver) -> anyhow::Res
     Ok(repeated)
 }
 
-/// Skips the numbers up to those of `given`, and `more` further numbers of orders and reservations.
-pub(super) fn skip_numbers(replay: &mut Replay, given: Position, more: u64) -> anyhow::Result<()> {
-    let own = Position::of(replay.state());
-    let last_order = own.last_order.max(given.last_order).saturating_add(more);
-    let last_reservation = own.last_reservation.max(given.last_reservation).saturating_add(more);
-    if (last_order, last_reservation) == (own.last_order, own.last_reservation) {
+/// Gives no number up to `last` any more.
+pub(super) fn skip_numbers(replay: &mut Replay, last: LastNumbers) -> anyhow::Result<()> {
+    if last == LastNumbers::at(Position::of(replay.state())) {
         return Ok(());
     }
-    ensure!(
-        last_order.max(last_reservation) <= SKIPPED_NUMBER_MAX,
-        "the skipped numbers exceed the limit of {SKIPPED_NUMBER_MAX}"
-    );
     // The new cluster has one member, which supports the level.
     if replay.state().level() < REGISTRY {
         execute(replay, &Command::RaiseLevel(REGISTRY))?;
     }
-    execute(replay, &Command::SkipNumbers { last_order, last_reservation }).map(drop)
+    let skip = Command::SkipNumbers { last_order: last.order, last_reservation: last.reservation };
+    execute(replay, &skip).map(drop)
 }
 
 /// The commands that keep a drill away from the backups and the archive of its original.

@@ -7,6 +7,7 @@ mod amend;
 mod archive;
 mod destination;
 mod fault;
+mod numbers;
 mod report;
 
 use std::{
@@ -33,6 +34,7 @@ use pygmy_storage::{
 use self::{
     archive::Sequel,
     destination::Destination,
+    numbers::LastNumbers,
     report::{FromArchive, Outcome, Point},
 };
 use super::{
@@ -71,7 +73,7 @@ struct Job {
     is_key_lost: bool,
     retries: Retries,
     until: Option<Until>,
-    skip_orders: u64,
+    skip_orders: Option<u64>,
     is_single: bool,
     dry_run: bool,
     correct_times: bool,
@@ -189,7 +191,7 @@ impl Job {
                 let contents = contents(&backup)?;
                 let is_attached =
                     self.is_single && !amend::detachment(&contents.registry)?.is_empty();
-                if !is_attached && self.skip_orders == 0 && !self.dry_run {
+                if !is_attached && self.skip_orders == Some(0) && !self.dry_run {
                     let outcome = Outcome { contents, restored: None, point: None, archive: None };
                     return Ok((backup, outcome));
                 }
@@ -222,7 +224,8 @@ impl Job {
         let is_archive = sequel.is_some();
         let Sequel { carried, end, unread, skipped_base } = sequel.unwrap_or_default();
         let repeated = amend::repeat(replay, carried)?;
-        amend::skip_numbers(replay, end, self.skip_orders)?;
+        let given = LastNumbers::at(Position::of(replay.state())).max(LastNumbers::at(end));
+        amend::skip_numbers(replay, given.skipped(self.skip_orders, self.now_ms)?)?;
         if self.is_single {
             amend::detach(replay)?;
         }

@@ -176,14 +176,7 @@ impl Outcome {
                 printable(revoked)
             ));
         }
-        let advice = match (job.skip_orders, &self.archive) {
-            (0, Some(_)) => {
-                " Orders after the end of the archive may have had it: see --skip-orders."
-            }
-            (0, None) => " Lost orders may have had it: see --skip-orders.",
-            _ => "",
-        };
-        lines.push(format!("The next order gets the number {next_order}.{advice}"));
+        lines.push(format!("The next order gets the number {next_order}."));
         lines
     }
 
