@@ -148,10 +148,6 @@ groups:
         expr: pygmy_relay_position_lost == 1
         labels: {severity: critical}
         annotations: {summary: "A receiver gets no webhooks until an operator sets its position"}
-      - alert: PygmyRelayBeganWithoutPosition
-        expr: pygmy_relay_began_without_position == 1
-        labels: {severity: warning}
-        annotations: {summary: "A receiver may lack the changes from before the relay started"}
       - alert: PygmyRelayItemsRefused
         expr: pygmy_relay_refused_items > 0
         for: 5m

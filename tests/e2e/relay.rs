@@ -47,6 +47,7 @@ fn changes(attempts: &[Attempt]) -> Value {
 pub(super) async fn metrics(url: String) -> String {
     let relay = Relay::new(&[url], "").with("shop", &Receiver::dead(), "");
     let relay = relay.with("stock", &Receiver::dead(), "mode = 'stock'");
+    relay.expect(&["--set-position", "shop=now"], 0, "").await;
     let _process = relay.spawn();
     relay.await_gauge("lag_entries", "shop", |_| true).await;
     relay.metrics().await.unwrap()
@@ -202,13 +203,21 @@ async fn renamed_and_deleted_items_name_former_sku() {
 }
 
 #[tokio::test]
-async fn start_without_position_is_reported() {
-    let (_store, _node, relay) = single().await;
-    let relay = relay.with("set", &Receiver::dead(), "").with("lost", &Receiver::dead(), "");
-    relay.expect(&["--set-position", "set=now"], 0, "").await;
-    let _process = relay.start().await;
-    relay.await_gauge("began_without_position", "lost", |value| value == 1.0).await;
-    relay.await_gauge("began_without_position", "set", |value| value == 0.0).await;
+async fn relay_without_position_does_not_start() {
+    let ((store, _node, relay), shop) = (single().await, Receiver::start().await);
+    let relay = relay.with("shop", &shop, "");
+    let process = relay.start().await;
+    let back = format!("shop={}", relay.await_gauge("position", "shop", |_| true).await);
+    process.kill();
+    fs::remove_dir_all(relay.file("data")).unwrap();
+    buy(&store.url).await;
+
+    let relay = relay.with("stock", &Receiver::dead(), "mode = 'stock'");
+    assert_eq!(relay.spawn().wait().await.code(), Some(1));
+    relay.await_log(&["no position for shop, so", "--set-position"]).await;
+    relay.expect(&["--set-position", &back], 0, "").await;
+    let _process = relay.spawn();
+    shop.messages(2).await;
 }
 
 #[tokio::test]
@@ -335,27 +344,28 @@ async fn relay_uses_tls_and_current_token() {
     let other_ca = super::tls::Authority::new(&cluster, "other").await;
     add(&cluster, "node1", "api", "require_token = true");
     let (url, token_file) = (https(&cluster.node("node1", "")), ca.file("token"));
-    fs::write(&token_file, "revoked").unwrap();
     let [trusted, other] = [&ca, &other_ca].map(|ca| format!("ca_file = '{}'", ca.file("ca.pem")));
     // The node also stands for a receiver with TLS, which refuses each message.
     let relay =
         Relay::new(slice::from_ref(&url), &format!("{trusted}\ntoken_file = '{token_file}'"))
             .with_url("known", &format!("{url}/hook"), &trusted)
             .with_url("foreign", &format!("{url}/hook"), &other);
-    let _process = relay.spawn();
-    relay.await_gauge("lag_seconds", "known", |lag| lag > 0.2).await;
     cluster.start_node("node1");
     ca.run(&url, &["wait", "--timeout", "60"]).await;
-    relay.await_log(&["unauthenticated"]).await;
     let config = cluster.config("node1").display().to_string();
-    for (scope, file) in [("read", token_file), ("admin", ca.file("admin"))] {
+    let create_token = async |scope: &str| {
         let create = ["token", "create", scope, "--scope", scope, "--config", &config];
-        let token = pygmy_ok(&[&create[..], &["--ca-file", &ca.file("ca.pem")]].concat()).await;
-        fs::write(file, token).unwrap();
-    }
-    for name in ["known", "foreign"] {
-        relay.await_gauge("position", name, |_| true).await;
-    }
+        pygmy_ok(&[&create[..], &["--ca-file", &ca.file("ca.pem")]].concat()).await
+    };
+    fs::write(ca.file("admin"), create_token("admin").await).unwrap();
+    fs::copy(ca.file("admin"), &token_file).unwrap();
+    relay.expect(&["--set-position", "known=now", "--set-position", "foreign=now"], 0, "").await;
+
+    fs::write(&token_file, "revoked").unwrap();
+    let _process = relay.spawn();
+    relay.await_log(&["unauthenticated"]).await;
+    relay.await_gauge("lag_seconds", "known", |lag| lag > 0.2).await;
+    fs::write(&token_file, create_token("read").await).unwrap();
     ca.run(&url, &["load", CATALOG, "--token-file", &ca.file("admin")]).await;
     relay.await_log(&["known", "_item_1: status 4"]).await;
     relay.await_log(&["foreign", "_item_1", "certificate"]).await;

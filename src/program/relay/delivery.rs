@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use anyhow::Context;
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -17,7 +18,7 @@ use super::{
     progress::Progress,
     receiver::{Receiver, Undelivered},
     retry::{PAUSE_MAX, SHORT_PAUSE_MAX, back_off},
-    store::{PAGE_INTERVAL, Place, Store, StoreError},
+    store::{PAGE_INTERVAL, Store, StoreError},
 };
 
 /// The changes that are decoded together, and whose items are read with one request.
@@ -54,24 +55,15 @@ impl<'a> Delivery<'a> {
         Self { store, positions, receiver, progress, confirmed: (0, 0) }
     }
 
-    /// Returns only if the first position cannot be saved.
+    /// Returns only if the receiver has no position.
     pub(super) async fn run(mut self) -> anyhow::Result<()> {
         let receiver = self.receiver.name();
         loop {
             let pace = sleep(PAGE_INTERVAL);
-            match self.positions.get(receiver) {
-                Some(position) => match self.deliver_page(&position).await {
-                    Ok(()) => pace.await,
-                    Err(error) => self.pause(error).await,
-                },
-                None => match self.store.locate(Place::Now).await {
-                    Ok(Position { cluster_id, after }) => {
-                        self.advance(&cluster_id, after);
-                        self.positions.save().await?;
-                        tracing::warn!(receiver, after, "a receiver without a position begins now");
-                    }
-                    Err(error) => self.pause(error.into()).await,
-                },
+            let position = self.positions.get(receiver).context("a receiver has no position")?;
+            match self.deliver_page(&position).await {
+                Ok(()) => pace.await,
+                Err(error) => self.pause(error).await,
             }
         }
     }

@@ -16,6 +16,7 @@ mod store;
 
 use std::{sync::Arc, time::Duration};
 
+use anyhow::ensure;
 use pygmy_http::metrics::Scrape;
 use tokio::{
     task::JoinSet,
@@ -47,13 +48,12 @@ struct Target {
     receiver: Receiver,
     progress: Progress,
     stock: Option<StockDelivery>,
-    /// A new receiver of changes cannot be told from one whose position was lost with its disk.
-    began_without_position: bool,
 }
 
 impl Relay {
     pub(crate) fn open(config: RelayConfig) -> anyhow::Result<Self> {
         let (store, positions) = (Store::new(&config)?, Positions::open(&config.data_dir)?);
+        require_positions(&config, &positions)?;
         let mut receivers = Vec::new();
         for each in config.receivers {
             let stock = match each.mode {
@@ -64,9 +64,8 @@ impl Relay {
                     None
                 }
             };
-            let began_without_position = stock.is_none() && positions.get(&each.name).is_none();
             let (receiver, progress) = (Receiver::new(each)?, Progress::new(Instant::now()));
-            receivers.push(Target { receiver, progress, stock, began_without_position });
+            receivers.push(Target { receiver, progress, stock });
         }
         Ok(Self { store, positions, receivers })
     }
@@ -79,7 +78,7 @@ impl Relay {
         for place in 0..self.receivers.len() {
             let relay = self.clone();
             tasks.spawn(async move {
-                let Target { receiver, progress, stock, .. } = &relay.receivers[place];
+                let Target { receiver, progress, stock } = &relay.receivers[place];
                 if let Some(stock) = stock {
                     return stock.run(&relay.store, receiver, progress).await;
                 }
@@ -143,10 +142,6 @@ impl Relay {
         gauge("pygmy_relay_position", help, &|to| Some(after(to)? as f64));
         let help = "1 if the store cannot continue from the position.";
         gauge("pygmy_relay_position_lost", help, &|to| Some(to.progress.is_lost().into()));
-        let help = "1 if this process found no position, and skipped all earlier changes.";
-        gauge("pygmy_relay_began_without_position", help, &|to| {
-            Some(to.began_without_position.into())
-        });
         gauge("pygmy_relay_failed_attempts", "Failed attempts since the last success.", &|to| {
             let calls = to.stock.as_ref().map_or(0, StockDelivery::failures);
             Some(to.progress.failures().saturating_add(calls).into())
@@ -158,4 +153,25 @@ impl Relay {
             Some(to.stock.as_ref()?.refused_items() as f64)
         });
     }
+}
+
+/// A new receiver of changes cannot be told from one whose position was lost with its disk, so only
+/// the operator can say where it begins.
+fn require_positions(config: &RelayConfig, positions: &Positions) -> anyhow::Result<()> {
+    let missing: Vec<&str> = config
+        .receivers
+        .iter()
+        .filter(|receiver| receiver.mode == Mode::Changes)
+        .map(|receiver| receiver.name.as_str())
+        .filter(|name| positions.get(name).is_none())
+        .collect();
+    ensure!(
+        missing.is_empty(),
+        "cannot start the relay: {} has no position for {}, so changes could be skipped. Run this \
+         command once with --set-position NAME=now for a new receiver. If the directory was lost, \
+         use NAME=oldest, or the last log index that the receiver has got",
+        config.data_dir.display(),
+        missing.join(", ")
+    );
+    Ok(())
 }

@@ -27,15 +27,6 @@ tests:
         exp_samples: [{labels: '{alertname="PygmyRelayPositionLost",instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
-      - {series: 'pygmy_relay_began_without_position{instance="bad"}', values: 0+0x29 1}
-      - {series: 'pygmy_relay_began_without_position{instance="good"}', values: 0+0x30}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
-        eval_time: 30m
-        exp_samples:
-          - {labels: '{alertname="PygmyRelayBeganWithoutPosition",instance="bad"}', value: 1}
-  - interval: 1m
-    input_series:
       - {series: 'pygmy_relay_refused_items{instance="bad"}', values: 1+0x30}
       - {series: 'pygmy_relay_refused_items{instance="good"}', values: 0+0x27 1+0x2}
     promql_expr_test:

@@ -180,8 +180,17 @@ impl Relay {
         Process::start(["relay", "--config", &self.file("relay.toml")], self.file("log").as_ref())
     }
 
-    /// Starts the relay, and waits until each receiver has a position.
+    /// Lets each receiver of changes begin now, unless it has a position.
+    async fn set_missing_positions(&self) {
+        let saved = self.read("data/positions.json");
+        for name in self.names.iter().filter(|name| !saved.contains(&format!("{name:?}"))) {
+            self.expect(&["--set-position", &format!("{name}=now")], 0, "").await;
+        }
+    }
+
+    /// Starts a relay without receivers of stock, and waits until it shows each position.
     pub(super) async fn start(&self) -> Process {
+        self.set_missing_positions().await;
         let process = self.spawn();
         for name in &self.names {
             self.await_gauge("position", name, |_| true).await;

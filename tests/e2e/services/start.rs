@@ -54,7 +54,12 @@ impl Manager {
 /// The command, the configuration and the address of a node, a facade and a relay.
 fn servers(cluster: &Cluster) -> [(&'static str, PathBuf, String); 3] {
     let (directory, facade) = (cluster.directory(), cluster.facade(""));
-    let (relay, listen) = relay_config(directory, &facade, &directory.join("relay-data"));
+    let data = directory.join("relay-data");
+    let (relay, listen) = relay_config(directory, &facade, &data);
+    // Written by hand, because `--set-position` needs a running store.
+    let positions = r#"{"changes": {"cluster_id": "unknown", "after": 0}}"#;
+    std::fs::create_dir_all(&data).unwrap();
+    std::fs::write(data.join("positions.json"), positions).unwrap();
     [
         ("serve", cluster.config("node1"), cluster.member("node1").api.clone()),
         ("facade", cluster.config("facade"), facade.replace("http://", "")),
