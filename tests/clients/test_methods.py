@@ -321,6 +321,7 @@ BAD_PYTHON = [
     "store.get_items([None])",
     "store.get_items_by_sku([None])",
     "store.request('GET', '/v1/orders', query={'reference': float('nan')})",
+    "store.request('GET', '/v1/orders', query={'customer': None})",
 ]
 BAD_TYPESCRIPT = [
     "store.returnOrder(1, { refund_cents: Number('4,90') })",
@@ -341,6 +342,9 @@ BAD_TYPESCRIPT = [
     "store.getItems([undefined])",
     "store.listOrdersOf({}).next()",
     "store.listOrders({ reference: NaN }).next()",
+    "store.listOrders({ customer: undefined }).next()",
+    "store.listReservations({ reference: null }).next()",
+    "store.request('GET', '/v1/orders', { query: { customer: undefined } })",
 ]
 
 
@@ -350,6 +354,14 @@ def test_bad_values_are_not_sent(proxy, client, language):
     for expression in BAD_TYPESCRIPT if language == "typescript" else BAD_PYTHON:
         assert shop.ask("evaluate", expression=expression).get("error") == "usage", expression
     shop.fails("usage", None, "changes", position={"cluster": "c", "after": None}, until=0)
+    assert watched.requests == []
+
+
+@pytest.mark.parametrize("name", ["list_orders", "list_reservations"])
+def test_missing_customer_lists_nothing(proxy, client, name):
+    watched = proxy()
+    arguments = {"name": name, "arguments": [], "fields": {"customer": None}, "if_version": None}
+    assert client(watched.url).ask("method", **arguments).get("error") == "usage"
     assert watched.requests == []
 
 

@@ -39,6 +39,12 @@ export interface FeedPage {
   position: Position;
 }
 
+// The parameters that may be undefined. Any other one selects rows, so `undefined` is probably a
+// missing value, such as the name of a guest.
+const UNSET_PARAMETERS = new Set(
+  "consistency cursor dry_run from limit max_staleness_ms min_index sort time_zone to".split(" "),
+);
+
 type FeedOptions = ReadOptions & { kinds?: readonly string[]; location?: string | undefined };
 type Values = Record<string, string | number | boolean | null | undefined>;
 type Parts = WriteOptions & { path?: Values; query?: Values; body?: unknown };
@@ -365,7 +371,11 @@ export class Client {
     position?: Position,
     { kinds = [], location, signal }: FeedOptions = {},
   ): Rows<FeedPage> {
-    const query = { kinds: kinds.join(",") || undefined, location, wait_ms: 0 };
+    const query = {
+      ...(kinds.length > 0 && { kinds: kinds.join(",") }),
+      ...(location != null && { location }),
+      wait_ms: 0,
+    };
     for (; ; query.wait_ms = FEED_WAIT_MS) {
       const page = await this.#readChanges(position, query, signal);
       if (page.position.after !== position?.after) {
@@ -383,8 +393,8 @@ export class Client {
     query: Values & { wait_ms?: number },
     signal: AbortSignal | undefined,
   ): Promise<FeedPage> {
-    const after = position && required("`after` of the position", position.after);
-    const path = withQuery("/v1/changes", { ...query, after, limit: FEED_LIMIT });
+    const after = position && { after: required("`after` of the position", position.after) };
+    const path = withQuery("/v1/changes", { ...query, ...after, limit: FEED_LIMIT });
     const detail = "The store was restored or replaced, so the position of this feed is not valid.";
     const restored = ownProblem(410, "history_gone", "History gone", detail);
     const call = { method: "GET", path, signal, waitMs: query.wait_ms ?? 0 };
@@ -448,6 +458,11 @@ function withQuery(path: string, query: Values): string {
   for (const [name, value] of Object.entries(query)) {
     if (value != null) {
       given.set(name, toText(name, value));
+    } else if (!UNSET_PARAMETERS.has(name)) {
+      throw new TypeError(
+        `${name} is ${String(value)}, so nothing was sent: without this filter the store would ` +
+          "return all rows. Give it a value, or leave the field out",
+      );
     }
   }
   return given.size > 0 ? `${path}?${given.toString()}` : path;

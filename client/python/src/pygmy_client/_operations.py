@@ -13,6 +13,20 @@ from ._errors import PendingWrite, Refused, own_problem, refusal
 # The store replies to a request for changes after this time if there is none.
 FEED_WAIT_MS = 5000
 FEED_LIMIT = 1000
+# The parameters that may be None. Any other one selects rows, so None is probably a missing value,
+# such as the name of a guest.
+_UNSET_PARAMETERS = {
+    "consistency",
+    "cursor",
+    "dry_run",
+    "from",
+    "limit",
+    "max_staleness_ms",
+    "min_index",
+    "sort",
+    "time_zone",
+    "to",
+}
 
 
 class Position(TypedDict):
@@ -508,9 +522,14 @@ class Operations:
     def _read_changes(
         self, position: Position | None, kinds: Iterable[str], wait_ms: int, location: str | None
     ) -> Steps[FeedPage]:
-        after = _required("`after` of the position", position["after"]) if position else None
-        query = {"after": after, "kinds": ",".join(kinds) or None, "limit": FEED_LIMIT}
-        path = _with_query("/v1/changes", {**query, "wait_ms": wait_ms, "location": location})
+        query: dict[str, object] = {"limit": FEED_LIMIT, "wait_ms": wait_ms}
+        if position:
+            query["after"] = _required("`after` of the position", position["after"])
+        if listed := ",".join(kinds):
+            query["kinds"] = listed
+        if location is not None:
+            query["location"] = location
+        path = _with_query("/v1/changes", query)
         detail = "The store was restored or replaced, so the position of this feed is not valid."
         restored = own_problem(410, "history_gone", "History gone", detail)
         try:
@@ -583,6 +602,12 @@ def _path(*segments: object) -> str:
 
 
 def _with_query(path: str, query: Mapping[str, object]) -> str:
+    for name, value in query.items():
+        if value is None and name not in _UNSET_PARAMETERS:
+            raise ValueError(
+                f"{name} is None, so nothing was sent: without this filter the store would return "
+                "all rows. Give it a value, or leave the argument out"
+            )
     given = {
         name: str(value).lower() if isinstance(value, bool) else _text(name, value)
         for name, value in query.items()
