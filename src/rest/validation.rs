@@ -45,6 +45,23 @@ impl Validator {
         }
     }
 
+    /// Checks that a currency without hundredths comes with its decimals. They are not guessed,
+    /// because some shops count such a currency in hundredths, too.
+    pub(super) fn check_decimals_stated(
+        &mut self,
+        code: Option<&str>,
+        decimals: Option<u8>,
+        pointer: &str,
+    ) {
+        let Some(code) = code.filter(|_| decimals.is_none()) else { return };
+        let usual = pygmy_table::usual_decimals(code);
+        let detail = format_args!(
+            "is missing, and {code} has {usual} decimals; state {usual}, or 2 if your amounts are \
+             hundredths"
+        );
+        self.check(usual == pygmy_table::amount::DECIMALS_DEFAULT, pointer, detail);
+    }
+
     /// Checks the length of a text and that it has no control characters.
     pub(super) fn check_text(&mut self, text: &str, min: usize, max: usize, pointer: impl Display) {
         let cause = match text.chars().find(|c| c.is_control()) {

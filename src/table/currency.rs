@@ -64,7 +64,7 @@ pub(super) fn split_name(name: &str) -> Option<(&str, &'static str)> {
 }
 
 /// The decimals of a currency by ISO 4217.
-pub(super) fn decimals(code: &str) -> u8 {
+pub fn decimals(code: &str) -> u8 {
     let is_in = |codes: &str| codes.split(' ').any(|known| known == code);
     match is_in("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF") {
         true => 0,

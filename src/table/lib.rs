@@ -54,6 +54,7 @@ use pygmy_client::api::{Advice, ImportColumn};
 pub use self::{
     amount::DecimalMark,
     columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS, advice_of_note},
+    currency::decimals as usual_decimals,
     fields::{
         HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
         check_code, parse_switch,

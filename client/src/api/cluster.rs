@@ -282,7 +282,7 @@ pub struct MoneyPolicy {
     #[cfg_attr(feature = "openapi", schema(required = true, pattern = "^[A-Z]{3}$"))]
     pub currency: Option<String>,
     /// The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing
-    /// means 2.
+    /// means 2, which is possible only for a currency that usually has two.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 3))]
     pub decimals: Option<u8>,

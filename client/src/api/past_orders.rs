@@ -73,7 +73,7 @@ pub struct PastOrder {
     /// An ISO 4217 code; by default the currency of the store, with its decimals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
-    /// The decimals of the amounts in `currency`: 0, 2 or 3; by default 2.
+    /// The decimals of the amounts in `currency`: 0, 2 or 3. Optional if the currency has two.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 255))]
     pub currency_decimals: Option<u8>,

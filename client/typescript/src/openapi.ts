@@ -2515,7 +2515,7 @@ export interface components {
             currency: string | null;
             /**
              * Format: int32
-             * @description The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing means 2.
+             * @description The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing means 2, which is possible only for a currency that usually has two.
              */
             decimals?: number | null;
         };
@@ -3229,7 +3229,7 @@ export interface components {
             currency?: string | null;
             /**
              * Format: int32
-             * @description The decimals of the amounts in `currency`: 0, 2 or 3; by default 2.
+             * @description The decimals of the amounts in `currency`: 0, 2 or 3. Optional if the currency has two.
              */
             currency_decimals?: number | null;
             /** @description The customer. */

@@ -280,8 +280,10 @@ fn to_charge(given: &api::PastOrder, validator: &mut Validator) -> Option<OrderC
 }
 
 fn to_currency(given: &api::PastOrder, validator: &mut Validator) -> Option<Currency> {
+    let code = given.currency.as_deref();
+    validator.check_decimals_stated(code, given.currency_decimals, "/currency_decimals");
     let decimals = given.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT);
-    let currency = given.currency.as_deref().and_then(Currency::parse);
+    let currency = code.and_then(Currency::parse);
     let currency = currency.and_then(|currency| currency.with_decimals(decimals));
     validator.check(
         currency.is_some() || (&given.currency, given.currency_decimals) == (&None, None),

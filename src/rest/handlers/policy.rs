@@ -135,7 +135,7 @@ pub(super) async fn get_currency(
     operation_id = "put_currency",
     tag = "cluster",
     summary = "Sets or removes the currency of all amounts in the store",
-    description = "Like `PUT /v1/policy/money`, with two decimals.",
+    description = "Like `PUT /v1/policy/money`, for a currency with two decimals.",
     params(openapi::Write),
     request_body = api::StoreCurrency,
     responses(
@@ -213,6 +213,7 @@ pub(super) async fn put_money(
         let mut validator = Validator::default();
         let detail = "must be an ISO 4217 code of three capital letters, such as EUR, or null";
         validator.check(currency.is_some() == code.is_some(), "/currency", detail);
+        validator.check_decimals_stated(code, wanted.decimals, "/decimals");
         let decimals = wanted.decimals.unwrap_or(Currency::DECIMALS_DEFAULT);
         let currency = currency.and_then(|currency| currency.with_decimals(decimals));
         let detail = "must be 0, 2 or 3, and 2 without a valid currency";
@@ -232,7 +233,12 @@ pub(super) async fn put_money(
 
 fn to_money(currency: Option<Currency>) -> api::MoneyPolicy {
     let mut shown = api::MoneyPolicy::new(currency.map(|currency| currency.as_str().to_owned()));
-    shown.decimals = currency_decimals(currency);
+    // With the decimals that a `PUT` of this reply needs.
+    let needs_decimals = |currency: &Currency| {
+        pygmy_table::usual_decimals(currency.as_str()) != Currency::DECIMALS_DEFAULT
+    };
+    let stated = currency.filter(needs_decimals).map(|it| Currency::decimals_of(Some(it)));
+    shown.decimals = stated.or(currency_decimals(currency));
     shown
 }
 

@@ -33,17 +33,35 @@ async fn decimals_change_only_without_items() {
         assert_eq!(problem.errors[0].pointer, "/decimals");
     }
     let two = store.send(put(PATH, &json!({ "currency": "JPY", "decimals": 2 }))).await;
-    assert_eq!(two.json(), json!({ "currency": "JPY" }));
+    assert_eq!(two.json(), json!({ "currency": "JPY", "decimals": 2 }));
     let yen = json!({ "currency": "JPY", "decimals": 0 });
     let problem = store.send(put(PATH, &yen)).await.problem(Code::WrongState, NOT_APPLIED);
     assert!(problem.detail.contains("from 2 to 0") && problem.detail.contains("Export the items"));
     switch(&store, &yen).await;
     store.add_items().await;
-    for other in [json!({ "currency": null }), json!({ "currency": "JPY" })] {
+    for other in [json!({ "currency": null }), json!({ "currency": "EUR" })] {
         store.send(put(PATH, &other)).await.problem(Code::WrongState, NOT_APPLIED);
     }
     assert_eq!(store.get(PATH).await.json(), yen);
     assert_eq!(store.get("/v1/policy/currency").await.json(), json!({ "currency": "JPY" }));
+}
+
+#[tokio::test]
+async fn currency_without_hundredths_needs_decimals() {
+    let store = Store::start().await;
+    for path in [PATH, "/v1/policy/currency"] {
+        let reply = store.send(put(path, &json!({ "currency": "JPY" }))).await;
+        let error = &reply.problem(Code::Invalid, NOT_APPLIED).errors[0];
+        assert!(error.pointer == "/decimals" && error.detail.contains("JPY has 0"), "{error:?}");
+    }
+    assert_eq!(store.get(PATH).await.json(), json!({ "currency": null }));
+
+    let line = json!({ "sku": "A", "title": "Tea", "quantity": 1, "unit_price_cents": 1200 });
+    let order = json!({
+        "number": "1", "placed_at": "2020-01-01T00:00:00Z", "lines": [line], "currency": "KWD",
+    });
+    let report = store.send(post("/v1/orders/import", &json!({ "orders": [order] }))).await.json();
+    assert!(report.to_string().contains("KWD has 3"), "{report}");
 }
 
 #[tokio::test]

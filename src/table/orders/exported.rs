@@ -5,6 +5,8 @@ use pygmy_client::api::{
     PastReturnLine,
 };
 
+use crate::amount::DECIMALS_DEFAULT;
+
 /// The order number and the text of a line of NDJSON.
 pub(super) fn row(json: &[u8]) -> Result<(String, String), String> {
     let order: OrderDetails = serde_json::from_slice(json)
@@ -28,7 +30,9 @@ pub(super) fn order(shown: OrderDetails) -> PastOrder {
     (order.placed_at, order.expected_total_cents) = (shown.placed_at, Some(shown.total_cents));
     (order.customer, order.reference) = (shown.customer, shown.reference);
     (order.label, order.metadata, order.channel) = (shown.label, shown.metadata, shown.channel);
-    (order.currency, order.currency_decimals) = (shown.currency, shown.currency_decimals);
+    let decimals = shown.currency_decimals.unwrap_or(DECIMALS_DEFAULT);
+    order.currency_decimals = shown.currency.as_ref().map(|_| decimals);
+    order.currency = shown.currency;
     (order.discount_cents, order.shipping_cents) = (shown.discount_cents, shown.shipping_cents);
     (order.tax_cents, order.tax_included) = (shown.tax_cents, shown.tax_included);
     mark_credit_note(&mut order);

@@ -641,7 +641,7 @@ class MoneyPolicy(TypedDict):
     currency: str | None
     """An ISO 4217 code such as `EUR`; null for none."""
     decimals: NotRequired[int | None]
-    """The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing means 2."""
+    """The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing means 2, which is possible only for a currency that usually has two."""
 
 
 NarrowScope: TypeAlias = Literal['catalog', 'checkout', 'monitoring', 'backup']
@@ -2784,7 +2784,7 @@ class PastOrder(TypedDict):
     currency: NotRequired[str | None]
     """An ISO 4217 code; by default the currency of the store, with its decimals."""
     currency_decimals: NotRequired[int | None]
-    """The decimals of the amounts in `currency`: 0, 2 or 3; by default 2."""
+    """The decimals of the amounts in `currency`: 0, 2 or 3. Optional if the currency has two."""
     customer: NotRequired[str | None]
     """The customer."""
     date_alone: NotRequired[str | None]

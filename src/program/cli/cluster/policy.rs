@@ -1,6 +1,6 @@
 //! Subcommands for settings of the whole cluster: policy, maintenance, feature level.
 
-use pygmy_table::amount;
+use pygmy_table::{amount, usual_decimals};
 use serde_json::{Value, json};
 
 use crate::{
@@ -79,22 +79,35 @@ fn change_stock_policy(
     Ok(policy)
 }
 
-/// Applies the settings of the currency. Its decimals stay, unless it is removed.
+/// Applies the settings of the currency. A new code keeps the decimals only if they are its usual
+/// ones.
 fn change_currency(
     currency: &mut MoneyPolicy,
     settings: &[(String, Value)],
 ) -> Result<(), CommandError> {
     let last = |wanted: &str| settings.iter().rfind(|(name, _)| name == wanted);
+    let mut decimals = currency.decimals.unwrap_or(amount::DECIMALS_DEFAULT);
+    let former = currency.currency.clone();
     if let Some((_, code)) = last(CURRENCY) {
         currency.currency = code.as_str().map(str::to_owned);
-        currency.decimals = currency.decimals.filter(|_| !code.is_null());
     }
+    let code = currency.currency.as_deref();
+    let usual = code.map_or(amount::DECIMALS_DEFAULT, usual_decimals);
     if let Some((_, value)) = last(DECIMALS) {
-        let decimals = amount::DECIMALS.into_iter().find(|decimals| *value == *decimals);
-        let invalid = || CommandError::usage(format!("{DECIMALS} must be 0, 2 or 3"));
-        currency.decimals =
-            Some(decimals.ok_or_else(invalid)?).filter(|found| *found != amount::DECIMALS_DEFAULT);
+        let named = amount::DECIMALS.into_iter().find(|decimals| *value == *decimals);
+        decimals =
+            named.ok_or_else(|| CommandError::usage(format!("{DECIMALS} must be 0, 2 or 3")))?;
+    } else if currency.currency != former && decimals != usual {
+        if let Some(code) = code.filter(|_| usual != amount::DECIMALS_DEFAULT) {
+            return Err(CommandError::usage(format!(
+                "cannot set the currency {code} without its decimals; add {DECIMALS}={usual}, or \
+                 {DECIMALS}=2 if your shop counts it in hundredths. Nothing was changed"
+            )));
+        }
+        decimals = usual;
     }
+    let is_implied = decimals == usual && usual == amount::DECIMALS_DEFAULT;
+    currency.decimals = (!is_implied).then_some(decimals);
     Ok(())
 }
 

@@ -66,11 +66,14 @@ async fn policy_sets_and_shows_decimals() {
     for (settings, body) in [
         ("currency_decimals=0 currency=JPY", json!({"currency": "JPY", "decimals": 0})),
         ("currency=BHD", json!({"currency": "BHD", "decimals": 3})),
-        ("currency_decimals=2", json!({"currency": "KWD"})),
+        ("currency_decimals=2", json!({"currency": "KWD", "decimals": 2})),
+        ("currency=EUR", json!({"currency": "EUR"})),
         ("currency=none", json!({"currency": null})),
     ] {
         assert_eq!(sent(&store, &format!("policy set {settings}")).await, body);
     }
     let ran = pygmy(&store.url, &["policy", "set", "currency_decimals=1"]).await;
     assert_eq!(ran.exit, Exit::Usage);
+    let ran = pygmy(&store.url, &["policy", "set", "currency=JPY"]).await;
+    assert!(ran.exit == Exit::Usage && ran.error.contains("currency_decimals=0"), "{}", ran.error);
 }
