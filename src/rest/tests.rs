@@ -56,6 +56,7 @@ mod repetitions;
 mod reservations;
 mod retries;
 mod sales;
+mod saved_counts;
 mod scopes;
 mod search;
 mod shelves;

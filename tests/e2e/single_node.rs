@@ -1,5 +1,10 @@
 //! A single node without a configuration file.
 
+use std::{
+    fs::{self, File},
+    time::{Duration, SystemTime},
+};
+
 use pygmy_harness::{
     cluster::CATALOG,
     process::{pygmy, pygmy_ok},
@@ -51,4 +56,36 @@ async fn node_serves_without_disk_space_for_its_log() {
     let process = node.start().await;
     pygmy_ok(&["load", CATALOG, "--url", &node.url]).await;
     assert!(process.stop().await.success());
+}
+
+#[tokio::test]
+async fn counted_file_keeps_sales_since_its_saving() {
+    let node = Single::prepare();
+    let (_process, url) = (node.start().await, node.url.as_str());
+    let run = async |line: &str| {
+        let words: Vec<_> = line.split(' ').chain(["--url", url]).collect();
+        pygmy(&words).await
+    };
+    let available = async || {
+        let item: Value = serde_json::from_slice(&run("item sku:L --json").await.stdout).unwrap();
+        item["available"].as_u64().unwrap()
+    };
+    let save = |name: &str, saved: SystemTime| {
+        let path = node.directory.path().join(name);
+        fs::write(&path, "SKU,Counted\nL,10\n").unwrap();
+        File::open(&path).unwrap().set_modified(saved).unwrap();
+        format!("count {}", path.display())
+    };
+    let now = SystemTime::now;
+    let original = save("count.csv", now() - Duration::from_secs(60));
+    run("create-item --sku L --title Lamp --topic T --price 1 --stock 10").await;
+    assert!(run("buy sku:L:3 --already-sold --handed-over").await.status.success());
+    assert!(run(&original).await.status.success());
+    assert_eq!(available().await, 7);
+
+    let copy = save("copy.csv", now());
+    assert_eq!(run(&copy).await.status.code(), Some(1));
+    assert_eq!(available().await, 7);
+    assert!(run(&format!("{copy} --happened-at now")).await.status.success());
+    assert_eq!(available().await, 10);
 }

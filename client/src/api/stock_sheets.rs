@@ -26,6 +26,10 @@ pub struct StockSheet {
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// For a count without `happened_at`: when its file was saved. It counts as of that time. An
+    /// item gets `recount` if a delivery, return or transfer without a time was booked since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved_at: Option<String>,
     /// Where it has happened; by default at the token's location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]

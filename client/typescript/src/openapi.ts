@@ -4339,6 +4339,8 @@ export interface components {
             reference?: string | null;
             /** @description For a delivery: the lines replace all that the reference has, at the time of the original. */
             replace?: boolean;
+            /** @description For a count without `happened_at`: when its file was saved. It counts as of that time. An item gets `recount` if a delivery, return or transfer without a time was booked since. */
+            saved_at?: string | null;
             /** @description Takes a delivery back, closes an expected one, or discards an open count or its `part`. */
             undo?: boolean;
             /** @description Unless it is `false`, each item is booked once for the reference. */
@@ -5198,6 +5200,8 @@ export interface operations {
                 decimal?: "point" | "comma";
                 /** @description For a file: the field `location`. */
                 location?: string;
+                /** @description For a file: the field `saved_at`. */
+                saved_at?: string;
                 /** @description For a file: the field `part`. */
                 part?: string;
                 /** @description For a file: the field `full`. */

@@ -197,14 +197,14 @@ export async function download(page, name) {
   return (await file.failure()) ? "" : readFileSync(await file.path(), "latin1");
 }
 
-export async function drop(page, name, bytes) {
+export async function drop(page, name, bytes, lastModified) {
   const dataTransfer = await page.evaluateHandle(
-    ([name, bytes]) => {
+    ([name, bytes, lastModified]) => {
       const transfer = new DataTransfer();
-      transfer.items.add(new File([new Uint8Array(bytes)], name));
+      transfer.items.add(new File([new Uint8Array(bytes)], name, { lastModified }));
       return transfer;
     },
-    [name, [...bytes]],
+    [name, [...bytes], lastModified],
   );
   await page.dispatchEvent("h1", "drop", { dataTransfer });
 }

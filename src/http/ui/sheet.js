@@ -53,6 +53,12 @@ const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units", pack: "Size of a
 
 const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
 
+/** When a file was saved, by the clock of the store. The browser's clock may be wrong. */
+async function savedAt({ lastModified }) {
+  await identify();
+  return storeTime() - Math.max(0, Date.now() - lastModified);
+}
+
 /** The selects and a button take the place of the store's advice about `map`. */
 const FOR_SELECTS = {
   choose_column: "",
@@ -235,7 +241,8 @@ export function page({ id, query, signal }) {
     const goods = answer(asks && !steps.part, valuesOf(question).new_goods);
     const terms = { reference, ...steps, ...place.fields, ...goods };
     if (file) {
-      const parameters = { ...terms, dry_run, happened_at: timeOf(fileTime), map: columns.map() };
+      const times = { happened_at: timeOf(), saved_at: kind.isCount ? stamp(fileTime) : undefined };
+      const parameters = { ...terms, ...times, dry_run, map: columns.map() };
       return [paged((cursor) => prepareFile(kind.path, file, { ...parameters, cursor }))];
     }
     const sender = (body) =>
@@ -255,7 +262,7 @@ export function page({ id, query, signal }) {
     if (adviceIn(reports, "doubled").length) question.hidden = false;
     const due = reports
       .flatMap((one) => one.lines)
-      .filter((one) => one.status !== "already_booked");
+      .filter((one) => !["already_booked", "recount"].includes(one.status));
     const details = describe(reports, kind);
     const skipped = skippedWarning(kind, reports, valuesOf(draft.details));
     if (!due.length) {
@@ -265,8 +272,8 @@ export function page({ id, query, signal }) {
       file &&
       kind.isCount &&
       !valuesOf(draft.details).happened_at &&
-      ` The file is taken as counted at ${time(fileTime)}. If it is older, fill in “Counted at”, ` +
-        "so that the sales since then are kept.";
+      ` The file is taken as counted at ${time(fileTime)}, when it was saved. If you have ` +
+        "counted earlier, fill in “Counted at”, so that the sales since then are kept.";
     const moved = kind.isCount && !file && movedWarning(draft.lines());
     // The rows of a file can have their own locations.
     const where = due.every((line) => line.location === place.at) ? place.text : "";
@@ -296,7 +303,7 @@ export function page({ id, query, signal }) {
     if (outcome.contains(document.activeElement)) status.focus();
     show("plain", "Checking…");
     try {
-      if (file) fileTime ??= await identify().then(storeTime);
+      if (file) fileTime ??= await savedAt(file);
       asks = !kind.isTransfer && (await asksForNewGoods(kind.isCount, signal));
       for (const send of requests(true)) if (own === edits) reports.push(await send());
       if (own === edits) offer(reports);

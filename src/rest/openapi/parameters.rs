@@ -76,6 +76,7 @@ parameters! {
     Expected: query("expected", "For a file: the field `expected`.", flag());
     /// A part of a count in a file, or a full count.
     Count:
+        query("saved_at", "For a file: the field `saved_at`.", text()),
         query("part", "For a file: the field `part`.", text()),
         query("full", "For a file: the field `full`.", flag()),
         query("cursor", "For a file: the field `cursor`.", text());

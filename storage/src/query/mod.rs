@@ -17,6 +17,7 @@ pub mod search;
 mod shelf_moves;
 mod stock;
 mod stocktake;
+mod undated_rows;
 
 use std::sync::Arc;
 

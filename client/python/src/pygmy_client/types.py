@@ -1563,6 +1563,7 @@ class BookCountParametersQuery(TypedDict):
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
     location: NotRequired[str]
+    saved_at: NotRequired[str]
     part: NotRequired[str]
     full: NotRequired[bool]
     cursor: NotRequired[str]
@@ -2659,6 +2660,8 @@ class StockSheet(TypedDict):
     """The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8."""
     replace: NotRequired[bool]
     """For a delivery: the lines replace all that the reference has, at the time of the original."""
+    saved_at: NotRequired[str | None]
+    """For a count without `happened_at`: when its file was saved. It counts as of that time. An item gets `recount` if a delivery, return or transfer without a time was booked since."""
     undo: NotRequired[bool]
     """Takes a delivery back, closes an expected one, or discards an open count or its `part`."""
     unique_reference: NotRequired[bool | None]

@@ -118,9 +118,10 @@ export async function deliveryFileIsBookedOnce() {
 
   await open(page, "/count");
   await see(page, "h1", "Count");
-  await dropRows("SKU,Counted\nTEA-66,98\nTEA-67,101\n");
-  await settle(page, "fill in “Counted at”");
+  const saved = Date.now();
   await sell(166, 1, AT_TILL);
+  await drop(page, "count.csv", Buffer.from("SKU,Counted\nTEA-66,98\nTEA-67,101\n"), saved);
+  await settle(page, "fill in “Counted at”");
   await press(page, "Book 2 items");
   await settle(page, "” is booked");
   assert.equal(await onHand(166), 97);

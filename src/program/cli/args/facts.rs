@@ -31,7 +31,7 @@ impl Fact {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct FactTime {
     /// When it has happened: 2026-12-18T09:30:00+01:00, or '2026-12-18 09:30' in the time zone of
-    /// this machine [default: now]
+    /// this machine [default: now; for a counted file, when it was saved]
     #[arg(long, value_name = "TIME", value_parser = parse_happened_at)]
     pub(in crate::cli) happened_at: Option<String>,
 }
@@ -99,6 +99,9 @@ pub(in crate::cli) fn parse_happened_at(text: &str) -> Result<String, &'static s
 
 /// A date alone is refused, because the hour decides whether a count has seen a sale.
 fn parse_in(text: &str, zone: &TimeZone) -> Result<Timestamp, &'static str> {
+    if text == "now" {
+        return Ok(Timestamp::now());
+    }
     text.parse().or_else(|_| {
         let local = Pieces::parse(text)
             .ok()

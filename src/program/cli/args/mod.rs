@@ -378,10 +378,10 @@ booked once for the reference, so you can repeat an interrupted command.")]
   pygmy count aisle-1.csv --location town --reference december --part aisle-1
   pygmy count --location town --reference december --finish --full
 The file is read as by `pygmy receive`. Without --full, items that it does not name keep their
-stock. Sales and deliveries since the counting are kept only with --happened-at. Count sold,
-unshipped units only if the policy has `commit_until_shipped`, or if they are in channel orders.
-The same file changes nothing a second time. Without --reference and --happened-at, a file that was
-saved again is a new count, and so is a pipe.")]
+stock. A file counts as of its saving, and a pipe as of now, unless --happened-at has another time
+or `now`. Later sales are kept. Count sold, unshipped units only if the policy has
+`commit_until_shipped`, or if they are in channel orders. The same file changes nothing a second
+time, and a copy of it is refused.")]
     Count(Count),
     /// List, add, change or remove the places at which goods lie
     #[command(subcommand)]

@@ -61,7 +61,7 @@ async fn count_shows_largest_differences_and_waiting_orders() {
     for text in ["41 changed; 77 units missing, 40 found", "-77", "and 11 more", "now wait: #17."] {
         assert!(ran.out.contains(text), "{text}: {}", ran.out);
     }
-    assert!(ran.error.contains("only with --happened-at"), "{}", ran.error);
+    assert!(ran.error.contains("when its file was saved"), "{}", ran.error);
 }
 
 #[tokio::test]
@@ -83,7 +83,7 @@ async fn long_count_is_checked_and_dated_once() {
     let (ran, seen) = run("count", &long_file(), booked(4)).await;
     let checks: Vec<_> = seen.iter().map(|one| one.line.ends_with("dry_run=true")).collect();
     assert_eq!(checks, [true, true, false, false]);
-    for field in ["reference", "happened_at"] {
+    for field in ["reference", "saved_at"] {
         assert!(seen[2].body[field].is_string() && seen[2].body[field] == seen[3].body[field]);
     }
     assert!(ran.out.ends_with("now wait: #17."), "{}", ran.out);

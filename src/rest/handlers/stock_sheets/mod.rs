@@ -6,6 +6,7 @@ mod read;
 mod report;
 mod resolve;
 mod resolved;
+mod saved_count;
 
 use std::{sync::Arc, time::Instant};
 
@@ -186,7 +187,7 @@ async fn book(
     // The lines of such a count follow from the state, so those of a retry can differ. Its
     // reference books each item once.
     let claim = api.claim(&parts.headers, &command).map_err(not_applied)?;
-    let claim = claim.filter(|_| !sheet.steps.is_paged());
+    let claim = claim.filter(|_| !sheet.steps.is_paged() && !sheet.steps.is_saved);
     let reply = api.write_within(&parts.headers, claim, command, remaining(deadline)).await?;
     let Outcome::StockBooked(booked) = reply.applied.outcome.clone() else {
         return Ok(match (&reply.applied.outcome, unknown) {
@@ -216,6 +217,10 @@ fn complete(
     author: &Author,
 ) -> pygmy_storage::Result<Result<Resolved, ApiError>> {
     let checked = match sheet.purpose {
+        Purpose::Count if sheet.steps.is_saved => match saved_count::complete(view, &mut sheet)? {
+            Ok(()) => count::complete(view, &mut sheet)?,
+            refused => refused,
+        },
         Purpose::Count => count::complete(view, &mut sheet)?,
         _ => sheet.check_correction(view, author)?,
     };

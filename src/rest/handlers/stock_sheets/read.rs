@@ -22,6 +22,7 @@ use crate::{
     extract::{Params, check_content_type, parse_json},
     handlers::import::{TABLES, decimal, encoding, refused},
     node_api::Api,
+    render::wall_clock_ms,
     validation::Validator,
 };
 
@@ -64,6 +65,7 @@ impl Sheet {
         let (reference, mut options) = (params.form_field("reference"), options(&mut params));
         // An unescaped `+` arrives as a space.
         let happened_at = params.form_field("happened_at").map(|text| text.replace(' ', "+"));
+        let saved_at = params.form_field("saved_at").map(|text| text.replace(' ', "+"));
         let mut steps = StockSheet::default();
         [steps.replace, steps.expected, steps.full] =
             ["replace", "expected", "full"].map(|name| params.form_flag(name) == Some(true));
@@ -100,6 +102,7 @@ impl Sheet {
             let body = &mut sheet.body;
             body.reference = body.reference.take().or(reference);
             body.happened_at = body.happened_at.take().or(happened_at);
+            body.saved_at = body.saved_at.take().or(saved_at);
             body.location = body.location.take().or(location);
             (body.part, body.cursor) =
                 (body.part.take().or(steps.part), body.cursor.take().or(steps.cursor));
@@ -248,6 +251,13 @@ impl Sheet {
         validator.check_reference(reference.as_deref(), false, "");
         let (happened_ms, mut times) =
             (validator.happened_ms(happened_at.as_deref(), ""), BTreeMap::new());
+        let saved_ms = validator.time_ms(self.body.saved_at.as_deref(), "", "saved_at");
+        let is_unique_count =
+            self.purpose == Purpose::Count && self.body.unique_reference != Some(false);
+        let detail = "is only for a count with a unique reference";
+        validator.check(saved_ms.is_none() || is_unique_count, "/saved_at", detail);
+        // The file may come from a machine whose clock is ahead.
+        let happened_ms = happened_ms.or(saved_ms.map(|ms| ms.min(wall_clock_ms())));
         validator.check_name(location.as_deref(), "", location_field(self.purpose));
         if let Booking::Transfer { to, .. } = &self.booking {
             validator.check(location.is_some() || self.body.undo, "/from", "is needed");

@@ -6,14 +6,14 @@ use axum::response::Response;
 use http::StatusCode;
 use pygmy_client::api::StockReportLine;
 use pygmy_storage::{
-    model::{Booking, ItemId, StockBooked, StockChange},
+    model::{Booking, StockBooked, StockChange},
     query::View,
 };
 use pygmy_table::stock::Purpose;
 
 use super::{
     notes::{self, Shelved},
-    resolved::{Resolved, part},
+    resolved::{Resolved, ShelfKey, part},
 };
 use crate::render::{json_reply, short_title};
 
@@ -28,6 +28,7 @@ pub(super) fn report(
     let is_part = part(&sheet).is_some();
     let mut results = Vec::new();
     for (shelf, (quantity, counted_ms)) in shelves(before, &sheet, differences.keys()) {
+        let is_doubted = steps.doubted.contains_key(&shelf);
         let (difference, (id, location)) = (differences.get(&shelf).copied(), shelf);
         let (mut line, item) =
             (StockReportLine::default(), after.item(id).cloned().unwrap_or_default());
@@ -41,7 +42,7 @@ pub(super) fn report(
         };
         line.status = String::from(match (difference, &request.booking) {
             _ if is_part => "collected",
-            _ if steps.recount.contains(&id) => "recount",
+            _ if is_doubted || steps.recount.contains(&id) => "recount",
             (_, Booking::Expected(())) => "expected",
             (_, Booking::SafetyStock) => "booked",
             (None, _) => "already_booked",
@@ -67,8 +68,6 @@ pub(super) fn report(
     Ok(json_reply(StatusCode::OK, &report))
 }
 
-type ShelfKey = (ItemId, Arc<str>);
-
 /// The shelves of a report, each with the units and the time of its line. A correction also shows
 /// those that it no longer has.
 fn shelves<'a>(
@@ -78,6 +77,8 @@ fn shelves<'a>(
 ) -> BTreeMap<ShelfKey, (u64, Option<u64>)> {
     let mut all = BTreeMap::new();
     all.extend(steps.recount.iter().map(|item| ((*item, Arc::clone(location)), (0, None))));
+    let doubted = steps.doubted.iter().filter(|_| steps.after.is_none());
+    all.extend(doubted.map(|(shelf, units)| (shelf.clone(), (*units, None))));
     if request.replaces {
         all.extend(changed.map(|shelf| (shelf.clone(), (0, request.fact.happened_ms))));
     }

@@ -20,6 +20,9 @@ use crate::{extract, facts::check_place};
 /// An item, and its location if the lines name theirs.
 pub(super) type LineKey = (ItemId, Option<Arc<str>>);
 
+/// An item and a location.
+pub(super) type ShelfKey = (ItemId, Arc<str>);
+
 /// A sheet whose items are found and added up.
 pub(super) struct Resolved {
     pub(super) purpose: Purpose,
@@ -37,7 +40,8 @@ impl Resolved {
             return Some(Command::SetCountPart(part));
         }
         let is_idle = self.request.lines.is_empty() && self.request.finishes.is_none();
-        (!is_idle || !self.steps.is_paged()).then(|| Command::BookStock(self.request.clone()))
+        let may_be_idle = self.steps.is_paged() || self.steps.is_saved;
+        (!is_idle || !may_be_idle).then(|| Command::BookStock(self.request.clone()))
     }
 
     /// A correction takes all lines of its reference. So it is refused if they are at another place
@@ -114,6 +118,10 @@ pub(super) struct Steps {
     pub(super) missing: BTreeSet<ItemId>,
     /// The items that stay as they are, because they have moved during the count.
     pub(super) recount: BTreeSet<ItemId>,
+    /// Whether its time is only that at which its file was saved.
+    pub(super) is_saved: bool,
+    /// The shelves of such a count that stay as they are, with their counted units.
+    pub(super) doubted: BTreeMap<ShelfKey, u64>,
 }
 
 impl Steps {
@@ -126,6 +134,7 @@ impl Steps {
             finishes: body.finish,
             is_full: body.full,
             after: after.transpose()?,
+            is_saved: body.saved_at.is_some() && body.happened_at.is_none(),
             ..Self::default()
         })
     }

@@ -68,7 +68,8 @@ impl<'a> Booking<'a> {
 
     /// Gives a time to a count that has none. Otherwise a later request would undo the sales since.
     pub(super) fn date_count(&mut self, time: Timestamp) {
-        if self.job.purpose == Purpose::Count && !self.job.terms.finish && !self.terms.undo {
+        let is_count = self.job.purpose == Purpose::Count && !self.job.terms.finish;
+        if is_count && !self.terms.undo && self.terms.saved_at.is_none() {
             self.terms.happened_at.get_or_insert_with(|| time.to_string());
         }
     }
@@ -78,7 +79,8 @@ impl<'a> Booking<'a> {
         if is_long {
             self.date_count(Timestamp::now());
         }
-        let began = self.terms.happened_at.clone().unwrap_or_else(|| Timestamp::now().to_string());
+        let began = self.terms.happened_at.clone().or_else(|| self.terms.saved_at.clone());
+        let began = began.unwrap_or_else(|| Timestamp::now().to_string());
         if self.job.terms.full && !self.job.terms.finish && !dry_run {
             // A store that cannot end a full count must not book its lines.
             let mut sheet = self.terms.clone();

@@ -2,10 +2,10 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use pygmy_table::{
     DecimalMark,
     stock::{self, Purpose, StockColumnMap, StockFile, StockOptions, StockRow},
@@ -25,6 +25,9 @@ const FILE_BYTES_MAX: u64 = 256 << 20;
 const ROWS_MAX: usize = 2_000_000;
 /// The limit of a request, less the JSON around its lines.
 const PART_BYTES_MAX: usize = (2 << 20) - 2048;
+/// The kernel dates files by a clock that lags by up to one tick. Without this allowance, the last
+/// booking of a script would seem to follow the file that the script writes next.
+const FILE_TICK: SignedDuration = SignedDuration::from_millis(4);
 
 pub(super) fn read(
     path: &Path,
@@ -85,12 +88,31 @@ pub(super) fn merged(report: &StockReport, purpose: Purpose) -> Option<Vec<Stock
     (distinct < report.lines.len()).then(|| lines.into_values().collect())
 }
 
-/// When a file was saved, which tells two counts with equal numbers apart. A pipe is always new.
-pub(super) fn saved_at(path: &Path) -> String {
+/// When a file was saved. A pipe has no such time.
+pub(super) fn saved_at(path: &Path) -> Option<Timestamp> {
     let path = if path == Path::new("-") { Path::new("/dev/stdin") } else { path };
-    let file = path.metadata().ok().filter(|metadata| metadata.is_file());
-    let saved = file.and_then(|file| Timestamp::try_from(file.modified().ok()?).ok());
-    saved.unwrap_or_else(Timestamp::now).to_string()
+    let file = path.metadata().ok().filter(|metadata| metadata.is_file())?;
+    Timestamp::try_from(file.modified().ok()?).ok()
+}
+
+/// Lets each file of a count have the time of its saving, and returns the earliest one.
+pub(super) fn date_by_saving(paths: &[PathBuf], files: &mut [StockFile]) -> Option<Timestamp> {
+    let now = Timestamp::now();
+    let counted_at = |path: &PathBuf| Some(saved_at(path)?.checked_add(FILE_TICK).ok()?.min(now));
+    let times: Vec<_> = paths.iter().map(counted_at).collect();
+    let mut rows = files.iter().flat_map(|file| &file.rows);
+    if rows.all(|row| row.time.is_some()) {
+        return None;
+    }
+    let earliest = times.iter().flatten().min().copied()?;
+    if files.len() > 1 {
+        for (file, time) in files.iter_mut().zip(times) {
+            for row in &mut file.rows {
+                row.time.get_or_insert_with(|| time.unwrap_or(now).to_string());
+            }
+        }
+    }
+    Some(earliest)
 }
 
 /// The reference of a count without one. It must stay the same in later versions.

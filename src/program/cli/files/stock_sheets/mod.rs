@@ -182,7 +182,11 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     let (purpose, client) = (job.purpose, args.reading.remote.client()?);
     let (is_count, given_time) = (purpose == Purpose::Count, job.terms.happened_at.clone());
     let locations = if args.file.is_empty() { Vec::new() } else { locations(&client).await? };
-    let files = read_files(&args, &job, &locations)?;
+    let mut files = read_files(&args, &job, &locations)?;
+    if is_count && given_time.is_none() {
+        let saved = file::date_by_saving(&args.file, &mut files);
+        job.terms.saved_at = saved.map(|time| time.to_string());
+    }
     let mut routes = job.routes(&files, &locations)?;
     if files.is_empty() {
         let [from, to] = job.ends.clone().map(Option::unwrap_or_default);
@@ -190,7 +194,8 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     }
     let is_derived = is_count && job.terms.reference.is_none();
     if let Some(lines) = routes.get(&None).filter(|_| is_derived) {
-        let saved = args.file.iter().map(|path| file::saved_at(path)).reduce(|a, b| a + &b);
+        let saved = args.file.iter().map(|path| file::saved_at(path).unwrap_or(Timestamp::now()));
+        let saved = saved.map(|time| time.to_string()).reduce(|a, b| a + &b);
         let time = given_time.clone().or(saved).unwrap_or_else(|| Timestamp::now().to_string());
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
@@ -246,7 +251,10 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     } else {
         let has_times = files.iter().flat_map(|file| &file.rows).any(|row| row.time.is_some());
         let is_undated = given_time.is_none() && !has_times && !job.terms.finish && !job.terms.undo;
-        notes.extend((is_count && is_undated).then(|| report::UNDATED.to_owned()));
+        notes.extend(match &job.terms.saved_at {
+            Some(time) => Some(report::dated_by_saving(time)),
+            None => (is_count && is_undated).then(|| report::UNDATED.to_owned()),
+        });
         report::summary(&whole, &job)
     };
     Ok(CommandOutput { text, note: (!notes.is_empty()).then(|| notes.join("\n")), exit: Exit::Ok })

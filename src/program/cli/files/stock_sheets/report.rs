@@ -57,10 +57,19 @@ pub(super) fn file_notes(file: &StockFile) -> Vec<String> {
     notes
 }
 
+/// The note about a count that has the time of its file.
+pub(super) fn dated_by_saving(time: &str) -> String {
+    format!(
+        "This count is taken as of {}, when its file was saved, and later sales are kept. \
+         --happened-at gives it another time.",
+        show::time(time)
+    )
+}
+
 /// The text for a file whose items were all booked before.
 pub(super) fn repeated(reference: &str, is_derived: bool) -> String {
     let remedy = match is_derived {
-        true => "A new count with the same numbers needs its own --reference or --happened-at.",
+        true => "A new count with the same numbers needs --happened-at.",
         false => "If it is a new one, give it another --reference.",
     };
     format!("Nothing was changed: this file is already booked as {reference}.\n{remedy}")
