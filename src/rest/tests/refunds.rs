@@ -137,3 +137,16 @@ async fn parts_and_fees_of_one_unit_leave_other_unit() {
     assert_eq!(paid_back(&store, "refund", given(1190)).await, [1190, 190]);
     assert_eq!(paid_back(&store, "cancel", json!({ "lines": lines(0, 2) })).await, [1071, 171]);
 }
+
+#[tokio::test]
+async fn return_keeps_added_tax_of_shipping() {
+    let store = committing().await;
+    let lamps = json!([{ "item": 1, "quantity": 2, "unit_price_cents": 5000 }]);
+    let order = json!({ "lines": lamps, "shipping_cents": 1000, "tax_cents": 2090 });
+    ok(&store, post("/v1/orders", &order)).await;
+    ok(&store, post("/v1/orders/1/ship", &json!({ "lines": lines(0, 1) }))).await;
+    let returned = json!({ "lines": lines(0, 1), "restock": true });
+    assert_eq!(paid_back(&store, "return", returned).await, [5950, 950]);
+    assert_eq!(paid_back(&store, "cancel", json!({ "lines": lines(0, 1) })).await, [5950, 950]);
+    assert_eq!(paid_back(&store, "refund", json!({ "shipping": true })).await, [1190, 190]);
+}

@@ -166,7 +166,8 @@ fn plan_order(
     let (mut cancellation, mut refunds) = (None, Vec::new());
     for change in changes {
         let at_ms = change.at_ms;
-        let money = refund(&Sale::of(&order), &amendment, change, is_credit_note)?;
+        let sale = Sale::of(&order).at_level(state.level());
+        let money = refund(&sale, &amendment, change, is_credit_note)?;
         let reason = change.reason.as_deref().map(Arc::from);
         let kind = if change.is_cancellation {
             amendment.cancel_refund = Some(money);

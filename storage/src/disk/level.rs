@@ -124,6 +124,9 @@ pub const SHOPS: Level = Level(16);
 /// The back-orders of a hold take no units of other reservations when they are reported.
 pub(crate) const KEPT_BACKORDERS: Level = Level(16);
 
+/// The refund for goods has no share of the tax on the shipping.
+pub(crate) const SHIPPING_TAX: Level = Level(17);
+
 // The rules of the crates above this one.
 
 /// A heartbeat has its age.

@@ -2,9 +2,9 @@
 //!
 //! It is the returned share of what the customer paid for the goods. The share of a line is its
 //! total × returned units / sold units. A discount on the whole order, and a tax that was added to
-//! the prices, are shared in the same proportion. Shipping is not refunded. All divisions round
-//! down, and apply to all returns together, so that the refunds add up exactly once everything is
-//! returned.
+//! the prices, are shared in the same proportion. Shipping and its share of the tax are not
+//! refunded. All divisions round down, and apply to all returns together, so that the refunds add
+//! up exactly once everything is returned.
 //!
 //! If the lines have taxes of their own, each unit refunds its share of the tax of its line.
 
@@ -13,10 +13,10 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Currency, ItemId, LineProgress, LogIndex, Metadata, Money, Order, Return,
-    money::proportion,
+    Amendment, Currency, ItemId, LineProgress, LogIndex, Metadata, Money, Order, OrderCharge,
+    Return, money::proportion,
 };
-use crate::disk::Level;
+use crate::disk::{Level, level::SHIPPING_TAX};
 
 /// The facts of a sale that a return depends on. They never change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +86,8 @@ pub(crate) struct Sale {
     pub(crate) order: Option<Arc<Order>>,
     /// The level whose rules apply to its refunds.
     pub(crate) level: Level,
+    /// Whether the goods have all of an added tax, as they do below [`SHIPPING_TAX`].
+    pub(crate) goods_have_all_tax: bool,
     /// The first sale and each addition, if the order has grown. Each shares its discount and its
     /// tax among its own lines.
     pub(crate) parts: Vec<Self>,
@@ -99,8 +101,15 @@ impl Sale {
             metadata,
             order: Some(Arc::clone(order)),
             level: Level::FIRST,
+            goods_have_all_tax: false,
             parts: Vec::new(),
         }
+    }
+
+    /// The same sale for an entry that is applied at a level.
+    pub(crate) fn at_level(self, level: Level) -> Self {
+        let parts = self.parts.into_iter().map(|part| part.at_level(level)).collect();
+        Self { level, goods_have_all_tax: level < SHIPPING_TAX, parts, ..self }
     }
 
     /// The sale of an order with the lines that it has got since.
@@ -264,10 +273,14 @@ impl Sale {
         };
         let (tax_cents, is_included) = (charged.order.tax_cents, charged.order.tax_included);
         if !charged.has_line_tax() {
-            let cents = sold.share_of(sold.goods_cents, units);
-            return match is_included {
-                true => Money { cents, tax_cents: self.paid().tax_in(cents) },
-                false => Money { cents, tax_cents: sold.share_of(tax_cents, units) },
+            if is_included {
+                let cents = sold.share_of(sold.goods_cents, units);
+                return Money { cents, tax_cents: self.paid().tax_in(cents) };
+            }
+            let shipping_tax_cents = self.added_tax_on_shipping(charged.order);
+            return Money {
+                cents: sold.share_of(sold.goods_cents.saturating_sub(shipping_tax_cents), units),
+                tax_cents: sold.share_of(tax_cents - shipping_tax_cents, units),
             };
         }
         let of_lines = charged.lines.iter().zip(&sold.lines).zip(units);
@@ -283,6 +296,18 @@ impl Sale {
             }
         };
         Money { cents, tax_cents: of_lines }
+    }
+
+    /// Without taxes by line, goods and shipping have the same rate. Of a tax of 20.90 on goods for
+    /// 100.00 and shipping for 10.00, the shipping has 1.90.
+    fn added_tax_on_shipping(&self, charge: OrderCharge) -> u64 {
+        if self.goods_have_all_tax {
+            return 0;
+        }
+        let net_cents = self.sold.paid_cents.saturating_sub(charge.tax_cents);
+        // The discount may have paid for a part of the shipping.
+        let shipping_cents = charge.shipping_cents.min(net_cents);
+        proportion(charge.tax_cents, shipping_cents.into(), net_cents.into())
     }
 }
 

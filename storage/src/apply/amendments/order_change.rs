@@ -52,8 +52,8 @@ pub(crate) fn change_order(
         return Err(Rejection::VersionMismatch { current: Some(current) });
     }
     let is_cancelled = state.orders.cancelled().contains_key(&order);
-    let (sale, reference) =
-        (Sale { level: state.level(), ..sale }, request.reference.as_deref().map(Arc::from));
+    let sale = sale.at_level(state.level());
+    let reference = request.reference.as_deref().map(Arc::from);
     let mut changing = Changing { state, sale, amendment, is_cancelled, reference };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {

@@ -59,7 +59,6 @@ impl Terms {
         let rate = match first.charged.as_ref().is_some_and(|own| own.has_line_tax()) {
             true if paid.cents > 0 => paid,
             true => sale.share_between(&vec![0; all.len()], &all),
-            // The share of the goods would have the tax on the shipping, too.
             false => first.paid(),
         };
         let [paid, rate] = [paid, rate].map(|money| {
