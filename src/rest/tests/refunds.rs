@@ -4,7 +4,10 @@ use pygmy_client::api::WriteOutcome;
 use pygmy_http::problem::Code;
 use serde_json::{Value, json};
 
-use super::shipping::{committing, ok, patch, units};
+use super::{
+    edits::{assert_consistent, clothes},
+    shipping::{committing, ok, patch, units},
+};
 use crate::fixtures::store::{Store, buy, post, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
@@ -149,4 +152,29 @@ async fn return_keeps_added_tax_of_shipping() {
     assert_eq!(paid_back(&store, "return", returned).await, [5950, 950]);
     assert_eq!(paid_back(&store, "cancel", json!({ "lines": lines(0, 1) })).await, [5950, 950]);
     assert_eq!(paid_back(&store, "refund", json!({ "shipping": true })).await, [1190, 190]);
+}
+
+#[tokio::test]
+async fn return_of_imported_order_restocks() {
+    let store = clothes().await;
+    let line = |sku: &str| json!({ "sku": sku, "quantity": 3, "unit_price_cents": 1000 });
+    let sold = [line("M"), line("HAT"), line("GONE")];
+    let order = json!({ "number": "1", "placed_at": "2025-03-01T10:00:00Z", "lines": sold });
+    ok(&store, post("/v1/orders/import", &json!({ "orders": [order] }))).await;
+    let hat = json!({ "title": "Hat", "topic": "A", "sku": "HAT", "price_cents": 1, "stock": 5 });
+    ok(&store, post("/v1/items", &hat)).await;
+
+    let damaged = json!({ "lines": lines(0, 1), "restock": false });
+    ok(&store, post("/v1/orders/1/return", &damaged)).await;
+    for (line, quantity, restocked) in
+        [(0, 2, Value::Null), (1, 1, Value::Null), (2, 1, json!(false))]
+    {
+        let body = json!({ "lines": lines(line, quantity), "restock": true });
+        let order = ok(&store, post("/v1/orders/1/return", &body)).await;
+        let own = order["returns"].as_array().unwrap().last().unwrap();
+        assert_eq!(own["lines"][0]["restocked"], restocked, "{own}");
+    }
+    assert_eq!(units(&store, 1).await, [12, 0, 0, 12]);
+    assert_eq!(units(&store, 4).await, [6, 0, 0, 6]);
+    assert_consistent(&store);
 }

@@ -126,6 +126,8 @@ pub(crate) const KEPT_BACKORDERS: Level = Level(16);
 
 /// The refund for goods has no share of the tax on the shipping.
 pub(crate) const SHIPPING_TAX: Level = Level(17);
+/// A later return of an imported order puts its units into the stock.
+pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 
 // The rules of the crates above this one.
 

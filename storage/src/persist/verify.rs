@@ -75,7 +75,8 @@ struct Derived {
     /// The retained changes.
     changes: ReportedChanges,
     counts: CountChecks,
-    /// The returns without a receipt. Their units arrive like a delivery.
+    /// The returns without a receipt, and the imported orders with later returns. Their units
+    /// arrive like a delivery.
     credits: BTreeSet<OrderId>,
     /// The units that orders have taken after their sale, less the rows of the ledger for them.
     later_units: BTreeMap<(OrderId, ItemId), i128>,

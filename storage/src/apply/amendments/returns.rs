@@ -1,12 +1,15 @@
 //! Returns: units go back to the stock or are written off, and the customer gets a refund. A return
 //! without lines is a refund alone.
 
+use std::collections::BTreeMap;
+
 use super::changing::{Changing, Purpose};
 use crate::{
-    apply::stock::Restocked,
-    disk::level::JOURNAL,
+    apply::stock::{self, Movement, Restocked},
+    disk::level::{IMPORTED_RETURNS, JOURNAL},
     model::{
-        Event, ItemId, LineName, OpenLine, RefundAmounts, RefundRow, Rejection, Return, StockReason,
+        Event, Item, ItemId, LineName, OpenLine, Order, RefundAmounts, RefundRow, Rejection,
+        Return, StockReason,
     },
     state::State,
 };
@@ -38,7 +41,15 @@ pub(crate) fn take_back(
     let lines = lines?;
     let units = lines.iter().filter_map(|line| Some((line.position?, line.units)));
     let (refund, fee) = changing.refund_for(units, amounts, false)?;
-    let (restocked, not_restocked) = move_units(changing, &lines, restock)?;
+    let (restocked, mut not_restocked) = move_units(changing, &lines, restock)?;
+    let mut arrivals = Vec::new();
+    if let Some(order) = changing.sale.order.as_deref()
+        && order.imported.is_some()
+        && restock
+        && changing.state.level() >= IMPORTED_RETURNS
+    {
+        (arrivals, not_restocked) = plan_arrivals(changing.state, order, &lines)?;
+    }
     // Nothing is refused from here on.
     let positions = lines.iter().filter_map(|line| u32::try_from(line.position?).ok());
     let one = Return {
@@ -53,6 +64,9 @@ pub(crate) fn take_back(
     };
     changing.store_refund(one, refund, reason);
     restocked.store(changing.state, StockReason::Returned, restock);
+    for (item, arrival) in arrivals {
+        stock::book(changing.state, item, &arrival, Event::Returned);
+    }
     Ok(if lines.is_empty() { Event::Refunded } else { Event::Returned })
 }
 
@@ -126,6 +140,38 @@ fn move_units(
     }
     amendment.open.retain(OpenLine::is_open);
     Ok((restocked, missing))
+}
+
+/// A movement for each item.
+type Arrivals = Vec<(ItemId, Movement)>;
+
+/// The store has never counted the units of an imported order as sold, so they arrive like those
+/// of a return without a receipt. Also returns the items of the lines that nothing restocks.
+fn plan_arrivals(
+    state: &State,
+    order: &Order,
+    lines: &[Returned],
+) -> Result<(Arrivals, Vec<ItemId>), Rejection> {
+    let mut returned: BTreeMap<ItemId, (&Item, i64)> = BTreeMap::new();
+    let mut not_restocked = Vec::new();
+    for line in lines {
+        // The catalog may have been imported after the orders.
+        let of_sku = || state.item_of_fact(order.lines[line.position?].sku()?);
+        let item = state.item_since(line.item, order.index).or_else(of_sku);
+        let Some(item) = item.filter(|item| !item.is_untracked) else {
+            not_restocked.push(line.item);
+            continue;
+        };
+        let (_, units) = returned.entry(item.id).or_insert((item, 0));
+        *units = units.checked_add_unsigned(line.units).ok_or(Rejection::Overflow)?;
+    }
+    let mut arrivals = Vec::new();
+    for (item, units) in returned.into_values() {
+        let arrival = Movement::planned(units, StockReason::Returned, state.source().spot());
+        arrival.check(state, item)?;
+        arrivals.push((item.id, arrival.of_order(order.id)));
+    }
+    Ok((arrivals, not_restocked))
 }
 
 /// Adds the returns from before the journal to it. All amendments are still in memory.

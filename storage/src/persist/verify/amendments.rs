@@ -8,7 +8,7 @@ use crate::{
     disk::level::JOURNAL,
     model::{
         Amendment, EntryKind, FullOrder, Hashed, Money, OpenLine, Order, PastRefund, RefundRow,
-        UsedFields,
+        Return, UsedFields,
     },
     packed::cold_amendments::{self, PageSummary},
     query::{AmendmentReader, View},
@@ -61,6 +61,10 @@ impl<'a> OrderChecks<'a> {
     fn check_amendment(&mut self, row: &FullOrder, amendment: &Amendment, derived: &mut Derived) {
         let (state, id, index) = (&self.view.state, row.order.id, amendment.index);
         self.amended += 1;
+        let is_later_return = |one: &Return| one.restocked && one.index > row.order.index;
+        if row.order.imported.is_some() && amendment.returns.iter().any(is_later_return) {
+            derived.credits.insert(id);
+        }
         self.erased += usize::from(amendment.erased.any());
         self.fields.amend(amendment);
         let erased = state.orders.erased().get(&id).copied().unwrap_or_default();
