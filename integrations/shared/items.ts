@@ -59,7 +59,9 @@ export async function ensureItem(
       title: cut(variant.title, 250) || variant.sku,
       topic: cut(variant.topic, 50) || "Other",
       price_cents: variant.priceCents,
-      ...(named.length > 0 ? { stock_at: Object.fromEntries(named) } : { stock: shelves[0]?.[1] }),
+      ...(named.length > 0
+        ? { stock_at: Object.fromEntries(named) }
+        : { stock: shelves[0]?.[1] ?? 0 }),
       track_stock: variant.isTracked,
       requires_shipping: variant.requiresShipping,
       backorder_limit: variant.backorderLimit,

@@ -8,7 +8,7 @@ use pygmy_http::problem::ApiError;
 use pygmy_storage::{
     disk::{
         Level,
-        level::{SHOWN_UNBOOKED, STOCK_AND_MONEY},
+        level::{OMITTED_STOCK, SHOWN_UNBOOKED, STOCK_AND_MONEY},
     },
     model::{
         AbsentFields, Command, CreateItem, Item, ItemFlags, Locations, MAIN, NewCodes, PatchItem,
@@ -131,14 +131,16 @@ pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {
     shown
 }
 
-pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
+pub(super) fn create(mut body: api::NewItemBody, level: Level) -> Result<Command, ApiError> {
     let optional = body.take_optional();
     let api::NewItemBody { title, topic, price_cents, stock, sku, stock_at, .. } = body;
     let mut validator =
-        validate_item(Some(&title), Some(&topic), Some(price_cents), Some(stock), sku.as_deref());
+        validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
     check_optional(&optional, &mut validator);
     let total = stock_at.values().fold(0u64, |sum, units| sum.saturating_add(*units));
     check_amount(Some(total), format_args!("/stock_at"), &mut validator);
+    let is_stock_omitted = stock.is_none() && stock_at.is_empty() && level >= OMITTED_STOCK;
+    let stock = stock.unwrap_or(0);
     validator.check(stock == 0 || stock_at.is_empty(), "/stock_at", "cannot be used with `stock`");
     validator.check(
         stock_at.len() <= Locations::MAX && stock_at.keys().all(|name| is_name(name)),
@@ -158,6 +160,7 @@ pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
         customer_limit: optional.customer_limit.unwrap_or(0),
         codes: optional.codes.map(NewCodes::Only),
         stock_at: stock_at.into_iter().collect(),
+        is_stock_omitted,
     }))
 }
 

@@ -207,10 +207,11 @@ pub struct NewItemBody {
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub price_cents: u64,
-    /// Units on hand; 0 if left out.
-    #[serde(default, alias = "on_hand")]
+    /// The units on hand now. Without it, the item has none, and loses the units that channel
+    /// orders have reported for its SKU.
+    #[serde(default, alias = "on_hand", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub stock: u64,
+    pub stock: Option<u64>,
     /// The shop's own stock keeping unit, unique among items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
@@ -257,7 +258,7 @@ impl NewItemBody {
             title,
             topic,
             price_cents,
-            stock: 0,
+            stock: None,
             sku,
             metadata,
             backorder_limit,
@@ -274,7 +275,7 @@ impl NewItemBody {
     /// Sets the stock.
     #[must_use]
     pub fn stock(self, stock: u64) -> Self {
-        Self { stock, ..self }
+        Self { stock: Some(stock), ..self }
     }
 
     /// Sets the SKU.

@@ -13,7 +13,7 @@ const POLL_MS = 3000;
 const NONE = "No token has a channel, and no channel order was reported.";
 const UNKNOWN =
   "These sales have moved no stock. Giving the SKU to an item books them at once, so check the " +
-  "item. A new item does not lose the units that have left, so count its shelf.";
+  "item. Give a new item no stock and enter its deliveries, or give it what is left.";
 const FULL =
   "The store keeps no further sales of unknown SKUs. " +
   "Once the items exist, let the shops send their reports again.";

@@ -53,7 +53,8 @@ const fieldsOf = (item, currency, newer, topics = []) => [
   h(
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
-    item.id === undefined && units("Units on hand", "stock", { min: 0, value: 0 }),
+    item.id === undefined &&
+      units("Units on hand", "stock", { min: 0, value: null, required: false }),
     units("Back-order limit", "backorder_limit", { min: 0, value: item.backorder_limit ?? 0 }),
   ),
   units("Limit per customer (0 for none)", "customer_limit", {
@@ -115,7 +116,7 @@ async function creationForm() {
     request: (values) =>
       prepare("POST", "/v1/items", {
         ...changes({}, values, currency),
-        stock: Number(values.stock),
+        stock: values.stock ? Number(values.stock) : undefined,
       }),
     done: (item) => [named(item), ` is created, as item ${item.id}.`],
   };

@@ -14,7 +14,7 @@ const NONE: &str = "No token has a channel, and no channel order was reported. C
                     till with: pygmy token create NAME --scope channel --channel NAME";
 const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-sku` lists them.\n\
                        To book them on an item: pygmy patch-item ITEM --add-code SKU\n\
-                       A new item does not lose the units that have left, so count its shelf.";
+                       Give a new item no stock and enter its deliveries, or give it what is left.";
 const FULL: &str = "The store keeps no further sales of unknown SKUs. Once the items exist, let \
                     the shops send their reports again.";
 

@@ -149,7 +149,8 @@ pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, Comma
     let write = PendingWrite::new(&args.writing)?;
     let decimals = amounts::decimals(&write.client).await?;
     let price = args.price.cents(decimals)?;
-    let mut item = api::NewItemBody::new(args.title, args.topic, price).stock(args.stock);
+    let mut item = api::NewItemBody::new(args.title, args.topic, price);
+    item.stock = args.stock;
     item.sku = args.sku;
     item.replace_optional(args.optional.into());
     let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;

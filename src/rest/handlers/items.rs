@@ -240,7 +240,7 @@ pub(super) async fn create(
     let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        item_fields::create(body)
+        item_fields::create(body, api.node.level())
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&api, (&headers, &reply)))

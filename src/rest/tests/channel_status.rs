@@ -4,9 +4,10 @@ use pygmy_http::problem::Code;
 use serde_json::{Value, json};
 
 use super::{
+    edits::assert_consistent,
     facts::{minutes_ago, table, token},
     locations::lamps,
-    shipping::{ids, ok, units},
+    shipping::{committing, ids, ok, units},
 };
 use crate::{
     Settings,
@@ -117,4 +118,30 @@ async fn catalog_token_follows_items_without_authors() {
     for query in ["", "&kinds=item,order", "&kinds=item&kind%73=order", "&kinds=item&channel=a"] {
         feed(query).await.problem(Code::Forbidden, None);
     }
+}
+
+#[tokio::test]
+async fn item_without_first_stock_loses_earlier_sales() {
+    let store = committing().await;
+    let item = |sku: &str| json!({ "title": sku, "topic": "A", "sku": sku, "price_cents": 1 });
+    let mut sold_out = item("SOLD-OUT");
+    sold_out["stock"] = json!(0);
+    let file = request("POST", "/v1/import").header("content-type", "text/csv");
+    for (id, sku, creation, expected) in [
+        (4, "POSTED", post("/v1/items", &item("POSTED")), 8),
+        (5, "PUT", put("/v1/items/5", &item("PUT")), 8),
+        (6, "ROW", file.body("sku,title,topic,price_cents\nROW,Row,A,1\n"), 8),
+        (7, "SOLD-OUT", post("/v1/items", &sold_out), 10),
+    ] {
+        let sale = json!({ "revision": 1, "lines": [{ "sku": sku, "quantity": 2, "shipped": 2 }] });
+        let report = || put(&format!("/v1/channel-orders/till:{id}"), &sale);
+        ok(&store, report()).await;
+        ok(&store, creation).await;
+        // The repetition books the waiting sale, unless the leader has done so.
+        assert_eq!(ok(&store, report()).await["unknown_skus"], json!([]));
+        let delivery = json!({ "delta": 10, "reason": "received", "happened_at": minutes_ago(60) });
+        ok(&store, post(&format!("/v1/items/{id}/stock"), &delivery)).await;
+        assert_eq!(units(&store, id).await, [expected, 0, 0, expected], "{sku}");
+    }
+    assert_consistent(&store);
 }

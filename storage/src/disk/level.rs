@@ -128,6 +128,8 @@ pub(crate) const KEPT_BACKORDERS: Level = Level(16);
 pub(crate) const SHIPPING_TAX: Level = Level(17);
 /// A later return of an imported order puts its units into the stock.
 pub(crate) const IMPORTED_RETURNS: Level = Level(17);
+/// An item that is created without a stock loses the units that were sold of its SKU before.
+pub const OMITTED_STOCK: Level = Level(17);
 
 // The rules of the crates above this one.
 

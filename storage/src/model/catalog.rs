@@ -116,9 +116,19 @@ pub struct Item {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub expected: Option<Arc<Vec<ExpectedLine>>>,
+    /// Whether it was created without a stock. A first stock already lacks the units that had been
+    /// sold while its SKU was unknown. Without one, these sales are still to be subtracted.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub lacks_first_stock: bool,
 }
 
 impl Item {
+    /// Whether its first stock already lacks the units that had left at a log index.
+    pub(crate) fn has_first_stock_after(&self, index: LogIndex) -> bool {
+        self.created_index > index && !self.lacks_first_stock
+    }
+
     /// Units on the shelf, including reserved and allocated ones.
     pub fn on_hand(&self) -> u64 {
         self.shelves.as_ref().map_or(self.pooled(), |all| clamped(all.sums().on_hand))

@@ -287,9 +287,9 @@ pub(in crate::cli) struct CreateItem {
     /// The price, for example 19.99
     #[arg(long, value_parser = TypedAmount::parse)]
     pub(in crate::cli) price: TypedAmount,
-    /// Number of units
-    #[arg(long, default_value_t = 0)]
-    pub(in crate::cli) stock: u64,
+    /// Number of units that are on hand now [default: none]
+    #[arg(long)]
+    pub(in crate::cli) stock: Option<u64>,
     /// Your stock keeping unit, unique
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,

@@ -177,7 +177,7 @@ async fn commands_set_and_show_skus() {
         ),
         (
             [&["create-item", "--sku", "RR-1"][..], &new].concat(),
-            json!({"title": "T", "topic": "Misc", "price_cents": 100, "stock": 0, "sku": "RR-1"}),
+            json!({"title": "T", "topic": "Misc", "price_cents": 100, "sku": "RR-1"}),
         ),
         (vec!["patch-item", "8", "--sku", "RR-1"], json!({"sku": "RR-1"})),
         (vec!["patch-item", "8", "--sku", ""], json!({"sku": null})),
@@ -416,7 +416,7 @@ async fn items_are_created_patched_and_deleted() {
     let create = ["create-item", "--title", "Rhymes", "--topic", "Misc", "--price", "9.99"];
     let ran = pygmy(&mock.url, &create).await;
     assert!(ran.exit == Exit::Ok && ran.out.contains("Rhymes"), "{}", ran.out);
-    let body = json!({"title": "Rhymes", "topic": "Misc", "price_cents": 999, "stock": 0});
+    let body = json!({"title": "Rhymes", "topic": "Misc", "price_cents": 999});
     assert_eq!(mock.seen()[0].body, body);
     let patch = ["patch-item", "7", "--title", "Rhyme", "--if-version", "9"];
     assert_eq!(pygmy(&mock.url, &patch).await.exit, Exit::Ok);

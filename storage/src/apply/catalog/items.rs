@@ -12,7 +12,7 @@ use crate::{
         },
         stock::{Movement, Shortage, close_ledger, update_renamed_item},
     },
-    disk::level::{EQUAL_BOOKS, RETIRED_ITEM_IDS, TRUE_COUNTS},
+    disk::level::{EQUAL_BOOKS, OMITTED_STOCK, RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         Author, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
         ItemId, NewAttributes, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, Spot,
@@ -27,9 +27,15 @@ pub const IMPORT_REFUSALS_MAX: usize = 100;
 pub(crate) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outcome, Rejection> {
     let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
-    let item = edited(state, put.attributes(), put.id, before.as_deref())?;
+    let mut item = edited(state, put.attributes(), put.id, before.as_deref())?;
+    item.lacks_first_stock |= lacks_first_stock(state, before.as_deref(), put.stock);
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
     Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, by)?))
+}
+
+/// Whether a request with this stock creates an item without one.
+fn lacks_first_stock(state: &State, before: Option<&Item>, stock: Option<u64>) -> bool {
+    before.is_none() && stock.is_none() && state.level() >= OMITTED_STOCK
 }
 
 /// The units on hand that a request sets; see [`PutItem::on_hand`].
@@ -108,7 +114,8 @@ pub(crate) fn create(
     by: &Author,
 ) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
-    let item = edited(state, create.attributes(), id, None)?;
+    let mut item = edited(state, create.attributes(), id, None)?;
+    item.lacks_first_stock = create.is_stock_omitted;
     let deliveries = book_stock::plan_first(state, &item, &create.stock_at)?;
     let stock = deliveries.is_empty().then_some(create.stock);
     let item = replace(state, item, None, (stock, Shortage::Refused), by)?;
@@ -211,7 +218,8 @@ fn put_row(
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
         });
     }
-    let item = edited(state, row.attributes(before.is_none()), id, before.as_deref())?;
+    let mut item = edited(state, row.attributes(before.is_none()), id, before.as_deref())?;
+    item.lacks_first_stock |= lacks_first_stock(state, before.as_deref(), row.stock);
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,

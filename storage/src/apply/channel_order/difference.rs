@@ -211,7 +211,8 @@ fn resolve(
             }
         }
         // The first stock of a new item does not have the units that had left before.
-        let before = if item.created_index > last.index { earlier.units } else { earlier.baseline };
+        let before =
+            if item.has_first_stock_after(last.index) { earlier.units } else { earlier.baseline };
         line.units.add(before.finished());
         line.baseline += before.gone();
         // A counted item that needs no shipment, such as a ticket, leaves at its sale.

@@ -11,8 +11,8 @@ use crate::{
     apply::sales::reservations::still_held,
     disk::level::SENDERS,
     model::{
-        ChannelCall, ChannelOrder, LogIndex, Order, OrderId, Outcome, Rejection, Report,
-        ReportedUnits, Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
+        ChannelCall, ChannelOrder, Item, Order, OrderId, Outcome, Rejection, Report, ReportedUnits,
+        Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
     },
     state::State,
 };
@@ -85,18 +85,18 @@ struct Found {
 }
 
 fn found_skus<'a>(state: &State, sale: &'a UnknownSale) -> BTreeMap<&'a str, Found> {
-    let of_sku = |sku: &Arc<str>, created: LogIndex| {
+    let of_sku = |sku: &Arc<str>, item: &Item| {
         let steps = sale.steps.iter().enumerate();
         let mut own = steps.filter_map(|(at, step)| Some((at, step.index, step.lines.get(sku)?)));
         let first_step = own.clone().next()?.0;
-        Some(match own.rfind(|(_, index, _)| *index < created) {
+        Some(match own.rfind(|(_, index, _)| item.has_first_stock_after(*index)) {
             Some((first_step, _, line)) => Found { first_step, before_item: Some(line.units) },
             None => Found { first_step, before_item: None },
         })
     };
-    let found = sale.skus().filter_map(|(sku, _)| {
-        Some((&**sku, of_sku(sku, state.item_of_reported(sku)?.created_index)?))
-    });
+    let found = sale
+        .skus()
+        .filter_map(|(sku, _)| Some((&**sku, of_sku(sku, state.item_of_reported(sku)?)?)));
     found.collect()
 }
 

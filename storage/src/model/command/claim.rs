@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     disk::{Since, codec},
     model::{
-        AmendOrder, Author, BatchOrder, CancelOrder, Command, LogIndex, Metadata,
+        AmendOrder, Author, BatchOrder, CancelOrder, Command, CreateItem, LogIndex, Metadata,
         PlaceOrderOfBatch, PlaceOrders, ReturnUnits, Sold,
     },
 };
@@ -76,6 +76,10 @@ fn requested_part(command: &Command) -> Vec<u8> {
             codec::encode(&Command::ReturnUnits(ReturnUnits { sold, ..returned.clone() }))
         }
         // A retry after an upgrade has the fingerprint of its first attempt.
+        Command::CreateItem(create) => {
+            let create = CreateItem { is_stock_omitted: false, ..create.clone() };
+            codec::encode(&Command::CreateItem(create))
+        }
         Command::ChangeOrder(change) => {
             codec::encode(change.for_earlier_level(None).as_ref().unwrap_or(command))
         }

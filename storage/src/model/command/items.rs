@@ -109,6 +109,10 @@ pub struct CreateItem {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub stock_at: Vec<(String, u64)>,
+    /// Whether the request has neither `stock` nor `stock_at`. The fingerprint leaves this out.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub is_stock_omitted: bool,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the

@@ -210,7 +210,7 @@ structs! {
         shipping_cents: Option<u64>, tax_cents: Option<u64>, tax_included: Option<bool>,
         expected_total_cents: Option<u64>, metadata: Option<Metadata>}
     closed NewItem {title: String, topic: String, price_cents: u64, stock: u64}
-    open NewItemBody {title: String, topic: String, price_cents: u64, stock: u64, sku:
+    open NewItemBody {title: String, topic: String, price_cents: u64, stock: Option<u64>, sku:
         Option<String>, metadata: Option<Metadata>, backorder_limit: Option<u64>}
     closed NewOrder {lines: Vec<NewOrderLine>, customer: Option<String>, reference: Option<String>}
     closed NewOrderBatch {atomic: bool, orders: Vec<NewBatchOrder>}
