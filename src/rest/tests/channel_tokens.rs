@@ -125,3 +125,14 @@ async fn token_with_all_scopes_needs_no_channel() {
     let all = CreateToken::new("all", Scope::ALL.to_vec());
     assert_eq!(Store::start().await.send(post("/v1/tokens", &json!(all))).await.status, 201);
 }
+
+#[tokio::test]
+async fn channels_share_no_idempotency_key() {
+    let store = committing().await;
+    let order = || post("/v1/orders", &of(1, json!({}))).key("order-17");
+    assert_eq!(ok(&store, order()).await["id"], 1);
+    for (name, channel, id) in [("a", "north", 2), ("b", "south", 3), ("replaced", "north", 2)] {
+        let shop = token(&store, name, "checkout", Some(channel)).await;
+        assert_eq!(ok(&store, shop(order())).await["id"], id, "{name}");
+    }
+}

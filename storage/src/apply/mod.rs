@@ -39,7 +39,7 @@ pub use crate::state::Effects;
 use crate::{
     disk::{
         Level,
-        level::{DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS},
+        level::{CHANNEL_KEYS, DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS},
     },
     model::{
         Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS,
@@ -339,6 +339,9 @@ fn raise_level(state: &mut State, level: Level) -> Outcome {
     }
     if begins(SHELF_DEBTS) {
         stock::begin_debts(state);
+    }
+    if begins(CHANNEL_KEYS) {
+        state.cluster.end_shared_keys(state.index());
     }
     Outcome::Level(state.level())
 }

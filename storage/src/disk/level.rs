@@ -130,6 +130,8 @@ pub(crate) const SHIPPING_TAX: Level = Level(17);
 pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 /// An item that is created without a stock loses the units that were sold of its SKU before.
 pub const OMITTED_STOCK: Level = Level(17);
+/// Each channel has idempotency keys of its own, whatever the scope of its token.
+pub(crate) const CHANNEL_KEYS: Level = Level(17);
 
 // The rules of the crates above this one.
 

@@ -31,6 +31,8 @@ pub(crate) struct Cluster {
     skipped: Option<(LogTimeMs, LogTimeMs)>,
     locations: Arc<Locations>,
     senders: Arc<Senders>,
+    /// The log index up to which all channels have shared one set of idempotency keys.
+    keys_shared_up_to: LogIndex,
 }
 
 impl State {
@@ -141,11 +143,20 @@ impl Cluster {
             skipped: meta.skipped,
             locations: meta.locations.clone(),
             senders: meta.senders.clone(),
+            keys_shared_up_to: meta.keys_shared_up_to,
         }
     }
 
     pub(super) fn skipped(&self) -> Option<(LogTimeMs, LogTimeMs)> {
         self.skipped
+    }
+
+    pub(crate) fn keys_shared_up_to(&self) -> LogIndex {
+        self.keys_shared_up_to
+    }
+
+    pub(crate) fn end_shared_keys(&mut self, index: LogIndex) {
+        self.keys_shared_up_to = index;
     }
 
     pub(super) fn next_node_id(&self) -> u64 {

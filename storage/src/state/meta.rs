@@ -66,6 +66,8 @@ pub(crate) struct Meta {
     pub(crate) locations: Arc<Locations>,
     #[serde(with = "Since::<16>")]
     pub(crate) senders: Arc<Senders>,
+    #[serde(with = "Since::<17>")]
+    pub(crate) keys_shared_up_to: LogIndex,
 }
 
 impl Meta {
@@ -129,6 +131,7 @@ impl Meta {
             skipped: state.cluster.skipped(),
             locations: state.locations().clone(),
             senders: state.senders().clone(),
+            keys_shared_up_to: state.cluster.keys_shared_up_to(),
         }
     }
 }
@@ -171,6 +174,8 @@ struct AddedFields {
     locations: Arc<Locations>,
     #[serde(with = "Since::<16>")]
     senders: Arc<Senders>,
+    #[serde(with = "Since::<17>")]
+    keys_shared_up_to: LogIndex,
 }
 
 impl Meta {
@@ -196,6 +201,7 @@ impl Meta {
                 skipped: self.skipped,
                 locations: self.locations,
                 senders: self.senders,
+                keys_shared_up_to: self.keys_shared_up_to,
             },
         );
         record_hash(RecordKind::Fields, &fields)

@@ -130,7 +130,7 @@ fn change_of_old_order_reads_expected_chunks() {
     let refund = OrderChange::Return { lines, restock: false, refund, reason: None };
     for (order, chunks) in [(1, 2), (m.state().order_count(), 0)] {
         let command = Command::ChangeOrder(ChangeOrder::new(order, None, refund.clone()));
-        assert_eq!(m.apply_state.chunks_to_read(None, &command), chunks);
+        assert_eq!(m.apply_state.chunks_to_read(None, &command, &Default::default()), chunks);
         assert_eq!(counted(&mut m, command).1, chunks);
     }
 }

@@ -1,7 +1,7 @@
 //! Idempotency keys: replay, reuse and expiry.
 
 use pygmy_storage::{
-    disk::level::DATED_CLAIMS,
+    disk::{Level, level::DATED_CLAIMS},
     model::{Applied, Command, KeyClaim, Outcome, Policy, Proposal, Rejection},
 };
 
@@ -185,5 +185,24 @@ fn keys_expire_and_oldest_are_pruned_over_limit() {
     // A leader's clock that jumps back does not change log time.
     assert!(!buy(&mut m, "e", 500).replayed);
     assert!(buy(&mut m, "e", 0).replayed);
+    m.assert_consistent();
+}
+
+#[test]
+fn key_of_channel_outlasts_upgrade() {
+    let mut m = Machine::memory();
+    m.run(Command::RaiseLevel(Level::new(16)));
+    m.run(put(1, 100, 10));
+    let sell = |m: &mut Machine, channel: &str, units| {
+        let mut proposal = keyed("order-17", 1000, order(&[(1, units)]));
+        proposal.author.channel = Some(channel.into());
+        m.apply(&proposal).outcome
+    };
+    assert_eq!(sell(&mut m, "north", 1), Outcome::Ordered(1));
+    m.run(Command::RaiseLevel(Level::LATEST));
+    let mut m = m.restarted();
+    assert_eq!(sell(&mut m, "north", 1), Outcome::Ordered(1));
+    assert_eq!(sell(&mut m, "south", 2), Outcome::Ordered(2));
+    assert_eq!(sell(&mut m, "south", 2), Outcome::Ordered(2));
     m.assert_consistent();
 }

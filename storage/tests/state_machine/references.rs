@@ -76,8 +76,10 @@ fn channel_store(level: Level) -> Machine {
 
 fn reads_of(m: &mut Machine, command: Command) -> u64 {
     assert!(!needs_search(m, &command));
-    let (before, expected) =
-        (m.history.chunks_read(), m.apply_state.chunks_to_read(None, &command));
+    let (before, expected) = (
+        m.history.chunks_read(),
+        m.apply_state.chunks_to_read(None, &command, &Default::default()),
+    );
     match m.run(command) {
         Outcome::Amended(id) => assert!(m.state().recent_order(id).is_some(), "for the reply"),
         outcome => assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}"),

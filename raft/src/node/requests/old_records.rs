@@ -11,7 +11,8 @@ use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     apply::BATCH_REFUSALS_MAX,
     model::{
-        BatchOutcome, BatchRefusal, Command, KeyClaim, Outcome, PastOrder, PlaceOrders, Rejection,
+        Author, BatchOutcome, BatchRefusal, Command, KeyClaim, Outcome, PastOrder, PlaceOrders,
+        Rejection,
     },
     query::{Searches, View},
 };
@@ -79,6 +80,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) async fn find_replays(
         &self,
         claims: Vec<Option<KeyClaim>>,
+        author: &Author,
         until: InstantOf<TypeConfig<E>>,
     ) -> Result<Replays, WriteError> {
         let lock = self.begin_search(until).await?;
@@ -88,7 +90,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let search = {
             let given: Vec<KeyClaim> = claims.iter().flatten().copied().collect();
             let mut head = self.read_views.head().map_err(|_| WriteError::ShuttingDown)?;
-            let (view, keys) = (head.view(), head.apply_state.with_keys(&given));
+            let (view, keys) = (head.view(), head.apply_state.with_keys(&given, author));
             let pin = view.pin();
             E::offload(move || {
                 let _held = (lock, pin?);

@@ -126,8 +126,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             false => self.read_views.head().ok(),
         };
         let chunks = head.map_or(0, |head| {
-            let of =
-                |one: &Proposed| head.apply_state.chunks_to_read(one.key.as_ref(), &one.command);
+            let of = |one: &Proposed| {
+                head.apply_state.chunks_to_read(one.key.as_ref(), &one.command, &one.author)
+            };
             writes.iter().map(of).sum()
         });
         Cost { chunks, lines: if lines > SHORT_BATCH_LINES { lines } else { 0 } }

@@ -98,7 +98,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 if cost.chunks > CHUNKS_PER_ENTRY && proposed.key.is_none() =>
             {
                 let claims = batch.orders.iter().map(|one| one.key).collect();
-                let replays = self.find_replays(claims, end_of_wait).await?;
+                let replays = self.find_replays(claims, &proposed.author, end_of_wait).await?;
                 if let Some(refusal) = late_retry(&replays) {
                     return Ok(refusal.clone());
                 }
@@ -175,7 +175,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let end_of_wait = Self::end_of_wait(until);
         let claims = all.iter().map(claim_of_order).collect();
         let replays = match cost.chunks > CHUNKS_PER_ENTRY {
-            true => self.find_replays(claims, end_of_wait).await?,
+            true => self.find_replays(claims, author, end_of_wait).await?,
             false => vec![None; all.len()],
         };
         let rest = without_replays(all, &replays);

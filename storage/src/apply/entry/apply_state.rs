@@ -9,7 +9,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::overdue::OverdueIndex;
 use crate::{
     Result,
-    model::{KeyClaim, KeyHash, KeyRecord, LogTimeMs, Pool},
+    disk::level::CHANNEL_KEYS,
+    model::{Author, KeyClaim, KeyHash, KeyRecord, LogTimeMs, Pool},
     packed::{History, Packed},
     state::{KeyIndex, State, Tag},
 };
@@ -22,6 +23,8 @@ pub struct ApplyState {
     index: KeyIndex,
     /// The newest record of each key of the current entry that has one, and its pool.
     fetched: BTreeMap<KeyHash, (Pool, KeyRecord)>,
+    /// The channel whose set of keys the current entry uses.
+    key_channel: Option<Arc<str>>,
     pub(crate) overdue: OverdueIndex,
 }
 
@@ -29,7 +32,7 @@ impl ApplyState {
     /// Continues from a state.
     pub fn new(state: State) -> Self {
         let index = KeyIndex::of(&state.keys);
-        Self { state, index, fetched: BTreeMap::new(), overdue: OverdueIndex::default() }
+        Self { state, index, ..Self::default() }
     }
 
     /// The state.
@@ -52,20 +55,47 @@ impl ApplyState {
         self.state.evict_packed(packed);
     }
 
-    /// The numbers of the records that may have a key.
-    pub(crate) fn record_numbers(&self, key: &KeyHash) -> impl Iterator<Item = u64> {
-        self.index.find(Tag::of(key), &self.state.keys)
+    /// The channel whose set of keys an author uses. The claims of a confined author arrive with
+    /// the keys of its channel.
+    pub(crate) fn key_channel_of<'a>(&self, author: &'a Author) -> Option<&'a Arc<str>> {
+        author
+            .channel
+            .as_ref()
+            .filter(|_| !author.is_confined && self.state.level() >= CHANNEL_KEYS)
+    }
+
+    pub(crate) fn use_keys_of(&mut self, author: &Author) {
+        self.key_channel = self.key_channel_of(author).cloned();
+    }
+
+    /// The key under which the current entry stores the record of a claim.
+    pub(crate) fn stored_key(&self, claim: &KeyClaim) -> KeyHash {
+        claim.key_in(self.key_channel.as_ref())
+    }
+
+    /// The records that may be that of a claim, each with the key that it would have. The first
+    /// attempt of a request may be from the time when all channels shared their keys.
+    pub(crate) fn candidates(
+        &self,
+        claim: &KeyClaim,
+        channel: Option<&Arc<str>>,
+    ) -> impl Iterator<Item = (u64, KeyHash)> {
+        let own_key = claim.key_in(channel);
+        let shared_key = (own_key != claim.key).then_some(claim.key);
+        shared_key.into_iter().chain([own_key]).flat_map(|key| {
+            self.index.find(Tag::of(&key), &self.state.keys).map(move |number| (number, key))
+        })
     }
 
     /// A copy whose index has only these keys, for [`replays`](Self::replays) on another thread.
-    pub fn with_keys(&self, claims: &[KeyClaim]) -> Self {
-        let mut index = KeyIndex::default();
-        for claim in claims {
-            for number in self.record_numbers(&claim.key) {
-                index.insert(Tag::of(&claim.key), number, &self.state.keys);
-            }
+    #[doc(hidden)]
+    pub fn with_keys(&self, claims: &[KeyClaim], author: &Author) -> Self {
+        let (mut index, channel) = (KeyIndex::default(), self.key_channel_of(author));
+        for (number, key) in claims.iter().flat_map(|claim| self.candidates(claim, channel)) {
+            index.insert(Tag::of(&key), number, &self.state.keys);
         }
-        Self { state: self.state.clone(), index, ..Self::default() }
+        let key_channel = channel.cloned();
+        Self { state: self.state.clone(), index, key_channel, ..Self::default() }
     }
 
     /// Whether a record has expired at a log time, and a claim has the same outcome with it as
@@ -94,16 +124,18 @@ impl ApplyState {
         let records = &self.state.keys;
         let mut found = Vec::new();
         for claim in claims {
-            let numbers = self.record_numbers(&claim.key);
-            let needed = numbers.filter(|number| !self.is_spent(*number, claim, stamp_ms));
-            found.extend(needed.map(|number| (number, claim.key)));
+            let candidates = self.candidates(claim, self.key_channel.as_ref());
+            let needed = candidates.filter(|(number, _)| !self.is_spent(*number, claim, stamp_ms));
+            found.extend(needed.map(|(number, key)| (number, key, claim)));
         }
         // Each chunk is read once, and the newest record of a key comes last.
-        found.sort_unstable();
-        for (number, key) in found {
+        found.sort_unstable_by_key(|(number, ..)| *number);
+        for (number, key, claim) in found {
             let record = records.get(number, self.state.history().as_deref())?;
-            if record.key == key {
-                self.fetched.insert(key, (Pool::of(number), record));
+            let is_first_attempt = record.index <= self.state.cluster.keys_shared_up_to()
+                && record.fingerprint == claim.fingerprint;
+            if record.key == key && (is_first_attempt || key == self.stored_key(claim)) {
+                self.fetched.insert(claim.key, (Pool::of(number), record));
             }
         }
         Ok(())
@@ -125,9 +157,9 @@ impl ApplyState {
     }
 
     /// Adds an idempotency record.
-    pub(crate) fn push_key(&mut self, record: KeyRecord, is_generated: bool) {
+    pub(crate) fn push_key(&mut self, record: KeyRecord, claim: &KeyClaim) {
         let key = record.key;
-        let number = self.state.keys.push(self.pool_of(&key, is_generated), record);
+        let number = self.state.keys.push(self.pool_of(&claim.key, claim.is_generated), record);
         self.index.insert(Tag::of(&key), number, &self.state.keys);
     }
 

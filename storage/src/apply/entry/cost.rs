@@ -6,7 +6,7 @@
 use super::apply_state::ApplyState;
 use crate::{
     apply::past_orders::search::unsearched_from,
-    model::{Command, KeyClaim, OrderId, Outcome, Pool},
+    model::{Author, Command, KeyClaim, OrderId, Outcome, Pool},
     state::{OrderLocation, State},
 };
 
@@ -16,10 +16,17 @@ pub const CHUNKS_PER_ENTRY: usize = 4;
 impl ApplyState {
     /// About how many chunks the entry of a command and its reply would read now, if no cache had
     /// them. Does not wait for the disk.
-    pub fn chunks_to_read(&self, key: Option<&KeyClaim>, command: &Command) -> usize {
+    #[doc(hidden)]
+    pub fn chunks_to_read(
+        &self,
+        key: Option<&KeyClaim>,
+        command: &Command,
+        author: &Author,
+    ) -> usize {
         let state = &self.state;
         let of_key = |claim: &KeyClaim| -> usize {
-            self.record_numbers(&claim.key).map(|number| of_replay(state, number)).sum()
+            let candidates = self.candidates(claim, self.key_channel_of(author));
+            candidates.map(|(number, _)| of_replay(state, number)).sum()
         };
         let of_command = match command {
             Command::PlaceOrders(batch) => {

@@ -22,6 +22,7 @@ pub(crate) fn fetch(target: &mut ApplyState, proposal: &Proposal) -> Result<()> 
     };
     let of_orders = orders.iter().map(|one| one.key.as_ref());
     let claims = [proposal.key.as_ref(), of_batch].into_iter().chain(of_orders);
+    target.use_keys_of(&proposal.author);
     target.fetch_keys(claims.flatten(), proposal.stamp_ms)
 }
 
@@ -104,10 +105,9 @@ pub(crate) fn find_record<'a>(target: &'a ApplyState, claim: &KeyClaim) -> Optio
 
 /// Records the outcome of a request.
 pub(crate) fn store_record(target: &mut ApplyState, claim: KeyClaim, outcome: Outcome) {
-    let KeyClaim { key, fingerprint, is_generated, .. } = claim;
+    let (key, fingerprint) = (target.stored_key(&claim), claim.fingerprint);
     let (index, at_ms) = (target.state.index(), target.state.log_time_ms());
-    let record = KeyRecord { key, fingerprint, outcome, index, at_ms };
-    target.push_key(record, is_generated);
+    target.push_key(KeyRecord { key, fingerprint, outcome, index, at_ms }, &claim);
 }
 
 fn is_expired(state: &State, at_ms: LogTimeMs) -> bool {

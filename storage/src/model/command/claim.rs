@@ -1,6 +1,9 @@
 //! Idempotency keys in log entries: the hash of the key, and the fingerprint of the request.
 
-use std::{fmt, sync::LazyLock};
+use std::{
+    fmt,
+    sync::{Arc, LazyLock},
+};
 
 use blake3::hazmat::{ContextKey, HasherExt, hash_derive_key_context};
 use serde::{Deserialize, Serialize};
@@ -20,6 +23,13 @@ pub struct KeyHash(#[serde(with = "codec::bytes16")] pub [u8; 16]);
 impl fmt::Debug for KeyHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "KeyHash({:032x})", u128::from_be_bytes(self.0))
+    }
+}
+
+impl KeyHash {
+    /// The same key in the set of a channel.
+    fn in_channel(self, channel: &str) -> Self {
+        Self(hash16(&KEYS_OF_CHANNELS, &[&self.0, channel.as_bytes()].concat()))
     }
 }
 
@@ -44,6 +54,14 @@ impl KeyClaim {
     /// A claim with these hashes, and without the fields that later levels added.
     pub const fn of(key: KeyHash, fingerprint: [u8; 16]) -> Self {
         Self { key, fingerprint, since: None, is_generated: false }
+    }
+
+    /// Its key in the set of a channel. Generated keys are random, so they need no such set.
+    pub(crate) fn key_in(&self, channel: Option<&Arc<str>>) -> KeyHash {
+        match channel {
+            Some(channel) if !self.is_generated => self.key.in_channel(channel),
+            _ => self.key,
+        }
     }
 
     /// A claim of `key` for `command`.
@@ -137,12 +155,10 @@ impl PlaceOrders {
 #[doc(hidden)]
 impl Author {
     /// Gives a confined author keys of its own, so that it cannot replay the request of another.
+    /// `apply` does the same for other authors with a channel.
     pub fn confine_keys(&self, key: &mut Option<KeyClaim>, command: &mut Command) {
         let Some(channel) = self.channel.as_deref().filter(|_| self.is_confined) else { return };
-        let confine = |claim: &mut KeyClaim| {
-            claim.key =
-                KeyHash(hash16(&KEYS_OF_CHANNELS, &[&claim.key.0, channel.as_bytes()].concat()));
-        };
+        let confine = |claim: &mut KeyClaim| claim.key = claim.key.in_channel(channel);
         key.iter_mut().for_each(confine);
         match command {
             Command::PlaceOrderOfBatch(one) => confine(&mut one.batch),

@@ -504,9 +504,7 @@ functions! {
         fn set_raft(this: &mut ApplyState, bytes: Arc<[u8]>) -> ();
         fn set_history(this: &mut ApplyState, history: &Arc<History>) -> ();
         fn evict_packed(this: &mut ApplyState, packed: Packed) -> ();
-        fn with_keys(this: &ApplyState, claims: &[KeyClaim]) -> ApplyState;
         fn key_index_is_consistent(this: &ApplyState) -> bool;
-        fn chunks_to_read(this: &ApplyState, key: Option<&KeyClaim>, command: &Command) -> usize;
         fn replays(this: ApplyState, claims: &[KeyClaim], now_ms: LogTimeMs) ->
             pygmy_storage::Result<Vec<Option<Applied>>>;
         fn take_title_bytes(this: &mut ApplyState, effects: &mut Effects, dirty: &mut DirtyPages) ->
