@@ -10,7 +10,7 @@ from connection import store
 from pygmy_client import PygmyError, Refused
 from pygmy_client.types import ChannelOrder, ChannelReportLine
 
-COLUMNS = ["order", "updated_at", "sku", "quantity", "shipped_at"]
+COLUMNS = ["order", "created_at", "updated_at", "sku", "quantity", "shipped_at"]
 CLOCK_ERROR = timedelta(minutes=5)
 Row = dict[str, str]
 
@@ -37,7 +37,10 @@ def report(reference: str, rows: list[Row]) -> str:
     if len(revisions) > 1:
         raise ValueError("the file has several states of this order; report each export alone")
     revision, lines = revisions.pop(), [line_of(row) for row in rows if row["sku"]]
-    stored = store.report_channel_order(reference, revision=revision, lines=lines)
+    created_at = time_of(rows[0], "created_at").isoformat()
+    stored = store.report_channel_order(
+        reference, revision=revision, created_at=created_at, lines=lines
+    )
     if stored["revision"] > revision:
         return "ignored, because a later state is booked"
     return describe(stored)

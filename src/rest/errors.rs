@@ -202,6 +202,14 @@ fn detail(rejection: &Rejection) -> String {
             " This request was not booked. Send it with a reference of its own, such as one that \
              begins with the name of its till or shop."
         }
+        Rejection::OtherGoods(()) => {
+            " Nothing was changed. Give a new order a reference of its own. To replace all goods \
+             of the same order, also name one of its SKUs with a quantity of 0."
+        }
+        Rejection::GoodsGone(()) => {
+            " Nothing is held. For a new order, take no payment. If this is the same order, its \
+             sale is booked already. Send `created_at` with each call to tell the two apart."
+        }
         Rejection::WrongState(WrongState::StockOnly(())) => {
             " Change the order there, or report it to /v1/channel-orders/{reference}."
         }
@@ -399,11 +407,14 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::Time(why) => {
             ApiError::new(Code::Invalid, detail).error("/happened_at", why.to_string())
         }
-        Rejection::ReferenceReused(()) => problem::added(AddedCode::REFERENCE_REUSED, detail),
+        Rejection::ReferenceReused(())
+        | Rejection::OtherChannel(())
+        | Rejection::OtherGoods(())
+        | Rejection::GoodsGone(()) => problem::added(AddedCode::REFERENCE_REUSED, detail),
         Rejection::RevisionConflict { .. } => problem::added(AddedCode::REVISION_CONFLICT, detail),
-        Rejection::ReferenceTaken { .. }
-        | Rejection::AlreadyBooked(())
-        | Rejection::OtherChannel(()) => problem::added(AddedCode::REFERENCE_TAKEN, detail),
+        Rejection::ReferenceTaken { .. } | Rejection::AlreadyBooked(()) => {
+            problem::added(AddedCode::REFERENCE_TAKEN, detail)
+        }
         Rejection::RefundRequired { lines, .. } => {
             let error = problem::added(AddedCode::REFUND_REQUIRED, detail);
             let lines: Vec<_> = lines.iter().map(line_problem).collect();

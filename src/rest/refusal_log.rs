@@ -89,7 +89,6 @@ fn is_fault(endpoint: &Endpoint, problem: &Problem) -> bool {
         StatusCode::CONFLICT => {
             endpoint.path == paths::CHANNEL_ORDER
                 || problem.code == AddedCode::REFERENCE_REUSED.name
-                || is_of_channel_order && problem.code == AddedCode::REFERENCE_TAKEN.name
         }
         StatusCode::NOT_FOUND => is_of_channel_order,
         StatusCode::GONE | StatusCode::PRECONDITION_FAILED | StatusCode::TOO_MANY_REQUESTS => false,

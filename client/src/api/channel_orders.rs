@@ -204,6 +204,10 @@ pub struct ChannelOrder {
     /// The location to which its units are bound. Missing for the pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_location: Option<String>,
+    /// `true` in the reply to a report that was not booked, because it has a lower revision and
+    /// other lines than this state.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignored: bool,
 }
 
 /// The booked units of an item.

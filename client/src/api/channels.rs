@@ -38,6 +38,10 @@ pub struct ChannelStatus {
     pub last_report_at: Option<String>,
     /// Its refused requests of the last 7 days by their code, the newest first.
     pub refusals: Vec<ChannelRefusal>,
+    /// Its reports that were not booked, because they had a lower revision and other lines than
+    /// their order. Missing after 7 days without any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ignored_reports: Option<IgnoredReports>,
     /// The number of its orders whose sales wait for an item with their SKU.
     pub unknown_orders: u64,
     /// The first 100 of these SKUs, those with the most orders first.
@@ -57,6 +61,17 @@ pub struct ChannelRefusal {
     pub count: u64,
     /// The time of the first one after a day without any, RFC 3339 UTC.
     pub first_at: String,
+    /// The time of the newest one, RFC 3339 UTC.
+    pub last_at: String,
+}
+
+/// The reports of a token that had an outdated revision.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct IgnoredReports {
+    /// Their number since the last day without any.
+    pub count: u64,
     /// The time of the newest one, RFC 3339 UTC.
     pub last_at: String,
 }

@@ -51,7 +51,7 @@ pub use channel_orders::{
     ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine, ChannelReport,
     ChannelReportLine,
 };
-pub use channels::{ChannelList, ChannelRefusal, ChannelStatus, UnknownSku};
+pub use channels::{ChannelList, ChannelRefusal, ChannelStatus, IgnoredReports, UnknownSku};
 pub use cluster::{
     ArchiveStatus, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction,
     MemberChange, MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,

@@ -108,6 +108,7 @@ impl Head {
             | Outcome::OrdersImported(_)
             | Outcome::Level(_)
             | Outcome::Amended(_)
+            | Outcome::ReportIgnored(_)
             | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => Vec::new(),
         }

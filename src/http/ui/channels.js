@@ -28,6 +28,11 @@ const OVERVIEW = [
   ["Last report", (row) => (row.last_report_at ? time(row.last_report_at) : "Never")],
   ["Refused", (row) => (refusalsOf(row) ? badge(number(refusalsOf(row)), "bad") : null), "right"],
   [
+    "Ignored reports",
+    ({ ignored_reports: run }) => (run ? badge(number(run.count), "warn") : null),
+    "right",
+  ],
+  [
     "Unknown SKUs",
     (row) => (row.unknown_orders ? badge(count(row.unknown_orders, "order"), "warn") : null),
     "right",

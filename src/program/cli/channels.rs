@@ -15,6 +15,9 @@ const NONE: &str = "No token has a channel, and no channel order was reported. C
 const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-sku` lists them.\n\
                        To book them on an item: pygmy patch-item ITEM --add-code SKU\n\
                        Give a new item no stock and enter its deliveries, or give it what is left.";
+const IGNORED: &str = "An ignored report had a lower revision and other lines than its order. That \
+                       is harmless if it was only late. After a restore of its shop, the change \
+                       is lost until the shop reports it with a higher revision.";
 const FULL: &str = "The store keeps no further sales of unknown SKUs. Once the items exist, let \
                     the shops send their reports again.";
 
@@ -37,6 +40,9 @@ fn text(ChannelList { channels, unknown_skus_full, .. }: &ChannelList) -> String
         let (name, first, last) = (name(row), time(&one.first_at), time(&one.last_at));
         format!("{name}: {} refused from {first} to {last}. {}", one.count, one.detail)
     }));
+    if channels.iter().any(|row| row.ignored_reports.is_some()) {
+        texts.push(IGNORED.to_owned());
+    }
     if channels.iter().any(|row| row.unknown_orders > 0) {
         texts.extend([unknown_skus(channels), UNKNOWN.to_owned()]);
     }
@@ -57,10 +63,11 @@ fn overview(channels: &[ChannelStatus]) -> String {
             row.last_report_at.as_deref().map_or_else(|| "never".to_owned(), time),
             cell(row.location.as_ref()),
             if_any(row.refusals.iter().map(|one| one.count).sum()),
+            cell(row.ignored_reports.as_ref().map(|run| run.count)),
             if_any(row.unknown_orders),
         ]
     });
-    let optional = ["location", "#refused", "#orders with unknown SKUs"];
+    let optional = ["location", "#refused", "#ignored", "#orders with unknown SKUs"];
     show::sparse_table(&["channel", "token", "last report"], &optional, rows)
 }
 

@@ -68,7 +68,6 @@ pub(crate) async fn hold(
     body: Result<Json<api::ChannelHold>, ApiError>,
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_hold(&reference, body?.0)))?;
-    let has_created_at = request.created_ms.is_some();
     let is_bound = request.is_in_hand || matches!(request.pickup_location, Some(Some(_)));
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
@@ -82,7 +81,7 @@ pub(crate) async fn hold(
                           a time can use.";
             return Ok(errors::refused_with(&reply, why, advice));
         }
-        _ => return Ok(refused(&reply, has_created_at)),
+        _ => return Ok(refused(&reply)),
     };
     let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
     Ok(with_changed_items(&api, &reply, response))
@@ -118,13 +117,13 @@ pub(crate) async fn report(
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_report(&reference, body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
-    let has_created_at = request.created_ms.is_some();
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
-    let Outcome::Amended(id) = reply.applied.outcome else {
-        return Ok(refused(&reply, has_created_at));
+    let (Outcome::Amended(id) | Outcome::ReportIgnored(id)) = reply.applied.outcome else {
+        return Ok(refused(&reply));
     };
-    let row = changed_order(&api, &reply, id, deadline).await?;
-    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown(&row, reference))))
+    let mut shown = shown(&changed_order(&api, &reply, id, deadline).await?, reference);
+    shown.ignored = matches!(reply.applied.outcome, Outcome::ReportIgnored(_));
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
 }
 
 /// `GET /v1/channel-orders/{reference}`
@@ -161,9 +160,8 @@ pub(super) async fn get(
     })
 }
 
-/// A call that meets a foreign reference is never a repetition. Released programs expect
-/// `reference_taken` for it, and send no `created_at`.
-fn refused(reply: &Reply, has_created_at: bool) -> Response {
+/// A call that meets a foreign reference is never a repetition.
+fn refused(reply: &Reply) -> Response {
     let owner = match &reply.applied.outcome {
         Outcome::Rejected(Rejection::ReferenceTaken { order }) => {
             &format!("Order {order}, which is no channel order,")
@@ -178,9 +176,8 @@ fn refused(reply: &Reply, has_created_at: bool) -> Response {
         "{owner} uses this reference. Nothing was changed. Give this order a reference of its own, \
          which begins with the name of its till or shop."
     );
-    let code =
-        if has_created_at { AddedCode::REFERENCE_REUSED } else { AddedCode::REFERENCE_TAKEN };
-    let error = problem::recorded(not_applied(problem::added(code, detail)), true);
+    let error = problem::added(AddedCode::REFERENCE_REUSED, detail);
+    let error = problem::recorded(not_applied(error), true);
     with_write_headers(reply, error.into_response())
 }
 

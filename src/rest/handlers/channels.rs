@@ -112,6 +112,14 @@ impl<'a> Row<'a> {
         let runs = self.sender.iter().flat_map(|sender| &sender.refusals);
         let recent = runs.filter(|run| now_ms.saturating_sub(run.last_ms) < REFUSALS_SHOWN_MS);
         shown.refusals = recent.map(refusal).collect();
+        let ignored = self.sender.and_then(|sender| sender.ignored);
+        let ignored = ignored.filter(|run| now_ms.saturating_sub(run.last_ms) < REFUSALS_SHOWN_MS);
+        shown.ignored_reports = ignored.map(|run| {
+            let mut shown = api::IgnoredReports::default();
+            shown.count = run.count;
+            shown.last_at = time(run.last_ms);
+            shown
+        });
         (shown.unknown_orders, shown.unknown_skus) = (self.unknown.len() as u64, self.skus());
         let is_revoked = shown.token_ended && self.token.is_none();
         (!is_revoked || !shown.refusals.is_empty() || shown.unknown_orders > 0).then_some(shown)

@@ -120,7 +120,8 @@ async fn only_higher_revision_changes_the_order() {
     let store = clothes().await;
     let stored = ok(&store, report(2, [3, 0, 0])).await;
     let split = json!({ "revision": 2, "lines": [some("M", 1)[0], some("M", 2)[0]] });
-    for again in [report(1, [9, 9, 0]), put(PATH, &split), request("GET", PATH)] {
+    assert_eq!(ok(&store, report(1, [9, 9, 0])).await["lines"], stored["lines"]);
+    for again in [put(PATH, &split), request("GET", PATH)] {
         assert_eq!(ok(&store, again).await, stored);
     }
     assert_eq!(store.send(report(2, [4, 0, 0])).await.json()["code"], "revision_conflict");
@@ -212,13 +213,13 @@ async fn foreign_reference_is_refused() {
         for foreign in
             [south(report(9, [5, 0, 0])), town(report(9, [5, 0, 0])), town(hold(&json!([])))]
         {
-            assert_eq!(store.send(foreign).await.json()["code"], "reference_taken");
+            assert_eq!(store.send(foreign).await.json()["code"], "reference_reused");
         }
     }
     assert_eq!(store.send(town(request("GET", PATH))).await.status, 404);
     ok(&store, post("/v1/orders", &of(1, json!({ "reference": "web" })))).await;
     let refused = store.send(put("/v1/channel-orders/web", &state(1, "M", [1, 0, 0]))).await;
-    assert_eq!(refused.json()["code"], "reference_taken");
+    assert_eq!(refused.json()["code"], "reference_reused");
     assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
 }
 
@@ -259,11 +260,11 @@ async fn foreign_reference_is_never_called_booked() {
     ok(&store, north(report(1, [1, 0, 0]))).await;
     ok(&store, town(post("/v1/orders", &of(1, json!({ "reference": "web" }))))).await;
     for path in [PATH, "/v1/channel-orders/web"] {
-        for (at, code) in [(None, "reference_taken"), (Some(minutes_ago(1)), "reference_reused")] {
+        for at in [None, Some(minutes_ago(1))] {
             let mut body = state(2, "L", [1, 1, 0]);
             body["created_at"] = at.into();
             let reply = store.send(town(put(path, &body))).await;
-            assert_eq!(reply.json()["code"], code);
+            assert_eq!(reply.json()["code"], "reference_reused");
             assert!(!reply.text().contains("booked"), "{}", reply.text());
         }
     }
@@ -316,4 +317,65 @@ async fn encoded_reference_names_one_order() {
         assert_eq!([&refused["code"], &refused["outcome"]], [code, "not_applied"], "{path}");
     }
     assert_eq!(units(&store, 1).await, [10, 3, 0, 7]);
+}
+
+/// A reinstalled till sells other goods under the number of a receipt for 2 of `M`.
+#[tokio::test]
+async fn reused_receipt_number_is_refused() {
+    let store = clothes().await;
+    ok(&store, report(5, [2, 2, 0])).await;
+    let other_sale = |revision| put(PATH, &state(revision, "L", [4, 4, 0]));
+    for request in [other_sale(1), other_sale(9), hold(&some("L", 4))] {
+        assert_eq!(store.send(request).await.json()["code"], "reference_reused");
+    }
+    assert_eq!([units(&store, 1).await[0], units(&store, 2).await[0]], [8, 10]);
+
+    let mut exchange = state(6, "L", [4, 4, 0]);
+    exchange["lines"].as_array_mut().unwrap().push(json!({ "sku": "M", "quantity": 0 }));
+    ok(&store, put(PATH, &exchange)).await;
+    assert_eq!([units(&store, 1).await[0], units(&store, 2).await[0]], [10, 6]);
+    ok(&store, put(PATH, &json!({ "revision": 7, "lines": [] }))).await;
+    assert_eq!(units(&store, 2).await[0], 10);
+}
+
+#[tokio::test]
+async fn created_at_allows_any_change_of_goods() {
+    let store = clothes().await;
+    let dated = |mut body: Value| {
+        body["created_at"] = json!("2027-01-04T09:12:44Z");
+        body
+    };
+    ok(&store, put(PATH, &dated(state(1, "M", [2, 2, 0])))).await;
+    ok(&store, put(PATH, &dated(state(2, "L", [10, 10, 0])))).await;
+    ok(&store, put(&format!("{PATH}/hold"), &dated(json!({ "lines": some("L", 10) })))).await;
+    assert_eq!([units(&store, 1).await[0], units(&store, 2).await[0]], [10, 0]);
+}
+
+#[tokio::test]
+async fn hold_of_finished_order_needs_stock() {
+    let store = clothes().await;
+    ok(&store, report(1, [10, 0, 0])).await;
+    // The order has these units.
+    ok(&store, hold(&some("M", 10))).await;
+    ok(&store, report(2, [10, 10, 0])).await;
+    assert_eq!(store.send(hold(&some("M", 1))).await.json()["code"], "reference_reused");
+    ok(&store, hold(&json!([]))).await;
+    ok(&store, count(1, 10)).await;
+    ok(&store, hold(&some("M", 10))).await;
+}
+
+/// The revisions of a restored shop have fallen back.
+#[tokio::test]
+async fn ignored_report_says_so_and_is_counted() {
+    let store = clothes().await;
+    ok(&store, report(3, [2, 0, 0])).await;
+    for repetition in [report(3, [2, 0, 0]), report(1, [2, 0, 0])] {
+        assert_eq!(ok(&store, repetition).await.get("ignored"), None);
+    }
+    let cancellation = ok(&store, report(2, [0, 0, 0])).await;
+    assert_eq!(table(&json!([cancellation]), "ignored revision"), ["true 3"]);
+    assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
+    let channels = store.get("/v1/channels").await.json();
+    assert_eq!(channels["channels"][0]["ignored_reports"]["count"], 1);
+    assert_consistent(&store);
 }

@@ -7,12 +7,13 @@ mod difference;
 mod hold;
 mod movements;
 mod pickup;
+mod reuse;
 mod route;
 pub(super) mod unknown;
 
 use std::sync::Arc;
 
-use self::difference::Difference;
+use self::{difference::Difference, reuse::is_other_order};
 use super::{
     checks::{
         customer_limits, facts,
@@ -26,7 +27,7 @@ use super::{
     stock,
 };
 use crate::{
-    disk::codec,
+    disk::{codec, level::REUSED_REFERENCES},
     model::{
         Amendment, Author, ChangeKind, ChannelCall, ChannelOrder, Event, FACT_AGE_DAYS, Growth,
         Metadata, Order, OrderId, Outcome, QueuePlace, Rejection, Report, ReportedUnits,
@@ -78,6 +79,7 @@ pub(super) fn call(
     if is_other(last.created_ms) && !releases {
         return Err(Rejection::ReferenceReused(()));
     }
+    reuse::check_goods(state, request, &known)?;
     match &request.call {
         ChannelCall::Hold { .. } if other_hold.is_some() => Err(Rejection::ReferenceReused(())),
         ChannelCall::Hold { lines, ttl_ms } => {
@@ -90,11 +92,6 @@ pub(super) fn call(
             report(state, request, known, (*revision, &lines, is_baseline))
         }
     }
-}
-
-/// Compares the times at which two orders with one reference were created, if both are known.
-fn is_other_order(stored_ms: Option<u64>, own_ms: Option<u64>) -> bool {
-    stored_ms.zip(own_ms).is_some_and(|(stored, own)| stored != own)
 }
 
 /// All channels share the references. If each had its own, a shop whose token gets another channel
@@ -135,6 +132,9 @@ fn report(
         let is_repeated = revision == last.revision;
         if is_repeated && fingerprint != last.fingerprint {
             return Err(Rejection::RevisionConflict { revision });
+        }
+        if fingerprint != last.fingerprint && state.level() >= REUSED_REFERENCES {
+            return Ok(Outcome::ReportIgnored(order.id));
         }
         let is_known = |sku| state.item_of_reported(sku).is_some();
         if !(is_repeated && last.unknown_skus().any(is_known)) {

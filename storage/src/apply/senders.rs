@@ -23,6 +23,9 @@ pub(super) fn note_report(
     {
         state.cluster.senders_mut().note_report(token, author.channel.clone(), now_ms);
     }
+    if matches!(outcome, Outcome::ReportIgnored(_)) {
+        state.cluster.senders_mut().note_ignored(token, now_ms);
+    }
 }
 
 pub(super) fn note_refusals(state: &mut State, refusals: &[NotedRefusal]) -> Outcome {

@@ -132,6 +132,9 @@ pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 pub const OMITTED_STOCK: Level = Level(17);
 /// Each channel has idempotency keys of its own, whatever the scope of its token.
 pub(crate) const CHANNEL_KEYS: Level = Level(17);
+/// A channel order without `created_ms` is told from another one by its goods, and a report that
+/// is ignored says so.
+pub(crate) const REUSED_REFERENCES: Level = Level(17);
 
 // The rules of the crates above this one.
 

@@ -118,7 +118,7 @@ pub use self::{
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
     reports::{GoneUnits, Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},
-    senders::{NotedRefusal, RefusalRun, Sender, Senders},
+    senders::{IgnoredReports, NotedRefusal, RefusalRun, Sender, Senders},
     shelves::{Shelf, Shelves},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,

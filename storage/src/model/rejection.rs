@@ -449,6 +449,14 @@ pub enum Rejection {
         #[serde(with = "Added::<16>")]
         StockroomRefusal,
     ),
+    /// A call for a channel order has none of the SKUs of that order, whose goods have left.
+    #[doc(hidden)]
+    #[error("the order with this reference has shipped other goods, so this may be another order")]
+    OtherGoods(#[serde(with = "Added::<17>")] ()),
+    /// A hold asks only for the units that its order has shipped, and no further ones exist.
+    #[doc(hidden)]
+    #[error("the order with this reference has shipped these goods, and they are sold out")]
+    GoodsGone(#[serde(with = "Added::<17>")] ()),
 }
 
 impl Rejection {

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{LogTimeMs, TOKENS_MAX};
+use crate::disk::Since;
 
 /// A report is noted only if the last noted one is this old, so that few sales pay for it.
 const REPORT_PRECISION_MS: u64 = 10_000;
@@ -29,6 +30,17 @@ pub struct Sender {
     pub refused: u64,
     /// The newest first.
     pub refusals: Vec<RefusalRun>,
+    #[serde(with = "Since::<17>")]
+    pub ignored: Option<IgnoredReports>,
+}
+
+/// The reports of one token that had a lower revision and other lines than their order.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IgnoredReports {
+    /// Their number since the last day without any.
+    pub count: u64,
+    pub last_ms: LogTimeMs,
 }
 
 /// Requests of one token that were refused with one code.
@@ -81,6 +93,13 @@ impl Senders {
     pub(crate) fn note_report(&mut self, token: &str, channel: Option<Arc<str>>, now_ms: u64) {
         let sender = self.entry(token);
         (sender.channel, sender.reported_ms) = (channel, Some(now_ms));
+    }
+
+    pub(crate) fn note_ignored(&mut self, token: &str, now_ms: LogTimeMs) {
+        let sender = self.entry(token);
+        let earlier = sender.ignored.filter(|run| now_ms.saturating_sub(run.last_ms) < QUIET_MS);
+        let count = earlier.map_or(0, |run| run.count).saturating_add(1);
+        sender.ignored = Some(IgnoredReports { count, last_ms: now_ms });
     }
 
     pub(crate) fn note_refusal(&mut self, noted: &NotedRefusal, now_ms: LogTimeMs) {

@@ -359,6 +359,7 @@ impl Dated for KeyRecord {
             | Outcome::OrdersImported(_)
             | Outcome::Level(_)
             | Outcome::Amended(_)
+            | Outcome::ReportIgnored(_)
             | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => {}
         }

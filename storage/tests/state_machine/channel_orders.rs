@@ -51,7 +51,7 @@ fn stocked(units: u64) -> Machine {
 fn book(m: &mut Machine, mut command: Command) -> u64 {
     m.view().search_reference(&mut command).unwrap();
     match m.run(command) {
-        Outcome::Amended(order) => order,
+        Outcome::Amended(order) | Outcome::ReportIgnored(order) => order,
         other => panic!("{other:?}"),
     }
 }
@@ -88,18 +88,24 @@ proptest! {
             .prop_shuffle(),
     ) {
         let mut m = stocked(units);
-        book(&mut m, report(0, 1, &baseline, true));
+        // These reports replace all goods of an order, which needs its time of creation.
+        let created = |mut call: Command| {
+            let Command::ChannelOrder(request) = &mut call else { unreachable!() };
+            request.created_ms = Some(1);
+            call
+        };
+        book(&mut m, created(report(0, 1, &baseline, true)));
         for at in arrivals {
             let (reference, revision) = (at as u64 % 3, at as u64 + 2);
             if let Some(state) = states.get(at) {
-                book(&mut m, report(reference, revision, state, false));
+                book(&mut m, created(report(reference, revision, state, false)));
             } else {
-                m.run(hold(reference, &states[at % 18]));
+                m.run(created(hold(reference, &states[at % 18])));
             }
         }
         m.assert_consistent();
         for reference in 0..3 {
-            m.run(hold(reference, &Lines::new()));
+            m.run(created(hold(reference, &Lines::new())));
         }
         for item in 1..=ITEMS {
             let [_, shipped, restocked] = baseline.get(&item).copied().unwrap_or_default();

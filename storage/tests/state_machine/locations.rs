@@ -173,7 +173,7 @@ fn last_report_decides_all_shelves() {
         reports.shuffle(&mut random);
         for mut report in reports {
             m.view().search_reference(&mut report).unwrap();
-            assert_eq!(m.run(report), Outcome::Amended(1));
+            assert!(matches!(m.run(report), Outcome::Amended(1) | Outcome::ReportIgnored(1)));
         }
         assert_eq!(shelves(&m, 1), expected, "seed {seed}");
         m.assert_consistent();

@@ -205,8 +205,9 @@ pub(super) fn suggestions(url: &str, kill: &str, status: &str, down: &str) -> St
     let hold = |reference: &str| {
         format!(
             "  curl -X PUT {url}/v1/channel-orders/{reference}/hold \\\n    \
-             -H 'Content-Type: application/json' \
-             -d '{{\"lines\": [{{\"sku\": \"{LAST}\", \"quantity\": 1}}]}}'"
+             -H 'Content-Type: application/json' \\\n    \
+             -d '{{\"created_at\": \"2027-01-04T09:12:44Z\", \
+             \"lines\": [{{\"sku\": \"{LAST}\", \"quantity\": 1}}]}}'"
         )
     };
     format!(

@@ -72,10 +72,13 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
             json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 900 })
         }
         "edit_order" => json!({ "add": [{ "item": 1, "quantity": 1 }] }),
-        "hold_channel_order" => json!({ "lines": [{ "sku": "RR-1", "quantity": 3 }] }),
-        "report_channel_order" => {
-            json!({ "revision": 7, "lines": [{ "sku": "RR-1", "quantity": 3, "shipped": 2 }] })
-        }
+        "hold_channel_order" => json!({
+            "created_at": "2026-12-18T09:12:44Z", "lines": [{ "sku": "RR-1", "quantity": 3 }],
+        }),
+        "report_channel_order" => json!({
+            "revision": 7, "created_at": "2026-12-18T09:12:44Z",
+            "lines": [{ "sku": "RR-1", "quantity": 3, "shipped": 2 }],
+        }),
         "patch_order" => json!({ "label": "shipped" }),
         "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
         "cancel_order" => json!({ "reason": "sent back" }),

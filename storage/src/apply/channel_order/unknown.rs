@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Known, is_other_order};
+use super::{Known, reuse::is_other_order};
 use crate::{
     apply::sales::reservations::still_held,
     disk::level::SENDERS,

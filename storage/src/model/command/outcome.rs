@@ -87,6 +87,9 @@ pub enum Outcome {
     /// A channel order lacks no units, and has no reservation now.
     #[doc(hidden)]
     NothingHeld(#[serde(with = "Added::<15>")] ()),
+    /// A report of this order has a lower revision and other lines than the stored one.
+    #[doc(hidden)]
+    ReportIgnored(#[serde(with = "Added::<17>")] OrderId),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

@@ -41,7 +41,9 @@ fn check_orders(state: &State, record: &KeyRecord, findings: &mut Findings) {
         });
     };
     match &record.outcome {
-        Outcome::Ordered(id) | Outcome::Amended(id) => check_order(*id),
+        Outcome::Ordered(id) | Outcome::Amended(id) | Outcome::ReportIgnored(id) => {
+            check_order(*id)
+        }
         Outcome::Batch(batch) => batch.orders().for_each(check_order),
         Outcome::Cancelled(cancellation) => check_order(cancellation.order),
         Outcome::OrderChanged(revision) => check_order(revision.order),
