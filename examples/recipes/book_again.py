@@ -55,7 +55,6 @@ def sell_again(lost: Order) -> Order:
             already_sold=True,
             handed_over="fulfillment" not in lost,
             reference=lost.get("reference") or f"lost:{former}",
-            unique_reference=True,
             metadata={**lost.get("metadata", {}), "lost_order": former},
             happened_at=lost.get("happened_at") or lost["placed_at"],
             **fields(lost, "channel", "location", *OF_ORDER),
@@ -76,6 +75,7 @@ def book_again(lost: Order) -> int:
                 order["id"],
                 lines=[fields(line, "line", "quantity") for line in parcel["lines"]],
                 happened_at=parcel.get("happened_at") or parcel["shipped_at"],
+                unique_reference=False,
                 **fields(parcel, "reference", "location"),
             )
     return order["id"]

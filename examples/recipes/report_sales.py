@@ -18,7 +18,6 @@ COLUMNS = "receipt,time,kind,sku,quantity,unit_price_cents,sale"
 
 class Fact(TypedDict):
     reference: str
-    unique_reference: bool
     happened_at: str
 
 
@@ -64,7 +63,7 @@ def find(reference: str) -> Order:
 
 
 def book(receipt: Receipt, handed_over: bool) -> None:
-    fact = Fact(reference=receipt.reference, unique_reference=True, happened_at=receipt.time)
+    fact = Fact(reference=receipt.reference, happened_at=receipt.time)
     lines, cents = receipt.lines, receipt.cents
     units = [ReturnedLine(sku=line["sku"], quantity=line["quantity"]) for line in lines]
     if receipt.kind == "sale":

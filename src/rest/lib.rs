@@ -38,6 +38,7 @@ mod shelf_filter;
 #[cfg(test)]
 mod tests;
 pub mod timestamp;
+mod unique;
 mod unrouted;
 mod validation;
 

@@ -124,16 +124,16 @@ async fn delivery_is_doubled_only_after_consent() {
     let (sheet, nothing) = ("receive --sku V:10 --reference", "nothing was changed");
     let steps = [
         (PROMPT, format!("{one} DN"), None, "Vase", 10),
-        (PROMPT, format!("{one} DN"), Some(""), nothing, 10),
-        (PROMPT, "stock sku:V --delta 9 --reference DN".into(), Some("y"), nothing, 10),
+        (PROMPT, format!("{one} DN"), None, "already", 10),
+        (PROMPT, "stock sku:V --delta 9 --reference DN".into(), None, "another quantity", 10),
         (PROMPT, format!("{one} DN {town}"), Some(""), nothing, 10),
         (PROMPT, format!("{sheet} dn"), Some(""), nothing, 10),
         ("", format!("{one} DN --yes"), None, "already", 10),
         ("", format!("{sheet} DN {town} --yes"), None, "to main already", 10),
         (PROMPT, format!("{sheet} DN {town}"), Some("new"), "Vase", 20),
-        (PROMPT, format!("{one} DN --new-goods"), None, "Vase", 30),
-        (PROMPT, format!("{one} DN --key k"), None, "Vase", 40),
-        ("", format!("{one} DN"), None, "a second time", 50),
+        (PROMPT, format!("{one} DN --new-goods"), None, "already", 20),
+        ("", format!("{one} DN"), None, "already", 20),
+        ("", format!("{one} DN --unique-reference=false"), None, "a second time", 30),
     ];
     run(&branches(&["town"]).await, "delivery_is_doubled_only_after_consent", &steps).await;
 }
@@ -189,7 +189,7 @@ async fn unanswered_commands_book_like_those_of_a_script() {
     pygmy_ok(&["receive", "--sku", "V:10", "--reference", "DN", "--url", &url]).await;
     let lines = [
         "count --sku V:3 --location town",
-        "stock sku:V --delta 10 --reference DN --location main",
+        "stock sku:V --delta 10 --reference dn --location main",
     ];
     for command in lines.map(|line| start(test, PROMPT, &format!("{line} --url {url}"))) {
         let (Some(mut command), mut output) = (command, String::new()) else { return };

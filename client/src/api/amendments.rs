@@ -161,10 +161,9 @@ pub struct ShipOrder {
     /// `true`: the parcel has left, so units that wait for stock are accepted, too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub already_shipped: bool,
-    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
-    /// `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the order gets only one change of this kind with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
@@ -214,10 +213,9 @@ pub struct CancelBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
-    /// `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the order gets only one change of this kind with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
@@ -291,10 +289,9 @@ pub struct ReturnBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
-    /// `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the order gets only one change of this kind with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
@@ -363,10 +360,9 @@ pub struct RefundOrder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if the order has a change of this kind with this
-    /// `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the order gets only one change of this kind with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
@@ -416,9 +412,9 @@ pub struct NewReturn {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if such a return has this `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, only one such return is booked with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// The sales channel; without it, that of the token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]

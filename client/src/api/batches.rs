@@ -84,8 +84,8 @@ pub struct NewBatchOrderBody {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub handed_over: bool,
     /// As in a single order; not in an atomic batch.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// The sales channel; without it, that of the token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]

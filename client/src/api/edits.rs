@@ -52,9 +52,9 @@ pub struct EditOrder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if an edit of this order has this `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the order gets only one edit with this `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// Why the units are removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]

@@ -24,7 +24,7 @@ setter! {
     /// Sets a reference with which a second request is refused with `reference_taken`.
     #[must_use]
     pub fn unique_reference(self, reference: impl Into<String>) -> Self {
-        Self { unique_reference: true, ..self.reference(reference) }
+        Self { unique_reference: Some(true), ..self.reference(reference) }
     }
 }
 

@@ -66,9 +66,9 @@ pub struct NewOrderBody {
     /// unshipped orders, and needs no shipment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub handed_over: bool,
-    /// `true`: refuse it with `reference_taken` if any order has this `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Whether it is refused if an order has this `reference`; by default only with `already_sold`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// The sales channel; without it, that of the token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
@@ -149,7 +149,7 @@ impl NewOrderBody {
     /// Sets a reference that no order may have yet.
     #[must_use]
     pub fn unique_reference(self, reference: impl Into<String>) -> Self {
-        Self { unique_reference: true, ..self.reference(reference) }
+        Self { unique_reference: Some(true), ..self.reference(reference) }
     }
 
     /// Says that the sale has happened, and whether the customer has the goods.

@@ -29,10 +29,9 @@ pub struct ChangeStockBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub reference: Option<String>,
-    /// `true`: refused with `reference_taken` if the item has a change with this `reason` and
-    /// `reference`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub unique_reference: bool,
+    /// Unless it is `false`, the item gets only one change with this `reason` and `reference`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unique_reference: Option<bool>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,

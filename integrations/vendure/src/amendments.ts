@@ -105,7 +105,9 @@ export class Amendments {
     const covered = sum([...paid.map((one) => one.amount), ...booked.map((r) => r.refund_cents)]);
     const body = { refund_cents: total_cents - Math.max(covered, refunded_cents ?? 0), reference };
     if (body.refund_cents > 0) {
-      this.sale = await this.store.client.refundOrder(id, body, this.unchanged);
+      // A further payment can be voided. The version prevents a double booking.
+      const rest = { ...body, unique_reference: false };
+      this.sale = await this.store.client.refundOrder(id, rest, this.unchanged);
     }
   }
 
@@ -130,8 +132,10 @@ export class Amendments {
       const lines = this.select((line) => unitsIn([fulfillment], line), unshipped);
       if (lines.length > 0) {
         const body = { lines, reference, location: settings.location, already_shipped: true };
+        // A fulfillment whose shipment was taken back can be packed again.
+        const parcel = { ...body, unique_reference: false };
         await this.move(this.history.packedMs(fulfillment), (happened_at) =>
-          client.ship(this.sale.id, { ...body, happened_at }, this.unchanged),
+          client.ship(this.sale.id, { ...parcel, happened_at }, this.unchanged),
         );
       }
     }

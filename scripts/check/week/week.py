@@ -128,7 +128,7 @@ class Week:
 
     def vases_break(self) -> None:
         self.shelf.move("VASE", -3)
-        command = "stock sku:VASE --delta -3 --reason damaged --reference fall --unique-reference"
+        command = "stock sku:VASE --delta -3 --reason damaged --reference fall"
         self.cluster.run("ben", command)
         self.cluster.run("ben", command, refusal="reference")
 

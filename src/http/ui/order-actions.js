@@ -52,6 +52,9 @@ async function shipmentForm(order, change) {
     // Without lines the store ships everything, so a form of zeros is sent as it is, and refused.
     const body = { lines: isAll ? undefined : some.length ? some : lines };
     const { reference, location = order.pickup_location } = values;
+    // A parcel whose shipment was taken back leaves with the same tracking number.
+    const takenBack = (order.shipments_taken_back ?? []).map((one) => one.reference);
+    if (reference && takenBack.includes(reference)) body.unique_reference = false;
     return change("POST", "/ship", { ...body, reference, location });
   }
 

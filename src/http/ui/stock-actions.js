@@ -65,9 +65,7 @@ const USED_NOTE = {
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
 async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
-  const answers = [get(path), hasFacts(), asksForNewGoods(false)];
-  const [item, isUnique, asks] = await Promise.all(answers);
-  const fact = { reason: "received", unique_reference: isUnique || undefined };
+  const [item, asks] = await Promise.all([get(path), asksForNewGoods(false)]);
   return {
     action: "Receive",
     subject: withSku(item),
@@ -79,7 +77,7 @@ async function deliveryForm({ id }, place) {
       field("Reference of the delivery note", "reference", { required: true }),
     ],
     request: ({ delta, reference, location }) => {
-      const body = { ...fact, delta: +delta, reference: reference.trim(), location };
+      const body = { reason: "received", delta: +delta, reference: reference.trim(), location };
       return prepare("POST", `${path}/stock`, { ...body, ...answer(asks) });
     },
     explain: ({ code }) =>
@@ -130,7 +128,6 @@ async function writeOffForm(item, change, place) {
     const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
     if (!at) return change("POST", "/stock", body);
     body.location = place = location;
-    body.unique_reference = Boolean(body.reference);
     // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
     if (+delta <= onHandAt(item, place)) body.happened_at = at;
     return unlessWrittenOff(item, place, prepare("POST", `/v1/items/${item.id}/stock`, body));

@@ -21,9 +21,6 @@ use crate::{
     },
 };
 
-const REPEATED: &str =
-    "This reference has brought units of the item already, so this adds them a second time.";
-
 pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
     if args.delta.is_some_and(i64::is_negative) && args.reason == "received" {
         return Err(CommandError::usage(
@@ -52,7 +49,6 @@ pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
         let prompt = Prompt::open().filter(|_| args.writing.key.is_none());
         if args.yes && person::has_guard(&write.client).await? {
             change.new_goods = Some(false);
-            change.unique_reference |= is_delivery;
         } else if let Some(prompt) = prompt.filter(|_| !args.yes) {
             added_flags = ask(prompt, &write.client, &name, &mut change).await?;
         }
@@ -100,13 +96,8 @@ async fn preview(client: &Client, name: &ItemName, change: &ChangeStockBody) -> 
     });
     (sheet.location, sheet.happened_at) = (change.location.clone(), change.happened_at.clone());
     let is_delivery = change.set.is_none();
-    sheet.reference = change.reference.clone().filter(|_| is_delivery || change.unique_reference);
+    sheet.reference = change.reference.clone();
+    sheet.unique_reference = change.unique_reference;
     let request = if is_delivery { BookStock::delivery(&sheet) } else { BookStock::count(&sheet) };
-    let is_repeated = match client.execute(request.dry_run(true)).await {
-        Ok(report) if report.lines.iter().any(|line| line.status == "already_booked") => true,
-        Ok(report) => return person::doubts(&report.advice),
-        Err(error) => error.refusal()?.advice.iter().any(|one| one.code == "replace_delivery"),
-    };
-    let asks = is_repeated && !change.unique_reference && person::has_guard(client).await.ok()?;
-    asks.then(|| REPEATED.to_owned())
+    person::doubts(&client.execute(request.dry_run(true)).await.ok()?.advice)
 }

@@ -85,7 +85,7 @@ pub(super) async fn patch(
         change.pickup_location = pickup_location;
         Ok(change)
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, ChangeRequest { change, unique_reference: None }).await
 }
 
 /// `POST /v1/orders/{id}/ship`
@@ -117,7 +117,7 @@ pub(crate) async fn ship(
     params: Params,
     body: Result<OptionalJson<api::ShipOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let change = parse_write(|| {
+    let request = parse_write(|| {
         params.finish()?;
         let OptionalJson(body) = body?;
         let mut validator = Validator::default();
@@ -136,7 +136,7 @@ pub(crate) async fn ship(
         };
         Ok(fact.about(id, change, None))
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, request).await
 }
 
 /// `POST /v1/orders/{id}/unship`
@@ -171,7 +171,7 @@ pub(super) async fn unship(
         let Json(body) = body?;
         Ok(ChangeOrder::new(id, None, OrderChange::Unship { shipment: body.shipment }))
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, ChangeRequest { change, unique_reference: None }).await
 }
 
 /// `POST /v1/orders/{id}/cancel`
@@ -203,7 +203,7 @@ pub(super) async fn cancel(
     params: Params,
     body: Result<OptionalJson<api::CancelBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let change = parse_write(|| {
+    let request = parse_write(|| {
         params.finish()?;
         let OptionalJson(body) = body?;
         let mut validator = Validator::default();
@@ -225,7 +225,7 @@ pub(super) async fn cancel(
         };
         Ok(fact.about(id, change, body.reference))
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, request).await
 }
 
 /// `POST /v1/orders/{id}/return`
@@ -260,7 +260,7 @@ pub(super) async fn return_units(
     params: Params,
     body: Result<Json<api::ReturnBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let change = parse_write(|| {
+    let request = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
         let mut validator = Validator::default();
@@ -288,7 +288,7 @@ pub(super) async fn return_units(
             body.reference,
         ))
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, request).await
 }
 
 /// `POST /v1/orders/{id}/refund`
@@ -318,7 +318,7 @@ pub(super) async fn refund(
     params: Params,
     body: Result<Json<api::RefundOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let change = parse_write(|| {
+    let request = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
         let api::RefundOrder { shipping: has_shipping, reference, reason, .. } = body;
@@ -344,12 +344,18 @@ pub(super) async fn refund(
             None,
         ))
     })?;
-    write(&api, &headers, change).await
+    write(&api, &headers, request).await
+}
+
+/// A change of an order, and the `unique_reference` of its request.
+pub(super) struct ChangeRequest {
+    pub(super) change: ChangeOrder,
+    pub(super) unique_reference: Option<bool>,
 }
 
 /// Whether a change is booked once for its reference, and when and where it has happened.
 struct Fact {
-    is_unique: bool,
+    unique_reference: Option<bool>,
     happened_ms: Option<u64>,
     location: Option<String>,
 }
@@ -357,22 +363,27 @@ struct Fact {
 impl Fact {
     fn check(
         reference: &Option<String>,
-        is_unique: bool,
+        unique_reference: Option<bool>,
         (happened_at, location): (&Option<String>, Option<String>),
         validator: &mut Validator,
     ) -> Self {
-        validator.check_reference(reference.as_deref(), is_unique, "");
+        validator.check_reference(reference.as_deref(), unique_reference == Some(true), "");
         validator.check_location(location.as_deref(), "");
-        Self { is_unique, location, happened_ms: validator.happened_ms(happened_at.as_deref(), "") }
+        Self {
+            unique_reference,
+            location,
+            happened_ms: validator.happened_ms(happened_at.as_deref(), ""),
+        }
     }
 
     /// `reference` is for a change that has no field for it.
-    fn about(self, id: OrderId, change: OrderChange, reference: Option<String>) -> ChangeOrder {
-        let mut request = ChangeOrder::new(id, None, change);
-        (request.reference, request.is_unique, request.happened_ms) =
-            (reference, self.is_unique, self.happened_ms);
-        request.location = self.location;
-        request
+    fn about(self, id: OrderId, change: OrderChange, reference: Option<String>) -> ChangeRequest {
+        let mut change = ChangeOrder::new(id, None, change);
+        change.reference = reference;
+        change.is_unique = self.unique_reference == Some(true);
+        change.happened_ms = self.happened_ms;
+        change.location = self.location;
+        ChangeRequest { change, unique_reference: self.unique_reference }
     }
 }
 
@@ -388,7 +399,7 @@ pub(super) fn check_refund(refund: RefundAmounts, reason: Option<&str>, validato
 pub(super) async fn write(
     api: &Api,
     headers: &HeaderMap,
-    mut change: ChangeOrder,
+    ChangeRequest { mut change, unique_reference }: ChangeRequest,
 ) -> Result<Response, ApiError> {
     let id = change.order;
     idempotency_key(headers).map_err(not_applied)?;
@@ -407,8 +418,10 @@ pub(super) async fn write(
     }
     let is_plan = matches!(change.change, OrderChange::Ship { .. });
     let is_move = change.pickup_location.is_some();
-    let command = earlier.unwrap_or(Command::ChangeOrder(change));
+    let is_shipment = is_plan || matches!(change.change, OrderChange::RecordShipment { .. });
+    let mut command = earlier.unwrap_or(Command::ChangeOrder(change));
     let claim = api.claim(headers, &command).map_err(not_applied)?;
+    api.apply_unique_default(&mut command, unique_reference);
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let revision = match &reply.applied.outcome {
         Outcome::OrderChanged(revision) => Some(revision),
@@ -418,6 +431,13 @@ pub(super) async fn write(
             if is_plan =>
         {
             let advice = "If its parcel has left, ship it with `already_shipped` and its time.";
+            return Ok(errors::refused_with(&reply, why, advice));
+        }
+        Outcome::Rejected(
+            why @ (Rejection::AlreadyBooked(()) | Rejection::ReferenceReused(())),
+        ) if is_shipment => {
+            let advice = "For a further parcel with this reference, or one that leaves after its \
+                          shipment was taken back, set `unique_reference` to false.";
             return Ok(errors::refused_with(&reply, why, advice));
         }
         Outcome::Rejected(why @ Rejection::OutOfStock { .. }) if is_move => {

@@ -47,6 +47,8 @@ struct Batch {
     key: Option<String>,
     terms: KeyTerms,
     orders: PlaceOrders,
+    /// The `unique_reference` of each order.
+    unique_references: Vec<Option<bool>>,
 }
 
 /// `POST /v1/orders/batch`
@@ -174,6 +176,9 @@ async fn place_independently(
         for claim in commands.iter_mut().flat_map(|(claim, _)| claim) {
             *claim = batch.terms.applied_to(key, *claim);
         }
+    }
+    for ((_, command), unique_reference) in commands.iter_mut().zip(batch.unique_references) {
+        api.apply_unique_default(command, unique_reference);
     }
     let KeyTerms { since, is_retry, .. } = batch.terms;
     // Orders with keys of their own may have been placed in any order.
@@ -309,6 +314,7 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
     let key = batch_key(&body.orders, headers)?;
     let terms = api.key_terms(headers)?;
     let mut validator = Validator::default();
+    let unique_references = body.orders.iter().map(|order| order.unique_reference).collect();
     let mut orders = Vec::with_capacity(count);
     for (position, order) in body.orders.into_iter().enumerate() {
         if validator.error_count() >= ERRORS_MAX {
@@ -317,7 +323,7 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         let (order, idempotency_key) = order.into_parts();
         orders::check_order(&order, &format!("/orders/{position}"), &mut validator);
         validator.check(
-            !(body.atomic && (order.already_sold || order.unique_reference)),
+            !(body.atomic && (order.already_sold || order.unique_reference == Some(true))),
             format_args!("/orders/{position}"),
             "has `already_sold` or `unique_reference`, which need a batch that is not atomic",
         );
@@ -330,7 +336,7 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         api,
         orders.iter().map(|one| one.order.lines.len()).max().unwrap_or(0),
     )?;
-    Ok(Batch { atomic: body.atomic, key, terms, orders: PlaceOrders { orders } })
+    Ok(Batch { atomic: body.atomic, key, terms, orders: PlaceOrders { orders }, unique_references })
 }
 
 /// The claim of an order with its own key: the same as for the order sent alone.

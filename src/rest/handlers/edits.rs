@@ -7,7 +7,7 @@ use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::model::{ChangeOrder, EditOrder, OrderChange, OrderId, RefundAmounts};
 
 use super::{
-    amendments::{check_refund, write},
+    amendments::{ChangeRequest, check_refund, write},
     orders::{check_lines, to_command_lines},
 };
 use crate::{
@@ -47,11 +47,11 @@ pub(super) async fn edit(
     params: Params,
     body: Result<Json<api::EditOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let change = parse_write(|| params.finish().and_then(|()| to_command(id, body?.0)))?;
-    write(&api, &headers, change).await
+    let request = parse_write(|| params.finish().and_then(|()| to_command(id, body?.0)))?;
+    write(&api, &headers, request).await
 }
 
-fn to_command(id: OrderId, body: api::EditOrder) -> Result<ChangeOrder, ApiError> {
+fn to_command(id: OrderId, body: api::EditOrder) -> Result<ChangeRequest, ApiError> {
     let (mut validator, mut edit) = (Validator::default(), EditOrder::default());
     edit.charges = validator.with_lines_named("add", |validator| {
         if !body.add.is_empty() {
@@ -77,11 +77,12 @@ fn to_command(id: OrderId, body: api::EditOrder) -> Result<ChangeOrder, ApiError
         &mut validator,
     );
     check_amount(body.refund_tax_cents, format_args!("/refund_tax_cents"), &mut validator);
-    validator.check_reference(body.reference.as_deref(), body.unique_reference, "");
+    let is_unique = body.unique_reference == Some(true);
+    validator.check_reference(body.reference.as_deref(), is_unique, "");
     validator.finish()?;
     (edit.add, edit.reason) = (to_command_lines(body.add), body.reason);
     (edit.reservation, edit.is_recorded) = (body.reservation, body.already_sold);
     let mut change = ChangeOrder::new(id, None, OrderChange::Edit(Box::new(edit)));
-    (change.reference, change.is_unique) = (body.reference, body.unique_reference);
-    Ok(change)
+    (change.reference, change.is_unique) = (body.reference, is_unique);
+    Ok(ChangeRequest { change, unique_reference: body.unique_reference })
 }

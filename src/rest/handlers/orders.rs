@@ -64,6 +64,7 @@ pub(crate) async fn create(
     params: Params,
     body: Result<Json<api::NewOrderBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
     let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
@@ -71,15 +72,17 @@ pub(crate) async fn create(
         check_order(&body, "", &mut validator);
         validator.finish()?;
         check_line_count(&api, body.lines.len())?;
-        let switches =
-            [("already_sold", body.already_sold), ("unique_reference", body.unique_reference)];
+        let switches = [
+            ("already_sold", body.already_sold),
+            ("unique_reference", unique_reference == Some(true)),
+        ];
         checkout::check_switches(&api, &headers, switches)?;
         let order = to_command(body);
         checkout::check_prices(&api, &headers, order.charges.as_ref())?;
         Ok(Command::PlaceOrder(order))
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(errors::not_applied)?;
-    let reply = api.write(&headers, command).await?;
+    let reply = api.write_fact(&headers, command, unique_reference).await?;
     Ok(sale_reply(&api, (&headers, &reply), Customer::Shown, deadline).await)
 }
 
@@ -156,7 +159,7 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
             true => RecordedSale::HandedOver,
             false => RecordedSale::Promised,
         }),
-        unique: order.unique_reference.then(Default::default),
+        unique: (order.unique_reference == Some(true)).then(Default::default),
         channel: order.channel,
         happened_ms: Validator::default().happened_ms(order.happened_at.as_deref(), ""),
         credit: None,
@@ -181,7 +184,7 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
     check_lines(&order.lines, place, validator);
     let (customer, reference) = (order.customer.as_deref(), order.reference.as_deref());
     check_customer_and_reference(customer, None, place, validator);
-    validator.check_reference(reference, order.unique_reference, place);
+    validator.check_reference(reference, order.unique_reference == Some(true), place);
     validator.check_channel(order.channel.as_deref(), place);
     validator.check_location(order.location.as_deref(), place);
     validator.check(

@@ -49,9 +49,10 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<api::NewReturn>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
     let order = parse_write(|| params.finish().and_then(|()| to_command(body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
-    let reply = api.write(&headers, Command::PlaceOrder(order)).await?;
+    let reply = api.write_fact(&headers, Command::PlaceOrder(order), unique_reference).await?;
     Ok(sale_reply(&api, (&headers, &reply), Customer::Shown, deadline).await)
 }
 
@@ -66,7 +67,8 @@ fn to_command(body: api::NewReturn) -> Result<PlaceOrder, ApiError> {
         "/tax_cents",
         "must not exceed `refund_cents`",
     );
-    validator.check_reference(body.reference.as_deref(), body.unique_reference, "");
+    let is_unique = body.unique_reference == Some(true);
+    validator.check_reference(body.reference.as_deref(), is_unique, "");
     validator.check_channel(body.channel.as_deref(), "");
     validator.check_location(body.location.as_deref(), "");
     let happened_ms = validator.happened_ms(body.happened_at.as_deref(), "");
@@ -84,7 +86,7 @@ fn to_command(body: api::NewReturn) -> Result<PlaceOrder, ApiError> {
         lines: lines.collect(),
         reference: body.reference,
         recorded: Some(RecordedSale::HandedOver),
-        unique: body.unique_reference.then(Default::default),
+        unique: is_unique.then(Default::default),
         channel: body.channel,
         location: body.location,
         happened_ms,

@@ -70,10 +70,11 @@ pub(super) async fn change(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| to_command(id, params, body, precondition))?;
-    book(&api, &headers, None, change).await
+    book(&api, &headers, None, change, unique_reference).await
 }
 
 /// `POST /v1/skus/{sku}/stock`
@@ -103,13 +104,14 @@ pub(super) async fn change_of_sku(
     params: Params,
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
+    let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
     let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| {
         check_sku_in_path(&sku)?;
         to_command(0, params, body, precondition)
     })?;
-    book(&api, &headers, Some(sku), change).await
+    book(&api, &headers, Some(sku), change, unique_reference).await
 }
 
 async fn book(
@@ -117,20 +119,26 @@ async fn book(
     headers: &HeaderMap,
     sku: Option<String>,
     change: ChangeStock,
+    unique_reference: Option<bool>,
 ) -> Result<Response, ApiError> {
+    let is_unique = unique_reference.unwrap_or(change.reference.is_some());
     let before = api.node.peek(|state| {
         let item = sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku(sku));
-        let is_note = change.reason == StockReason::Received && change.fact.is_unique;
+        let is_note = change.reason == StockReason::Received && is_unique;
         let may_double = state.level() >= STOCKROOM && (is_note || state.locations().are_several());
         item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()
     });
-    let earlier = before.ok().flatten().map(|item| (item, change.clone()));
+    let earlier = before.ok().flatten().map(|item| {
+        let mut booked = change.clone();
+        booked.fact.is_unique = is_unique;
+        (item, booked)
+    });
     let is_delivery = change.reason == StockReason::Received && api.node.level() >= STOCKROOM;
     let command = match sku {
         Some(sku) => Command::ChangeStockOfSku { sku, change },
         None => Command::ChangeStock(change),
     };
-    let reply = api.write(headers, command).await?;
+    let reply = api.write_fact(headers, command, unique_reference).await?;
     if is_delivery && matches!(reply.applied.outcome, Outcome::Rejected(_)) {
         return Ok(errors::refused_delivery(&reply));
     }
@@ -179,12 +187,11 @@ fn check_change(
         "/reason",
         "must be one of received, count, damaged, returned, correction",
     );
-    validator.check_reference(change.reference.as_deref(), change.unique_reference, "");
+    let is_unique = change.unique_reference == Some(true);
+    validator.check_reference(change.reference.as_deref(), is_unique, "");
     validator.check_location(change.location.as_deref(), "");
-    let mut fact = StockFact::new(
-        validator.happened_ms(change.happened_at.as_deref(), ""),
-        change.unique_reference,
-    );
+    let mut fact =
+        StockFact::new(validator.happened_ms(change.happened_at.as_deref(), ""), is_unique);
     (fact.location, fact.new_goods) = (change.location.clone(), change.new_goods);
     let kind = match (change.delta, change.set) {
         (Some(delta), None) => {

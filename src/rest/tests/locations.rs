@@ -105,7 +105,8 @@ async fn shipment_needs_units_at_its_location() {
     ok(&store, buy(1, 4)).await;
     refused(&store, at("orders/1/ship", "town", 4), Code::OutOfStock).await;
     ok(&store, at("orders/1/ship", "town", 3)).await;
-    let order = ok(&store, at("orders/1/ship", "main", 1)).await;
+    let rest = json!({ "lines": [{ "item": 1, "quantity": 1 }], "location": "main" });
+    let order = ok(&store, post("/v1/orders/1/ship", &rest)).await;
     assert_eq!(table(&order["shipments"], "location"), ["town", "main"]);
     assert_eq!(units(&store, 1).await, [8, 0, 0, 4]);
 }

@@ -180,7 +180,7 @@ async fn reference_that_need_not_be_unique_is_compared_with_other_locations() {
         let single = |location, new_goods| {
             let change = json!({
                 "delta": 1, "reason": "received", "reference": "N", "location": location,
-                "new_goods": new_goods,
+                "new_goods": new_goods, "unique_reference": false,
             });
             post("/v1/skus/L/stock", &change)
         };

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     edits::{clothes, some},
-    facts::{minutes_ago, of},
+    facts::{minutes_ago, of, table},
     former_skus::rename,
     shipping::ok,
 };
@@ -80,7 +80,9 @@ async fn repetition_finds_its_namesake() {
     let delivery = |delta| json!({ "delta": delta, "reason": "received", "reference": "1001" });
     for units in 1..=3 {
         ok(&store, post("/v1/orders", &of(units, json!({ "reference": "1001" })))).await;
-        ok(&store, post("/v1/items/1/stock", &delivery(units))).await;
+        let mut further = delivery(units);
+        further["unique_reference"] = json!(false);
+        ok(&store, post("/v1/items/1/stock", &further)).await;
     }
     assert_eq!(store.send(sale("M", 2)).await.json()["order"]["id"], 2);
     for (units, expected) in [(2, TAKEN), (4, REUSED)] {
@@ -158,4 +160,54 @@ async fn second_parcel_needs_its_own_reference() {
     ] {
         assert_eq!(code(&store, ship(body)).await, expected);
     }
+}
+
+#[tokio::test]
+async fn facts_are_booked_once_by_default() {
+    let store = clothes().await;
+    ok(&store, post("/v1/orders", &json!({ "lines": some("M", 6) }))).await;
+    let one = some("M", 1);
+    for (path, mut body) in [
+        ("/v1/orders", json!({ "lines": some("L", 1), "already_sold": true })),
+        ("/v1/returns", json!({ "lines": one, "restock": true, "refund_cents": 1 })),
+        ("/v1/orders/1/ship", json!({ "lines": some("M", 2) })),
+        ("/v1/orders/1/return", json!({ "lines": one, "restock": true })),
+        ("/v1/orders/1/refund", json!({ "refund_cents": 500 })),
+        ("/v1/orders/1/cancel", json!({ "lines": one })),
+        ("/v1/orders/1/edit", json!({ "add": some("L", 1) })),
+        ("/v1/items/1/stock", json!({ "delta": 5, "reason": "received" })),
+        ("/v1/skus/L/stock", json!({ "delta": -1, "reason": "damaged" })),
+    ] {
+        body["reference"] = json!(path);
+        ok(&store, post(path, &body)).await;
+        let before = store.contents().await;
+        assert_eq!(store.send(post(path, &body)).await.json()["code"], "reference_taken", "{path}");
+        assert_eq!(store.contents().await, before, "{path}");
+        body["unique_reference"] = json!(false);
+        ok(&store, post(path, &body)).await;
+        assert_ne!(store.contents().await, before, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn batch_repeats_orders_but_no_receipt() {
+    let store = clothes().await;
+    let receipt = json!({ "lines": some("M", 1), "reference": "1", "already_sold": true });
+    let order = json!({ "lines": some("M", 1), "reference": "2" });
+    let batch = json!({ "atomic": false, "orders": [receipt, order] });
+    for expected in [["placed", "placed"], ["refused", "placed"]] {
+        let reply = ok(&store, post("/v1/orders/batch", &batch)).await;
+        assert_eq!(table(&reply["results"], "status"), expected);
+    }
+}
+
+/// A member of 0.7.0 proposes a request without `unique_reference` as one with `false`.
+#[tokio::test]
+async fn default_keeps_fingerprint_of_request() {
+    let store = clothes().await;
+    let mut body = json!({ "delta": 5, "reason": "received", "reference": "DN-7" });
+    let retry = post("/v1/items/1/stock", &body).key("first");
+    body["unique_reference"] = json!(false);
+    ok(&store, post("/v1/items/1/stock", &body).key("first")).await;
+    assert!(store.send(retry).await.replayed());
 }

@@ -52,7 +52,8 @@ async fn count_before_shipment_invents_no_units() {
     let order = ok(&store, post("/v1/orders/1/ship", &part)).await;
     assert_eq!(order["shipments"][0]["lines"], json!([{ "line": 0, "item": 1, "quantity": 2 }]));
     assert_eq!(units(&store, 1).await, [8, 1, 0, 7]);
-    let refused = store.send(post("/v1/orders/1/ship", &part)).await;
+    let further = json!({ "lines": part["lines"] });
+    let refused = store.send(post("/v1/orders/1/ship", &further)).await;
     assert_eq!(refused.problem(Code::WrongState, NOT_APPLIED).line, Some(0));
     store.send(request("DELETE", "/v1/items/1")).await.problem(Code::WrongState, NOT_APPLIED);
 

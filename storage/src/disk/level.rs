@@ -161,6 +161,10 @@ pub const SKIPPED_DOWNTIME: Level = Level(16);
 /// Every member accepts an item that is sent back with its unbooked units.
 #[doc(hidden)]
 pub const SHOWN_UNBOOKED: Level = Level(16);
+/// A fact is booked once for its reference by default. Earlier levels would take any other fact
+/// with that reference for a repetition.
+#[doc(hidden)]
+pub const UNIQUE_FACTS: Level = COMPARED_REPETITIONS;
 
 impl Level {
     /// The level of the first release, and of records without a level.

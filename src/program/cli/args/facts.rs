@@ -10,9 +10,10 @@ pub(in crate::cli) struct Fact {
     /// Your reference, for example the number of a receipt, a parcel or a payment
     #[arg(long)]
     reference: Option<String>,
-    /// Refuse it if it was booked with this --reference before
-    #[arg(long, requires = "reference")]
-    unique_reference: bool,
+    /// Book it only once for this --reference [default: true]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", requires = "reference")]
+    unique_reference: Option<bool>,
     #[command(flatten)]
     time: FactTime,
     #[command(flatten)]
@@ -23,7 +24,7 @@ impl Fact {
     /// The values of `reference`, `unique_reference`, `happened_at` and `location` in a request.
     pub(in crate::cli) fn into_fields(
         self,
-    ) -> (Option<String>, bool, Option<String>, Option<String>) {
+    ) -> (Option<String>, Option<bool>, Option<String>, Option<String>) {
         (self.reference, self.unique_reference, self.time.happened_at, self.place.location)
     }
 }

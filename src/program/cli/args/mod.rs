@@ -157,7 +157,7 @@ The first start writes the configuration files. A later one starts the missing p
   pygmy buy 5 --quantity 2 --customer ada --key order-4711-try-1
   pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
   pygmy buy 5:2 5 --separate-lines --line-price 1=0 --line-tax 0=1.40
-  pygmy buy sku:RR-1 --already-sold --handed-over --reference till-17 --unique-reference
+  pygmy buy sku:RR-1 --already-sold --handed-over --reference till-17
   pygmy buy 5 --already-sold --channel town --happened-at '2026-12-18 09:30'
 If the command is repeated with the same key, the order is still placed only once.")]
     Buy(Buy),
@@ -165,7 +165,7 @@ If the command is repeated with the same key, the order is still placed only onc
     #[command(after_help = "Examples:
   pygmy order-batch orders.jsonl
   pygmy order-batch orders.csv
-  pygmy order-batch till.csv --already-sold --handed-over --unique-reference
+  pygmy order-batch till.csv --already-sold --handed-over
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
@@ -259,7 +259,7 @@ Exits with 1 if the order is already cancelled, or completely shipped.")]
   pygmy return 1 5
   pygmy return 1 sku:RR-1:2 --line 3
   pygmy return 1 5:2 7 --damaged --refund 5.00 --reason 'torn cover'
-  pygmy return --without-order sku:RR-1 --refund 12.50 --reference till-18 --unique-reference
+  pygmy return --without-order sku:RR-1 --refund 12.50 --reference till-18
 An order can have several returns. Exits with 1 if more units are returned than were sold.")]
     Return(Return),
     /// Add units to an order and remove unshipped ones, all or nothing

@@ -101,9 +101,10 @@ pub(in crate::cli) struct EditOrder {
     /// Your reference of this edit
     #[arg(long)]
     pub(in crate::cli) reference: Option<String>,
-    /// Refuse the edit if the order has one with this --reference
-    #[arg(long, requires = "reference")]
-    pub(in crate::cli) unique_reference: bool,
+    /// Book the edit only once for this --reference [default: true]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", requires = "reference")]
+    pub(in crate::cli) unique_reference: Option<bool>,
     #[command(flatten)]
     pub(in crate::cli) writing: Conditional,
 }

@@ -70,9 +70,10 @@ pub(in crate::cli) struct SaleReport {
     /// unshipped orders, and needs no shipment
     #[arg(long, requires = "already_sold")]
     pub(in crate::cli) handed_over: bool,
-    /// Refuse the sale if any order has its reference, so that it is booked once
-    #[arg(long)]
-    pub(in crate::cli) unique_reference: bool,
+    /// Refuse the sale if any order has its reference [default: true with --already-sold]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true")]
+    pub(in crate::cli) unique_reference: Option<bool>,
 }
 
 /// The amounts of an order and its lines.

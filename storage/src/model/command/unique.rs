@@ -1,10 +1,10 @@
-//! Sales whose reference must be unique.
+//! Sales and other facts whose reference must be unique.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
     disk::Since,
-    model::{Author, Command, Order, OrderId, ReservationChange},
+    model::{Author, Command, Order, OrderChange, OrderId, PlaceOrderOfBatch, ReservationChange},
 };
 
 /// How far the proposer has searched the orders for a reference. `apply` searches the later ones.
@@ -50,6 +50,31 @@ impl Command {
             _ => return None,
         };
         Some((reference.as_deref()?, search))
+    }
+
+    /// Makes its reference unique, if it has one and reports what has happened. An order or a
+    /// confirmation only asks, and a shop asks again under one reference after a declined card.
+    #[doc(hidden)]
+    pub fn make_fact_unique(&mut self) {
+        match self {
+            Self::PlaceOrder(order) | Self::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. })
+                if order.recorded.is_some() && order.reference.is_some() =>
+            {
+                order.unique.get_or_insert_default();
+            }
+            Self::ChangeOrder(request) => {
+                request.is_unique = match &request.change {
+                    OrderChange::Ship { reference, .. }
+                    | OrderChange::RecordShipment { reference, .. }
+                    | OrderChange::Refund { reference, .. } => reference.is_some(),
+                    _ => request.reference.is_some(),
+                };
+            }
+            Self::ChangeStock(change) | Self::ChangeStockOfSku { change, .. } => {
+                change.fact.is_unique = change.reference.is_some();
+            }
+            _ => {}
+        }
     }
 
     pub(crate) fn reference_search(&mut self) -> Option<&mut ReferenceSearch> {

@@ -47,9 +47,9 @@ structs! {
     open ItemDetails {requires_shipping: Option<bool>}
     open ItemFileRow {requires_shipping: Option<bool>}
     open Machine {hosts: Vec<String>}
-    open NewBatchOrderBody {already_sold: bool, handed_over: bool, unique_reference: bool}
+    open NewBatchOrderBody {already_sold: bool, handed_over: bool, unique_reference: Option<bool>}
     open NewItemBody {requires_shipping: Option<bool>}
-    open NewOrderBody {already_sold: bool, handed_over: bool, unique_reference: bool}
+    open NewOrderBody {already_sold: bool, handed_over: bool, unique_reference: Option<bool>}
     open NewOrderLineBody {total_cents: Option<u64>}
     open OrderDetails {already_sold: bool, shipments_taken_back: Vec<OrderShipment>}
     open OrderLineDetails {to_ship: Option<u64>, cancelled: Option<u64>, short: Option<u64>,

@@ -41,12 +41,13 @@ structs! {
     open OrderFilter {source: SourceFilter}
     open ReservationFilter {source: SourceFilter}
     open SourceFilter {actor: Option<String>, channel: Option<String>, location: Option<String>}
-    open CancelBody {reference: Option<String>, unique_reference: bool, happened_at: Option<String>,
+    open CancelBody {reference: Option<String>, unique_reference: Option<bool>, happened_at:
+        Option<String>,
         location: Option<String>}
     open ChangeDetails {actor: Option<String>, channel: Option<String>, former_sku: Option<String>,
         location: Option<String>}
     open ChangeStockBody {delta: Option<i64>, set: Option<u64>, reason: String, reference:
-        Option<String>, unique_reference: bool, happened_at: Option<String>, location:
+        Option<String>, unique_reference: Option<bool>, happened_at: Option<String>, location:
         Option<String>}
     open ChannelHold {lines: Vec<ChannelHoldLine>, ttl_seconds: Option<u64>, customer:
         Option<String>}
@@ -64,7 +65,7 @@ structs! {
     open EditOrder {add: Vec<NewOrderLineBody>, remove: Vec<LineUnits>, discount_cents: Option<u64>,
         shipping_cents: Option<u64>, tax_cents: Option<u64>, refund_cents: Option<u64>,
         refund_tax_cents: Option<u64>, reservation: Option<u64>, already_sold: bool, reference:
-        Option<String>, unique_reference: bool, reason: Option<String>}
+        Option<String>, unique_reference: Option<bool>, reason: Option<String>}
     open Identity {channel: Option<String>, channel_only: bool, location: Option<String>}
     open ItemDetails {reorder_point: Option<u64>, locations: Vec<ItemLocation>}
     open ItemFileRow {reorder_point: Option<u64>}
@@ -86,7 +87,8 @@ structs! {
         Option<String>}
     open NewReservationBody {channel: Option<String>}
     open NewReturn {lines: Vec<LineUnits>, restock: bool, refund_cents: u64, tax_cents: Option<u64>,
-        reference: Option<String>, unique_reference: bool, channel: Option<String>, happened_at:
+        reference: Option<String>, unique_reference: Option<bool>, channel: Option<String>,
+        happened_at:
         Option<String>, location: Option<String>}
     open OrderAddition {lines: Vec<u32>, total_cents: u64, tax_cents: u64, reference:
         Option<String>, actor: Option<String>, index: u64, at: String}
@@ -101,9 +103,11 @@ structs! {
     open PreviewRow {reorder_point: Option<u64>}
     open PutItemBody {reorder_point: Option<u64>}
     open PutLocation {pooled: bool, title: Option<String>}
-    open RefundOrder {unique_reference: bool, happened_at: Option<String>, location: Option<String>}
+    open RefundOrder {unique_reference: Option<bool>, happened_at: Option<String>, location:
+        Option<String>}
     open ReservationDetails {actor: Option<String>, channel: Option<String>}
-    open ReturnBody {reference: Option<String>, unique_reference: bool, happened_at: Option<String>,
+    open ReturnBody {reference: Option<String>, unique_reference: Option<bool>, happened_at:
+        Option<String>,
         location: Option<String>}
     open SalesReport {rows: Vec<SalesRow>, totals: Vec<SalesRow>, next_cursor: Option<String>}
     open SalesRow {date: Option<String>, channel: Option<String>, item: Option<u64>, sku:
@@ -111,7 +115,8 @@ structs! {
         refunds_cents: i128, amount_cents: i128, tax_cents: i128, currency: Option<String>,
         currency_decimals: Option<u8>, available: Option<u64>, reorder_point: Option<u64>, location:
         Option<String>}
-    open ShipOrder {unique_reference: bool, happened_at: Option<String>, location: Option<String>}
+    open ShipOrder {unique_reference: Option<bool>, happened_at: Option<String>, location:
+        Option<String>}
     open StockReport {dry_run: bool, lines: Vec<StockReportLine>, waiting_count: u64,
         waiting_orders: Vec<u64>, ready_count: u64, ready_orders: Vec<u64>, columns:
         Vec<ImportColumn>, notes: Vec<String>}

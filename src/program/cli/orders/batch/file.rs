@@ -87,7 +87,7 @@ fn parse_json(file: &[u8], flags: &NewBatchOrderBody) -> Result<Vec<NewBatchOrde
             })?;
         order.already_sold |= flags.already_sold;
         order.handed_over |= flags.handed_over;
-        order.unique_reference |= flags.unique_reference;
+        order.unique_reference = order.unique_reference.or(flags.unique_reference);
         order.channel = order.channel.or_else(|| flags.channel.clone());
         order.location = order.location.or_else(|| flags.location.clone());
         orders.push(order);
@@ -222,13 +222,11 @@ fn order_of_row<'a>(
     order.location = cell("location").or(flags.location.as_deref()).map(str::to_owned);
     let time = cell("happened_at").map(parse_happened_at).transpose();
     order.happened_at = time.map_err(|remedy| format!("happened_at: {remedy}"))?;
-    let switch = |name, flag| match parse_switch(cell(name).unwrap_or_default()) {
-        Ok(is_on) => Ok(is_on.unwrap_or(flag)),
-        Err(why) => Err(format!("{name}: {why}")),
-    };
-    order.already_sold = switch("already_sold", flags.already_sold)?;
-    order.handed_over = switch("handed_over", flags.handed_over)?;
-    order.unique_reference = switch("unique_reference", flags.unique_reference)?;
+    let switch =
+        |name| parse_switch(cell(name).unwrap_or_default()).map_err(|why| format!("{name}: {why}"));
+    order.already_sold = switch("already_sold")?.unwrap_or(flags.already_sold);
+    order.handed_over = switch("handed_over")?.unwrap_or(flags.handed_over);
+    order.unique_reference = switch("unique_reference")?.or(flags.unique_reference);
     Ok(order)
 }
 
