@@ -100,7 +100,8 @@ def book(item: int, row: Row) -> None:
             unique_reference=False,
         )
     else:
-        store.change_stock(item, **change)
+        note = {"note": row["note"]} if "note" in row else {}
+        store.change_stock(item, unique_reference=False, **change, **note)
 
 
 def move_again(name: str, rows: list[Row]) -> Iterator[str]:

@@ -50,7 +50,8 @@ def play(dice: random.Random, item: int, sku: str, places: list[str]) -> dict[st
                 store.change_stock(item, set=9 * units, reason="count", **when)
             case 1:
                 reason: Any = dice.choice(["damaged", "correction"])
-                store.change_stock(item, delta=-units, reason=reason, reference="note", **when)
+                loss: dict[str, Any] = {"reference": "note", "unique_reference": False}
+                store.change_stock(item, delta=-units, reason=reason, **loss, **when)
             case 2 if at != "main":
                 paper = f"T-{step}"
                 store.book_transfer(

@@ -206,6 +206,7 @@ pub(super) fn movement(row: &MovementRow) -> api::LedgerRowDetails {
     (shown.order, shown.reservation) = (movement.order, movement.reservation);
     (shown.index, shown.at) = (movement.index, time(movement.at_ms));
     [shown.actor, shown.channel, shown.happened_at, shown.location] = source(&row.source);
+    shown.note = row.note.as_deref().map(str::to_owned);
     shown.other_location = row.other_location.as_deref().map(str::to_owned);
     shown
 }

@@ -177,6 +177,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             shelf: None,
             other_location: None,
             takes_back: false,
+            note: None,
             source: Default::default(),
         },
         "01030101017203040105",
@@ -481,6 +482,7 @@ fn chunk_summaries_have_golden_bytes() {
         shelf: None,
         other_location: None,
         takes_back: false,
+        note: None,
         source: Default::default(),
     };
     let ledger = Chunk { first: 1024, rows: vec![Arc::new(row)] };

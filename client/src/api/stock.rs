@@ -32,6 +32,10 @@ pub struct ChangeStockBody {
     /// Unless it is `false`, the item gets only one change with this `reason` and `reference`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unique_reference: Option<bool>,
+    /// A remark for the ledger, such as the cause of a loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
+    pub note: Option<String>,
     /// When it has happened, RFC 3339 with an offset; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
@@ -80,6 +84,9 @@ pub struct LedgerRowDetails {
     /// The reference in the request that changed the stock, or that of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
+    /// The remark in the request that changed the stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
     /// The order that has caused it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<u64>,

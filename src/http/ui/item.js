@@ -73,6 +73,7 @@ const ledgerTable = (rows, balanceName) =>
     ]),
     ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
     ["Reference", (row) => row.reference, "clipped"],
+    ...usedColumns(rows, [["Note", (row) => row.note, "clipped"]]),
     ...sourceColumns(rows),
   ]);
 

@@ -47,12 +47,12 @@ async function lastMovements(item) {
   if (!can("read")) return null;
   const filter = (await hasFacts()) ? { sales: false } : {};
   const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
-  const movement = ({ at, delta, reason, reference, location }) =>
+  const movement = ({ at, delta, reason, reference, note, location }) =>
     h(
       "li",
       [`${signed(delta)} ${reason} `, location && `at ${titleOf(location)} `],
       h("span.muted", time(at)),
-      h("p", reference),
+      h("p", [reference, note].filter(Boolean).join(" · ")),
     );
   return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
 }
@@ -124,8 +124,9 @@ function unlessWrittenOff(item, place, send) {
 
 async function writeOffForm(item, change, place) {
   const at = await openedAt(item);
-  function request({ delta, reference, location }) {
+  function request({ delta, reference, note, location }) {
     const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
+    body.note = note?.trim() || undefined;
     if (!at) return change("POST", "/stock", body);
     body.location = place = location;
     // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
@@ -150,6 +151,7 @@ async function writeOffForm(item, change, place) {
       locationField(item, place),
       units("Damaged units", "delta", { value: null }),
       referenceField(),
+      field("Note (optional)", "note"),
     ],
     request,
     explain,

@@ -41,6 +41,7 @@ pub(super) async fn run(args: Stock) -> Result<CommandOutput, CommandError> {
         let item = item.map_err(|error| named_items::retry_by_number(error, &name, number))?;
         return Ok(show_item(&item, decimals, json));
     }
+    change.note = args.note;
     change.new_goods = args.new_goods.then_some(true);
     let is_delivery = change.reason == "received" && change.reference.is_some();
     let mut added_flags = Vec::new();

@@ -193,6 +193,10 @@ fn check_change(
     let mut fact =
         StockFact::new(validator.happened_ms(change.happened_at.as_deref(), ""), is_unique);
     (fact.location, fact.new_goods) = (change.location.clone(), change.new_goods);
+    if let Some(note) = &change.note {
+        validator.check_text(note, 1, api::REFERENCE_BYTES_MAX, "/note");
+    }
+    fact.note.clone_from(&change.note);
     let kind = match (change.delta, change.set) {
         (Some(delta), None) => {
             validator.check(delta != 0, "/delta", "must not be 0");

@@ -211,3 +211,14 @@ async fn default_keeps_fingerprint_of_request() {
     ok(&store, post("/v1/items/1/stock", &body).key("first")).await;
     assert!(store.send(retry).await.replayed());
 }
+
+#[tokio::test]
+async fn note_of_write_off_may_recur() {
+    let store = clothes().await;
+    let loss = json!({ "delta": -1, "reason": "damaged", "note": "dropped" });
+    for _ in 0..2 {
+        ok(&store, post("/v1/items/1/stock", &loss)).await;
+    }
+    let ledger = store.get("/v1/items/1/ledger?limit=2").await.json();
+    assert_eq!(table(&ledger["rows"], "delta note"), ["-1 dropped"; 2]);
+}

@@ -115,6 +115,10 @@ pub struct LedgerRow {
     #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub takes_back: bool,
+    /// The client's own remark.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub note: Option<Arc<str>>,
 }
 
 impl LedgerRow {
@@ -138,6 +142,7 @@ impl LedgerRow {
             shelf,
             other_location,
             takes_back: false,
+            note: None,
         }
     }
 

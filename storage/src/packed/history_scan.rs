@@ -245,6 +245,7 @@ mod tests {
             shelf: None,
             other_location: None,
             takes_back: false,
+            note: None,
             source: Default::default(),
         })
     }

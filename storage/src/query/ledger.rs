@@ -87,6 +87,7 @@ pub struct MovementRow {
     pub counted: Option<u64>,
     /// The other end of a transfer.
     pub other_location: Option<Arc<str>>,
+    pub note: Option<Arc<str>>,
 }
 
 impl View {
@@ -320,7 +321,13 @@ fn sale_of(order: &Order, units: u64) -> MovementRow {
         index: order.index,
         at_ms: order.placed_ms,
     };
-    MovementRow { movement, source: order.source.clone(), counted: None, other_location: None }
+    MovementRow {
+        movement,
+        source: order.source.clone(),
+        counted: None,
+        other_location: None,
+        note: None,
+    }
 }
 
 fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<MovementRow> {
@@ -337,5 +344,11 @@ fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<MovementRow> 
         at_ms: row.at_ms,
     };
     let (source, other_location) = (row.source.clone(), row.other_location.clone());
-    Some(MovementRow { movement, source, counted: row.counted, other_location })
+    Some(MovementRow {
+        movement,
+        source,
+        counted: row.counted,
+        other_location,
+        note: row.note.clone(),
+    })
 }

@@ -61,6 +61,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         shelf: None,
         other_location: None,
         takes_back: false,
+        note: None,
         source: Default::default(),
     };
     seeds.push(seed(4, &Chunk { first: 1024, rows: vec![Arc::new(row)] }));

@@ -263,10 +263,13 @@ pub(in crate::cli) struct Stock {
     /// Offer the units again that a count has withheld; --location and --happened-at select one
     #[arg(long, conflicts_with_all = ["delta", "set", "reason", "if_version", "reference"])]
     pub(in crate::cli) dismiss_withheld: bool,
-    /// Reason of the change; with --set the default is count. A note goes into --reference
+    /// Reason of the change; with --set the default is count
     #[arg(long, default_value = "received", value_parser = REASONS)]
     #[arg(default_value_if("set", clap::builder::ArgPredicate::IsPresent, "count"))]
     pub(in crate::cli) reason: String,
+    /// A remark for the ledger, such as the cause of a loss
+    #[arg(long, conflicts_with = "dismiss_withheld")]
+    pub(in crate::cli) note: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) fact: Fact,
     /// Only change the item if it has this version

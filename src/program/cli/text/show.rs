@@ -426,10 +426,11 @@ pub(in crate::cli) fn ledger(rows: &[LedgerRowDetails]) -> String {
             cell(row.happened_at.as_deref().map(time)),
             cell(row.location.as_ref()),
             cell(row.other_location.as_ref()),
+            cell(row.note.as_ref()),
         ]
     };
     let headings = ["#index", "at", "#units", "reason", "#order", "reference"];
-    let optional = ["actor", "channel", "happened at", "location", "other location"];
+    let optional = ["actor", "channel", "happened at", "location", "other location", "note"];
     sparse_table(&headings, &optional, rows.iter().map(row))
 }
 

@@ -42,11 +42,13 @@ struct Row<'a> {
     happened_at: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     location: Option<String>,
-    /// Only JSON has the last three, so that a table keeps its released columns.
+    /// Only JSON has the last four, so that a table keeps its released columns.
     #[serde(skip_serializing_if = "Option::is_none")]
     counted: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     other_location: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<&'a str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     first_stock: bool,
 }
@@ -78,7 +80,8 @@ impl Source for Ledger {
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
         let LedgerPage { rows, next } =
             view.movement_rows((self.period_ms.clone(), &self.source), self.next, CHUNK_ROWS)?;
-        for (item, MovementRow { movement: row, source, counted, other_location, .. }) in rows {
+        for (item, MovementRow { movement: row, source, counted, other_location, note, .. }) in rows
+        {
             let values = render::source(&source);
             // An empty cell keeps its column.
             let mut cells = source_cells(view, values)
@@ -115,6 +118,7 @@ impl Source for Ledger {
                 location,
                 counted: counted.filter(|_| !out.is_csv()),
                 other_location: other_location.as_deref().filter(|_| !out.is_csv()),
+                note: note.as_deref().filter(|_| !out.is_csv()),
                 first_stock: !out.is_csv()
                     && current.is_some_and(|it| it.created_index == row.index),
             });

@@ -39,7 +39,9 @@ pub(crate) fn one(
     check(request.precondition, Some(&item))?;
     let paper = (request.fact.new_goods, request.reason, request.reference.as_deref());
     check_repeated(state, (&item, request.change, &at), paper, search)?;
-    let movement = plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
+    let mut movement =
+        plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
+    movement.note = request.fact.note.as_deref().map(Arc::from);
     movement.with_reference(request.reference.as_deref().map(Arc::from)).book(state, &mut item);
     Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
 }

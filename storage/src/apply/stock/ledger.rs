@@ -29,6 +29,7 @@ impl Movement {
     ) {
         self.rows().write(state, item, reason, |row| {
             (row.delta, row.reference) = (self.delta(), self.reference.clone());
+            row.note.clone_from(&self.note);
             complete(row);
         });
     }

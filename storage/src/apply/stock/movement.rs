@@ -10,9 +10,10 @@ pub(crate) struct Movement {
     /// Negative if they leave.
     pub(crate) units: i128,
     pub(crate) at: Spot,
-    /// For the ledger, like `reference`.
+    /// For the ledger, like `reference` and `note`.
     pub(crate) order: Option<OrderId>,
     pub(crate) reference: Option<Arc<str>>,
+    pub(crate) note: Option<Arc<str>>,
     /// The location to which its order is bound.
     pub(crate) pickup: Option<Arc<str>>,
 }
@@ -86,7 +87,15 @@ impl Adjustment {
 
 impl Movement {
     pub(crate) fn arriving(kind: Kind, units: impl Into<i128>, at: Spot) -> Self {
-        Self { kind, units: units.into(), at, order: None, reference: None, pickup: None }
+        Self {
+            kind,
+            units: units.into(),
+            at,
+            order: None,
+            reference: None,
+            note: None,
+            pickup: None,
+        }
     }
 
     pub(crate) fn leaving(kind: Kind, units: u64, at: Spot) -> Self {

@@ -110,6 +110,9 @@ pub struct StockFact {
     /// location [decides](crate::model::Locations::doubts).
     #[serde(with = "Since::<16>")]
     pub new_goods: Option<bool>,
+    /// A text for the ledger, which is compared with nothing.
+    #[serde(with = "Since::<17>")]
+    pub note: Option<String>,
 }
 
 impl StockFact {
