@@ -63,6 +63,7 @@ cluster() {
     start facade facade --set facade.deadline_ms=$((REQUEST_MS + 1000)) \
         --set facade.attempt_timeout_ms=$((REQUEST_MS + 500))
     if ! "$BIN" wait --timeout 60 --url "$URL" ||
+        ! "$BIN" policy set commit_until_shipped=false --url "$URL" >/dev/null ||
         ! "$BIN" load config/catalog.csv --url "$URL"; then
         tail -n 5 "$DIR"/*.log >&2
         die "the cluster did not start; see the ends of its logs above"

@@ -90,7 +90,6 @@ def measure_count(directory: Path) -> None:
     rows = "".join(f"S{n},Lamp {n},Lamps,1000,1000\n" for n in range(ITEMS))
     (directory / "items.csv").write_text(f"sku,title,topic,price_cents,stock\n{rows}")
     pygmy("import", str(directory / "items.csv"))
-    pygmy("policy", "set", "commit_until_shipped=true")
     pygmy("location", "set", "town")
     sheet, stop = directory / "count.csv", threading.Event()
     with ThreadPoolExecutor(1) as pool:

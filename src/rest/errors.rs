@@ -121,6 +121,10 @@ fn capitalized(mut text: String) -> String {
     text
 }
 
+/// What an upgraded store must decide about its sold units.
+pub(super) const DECIDE_SHIPPING: &str = "if you report each shipment, run `pygmy policy set \
+    commit_until_shipped=true`; if you do not, set it to false, and leave sold units out of counts";
+
 const DOUBLED_DELIVERY: &str = " Do not enter the same goods again. Those that were passed on from \
     another location need only their transfer. To correct or move the first entry, send all lines \
     of its reference, of any item, with `replace` (pygmy receive --replace). If that reference is \
@@ -209,6 +213,9 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::GoodsGone(()) => {
             " Nothing is held. For a new order, take no payment. If this is the same order, its \
              sale is booked already. Send `created_at` with each call to tell the two apart."
+        }
+        Rejection::WrongState(WrongState::ShippingUndecided { .. }) => {
+            &format!(" Nothing was changed. The office must first decide: {DECIDE_SHIPPING}.")
         }
         Rejection::WrongState(WrongState::StockOnly(())) => {
             " Change the order there, or report it to /v1/channel-orders/{reference}."
@@ -355,6 +362,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             | WrongState::NothingToRefund { .. }
             | WrongState::OrderReturned { .. }
             | WrongState::StockOnly(())
+            | WrongState::ShippingUndecided { .. }
             | WrongState::CannotGrow { .. }
             | WrongState::TooManyAdditions { .. }
             | WrongState::UnknownShipment { .. },

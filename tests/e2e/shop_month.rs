@@ -129,7 +129,7 @@ impl Shop {
 /// A list from a German spreadsheet, a workbook, and the products of a WooCommerce shop, whose
 /// numbers belong to other items here.
 async fn import_goods(shop: &mut Shop) {
-    shop.run(&["policy", "set", "currency=EUR"]).await;
+    shop.run(&["policy", "set", "currency=EUR", "commit_until_shipped=false"]).await;
     for (file, more, created) in [
         ("sortiment.csv", &[][..], 4),
         ("neuheiten.xlsx", &[], 2),

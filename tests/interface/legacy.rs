@@ -25,6 +25,7 @@ const PROBLEM_FIELDS: [&str; 5] = ["type", "status", "code", "outcome", "retryab
 async fn legacy_replies_are_unchanged() {
     let node = Single::prepare();
     let _process = node.start().await;
+    pygmy_ok(&["policy", "set", "commit_until_shipped=false", "--url", &node.listen]).await;
     expect_released_replies("legacy-node.txt", &node.listen).await;
 
     let listen = format!("127.0.0.1:{}", free_port());

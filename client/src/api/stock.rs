@@ -123,8 +123,8 @@ pub struct LedgerRowDetails {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct StockPolicy {
-    /// `true`: the units of new orders stay on hand, as `committed`, until they are shipped.
-    /// `false`: they leave the shelf with the sale.
+    /// `true`, as in a new store: the units of new orders stay on hand, as `committed`, until they
+    /// are shipped. `false`: they leave the shelf with the sale.
     pub commit_until_shipped: bool,
     /// The most orders with unshipped units; 1,000,000 if left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -39,7 +39,7 @@ def sums(rows: Iterable[Any], key: str, field: str) -> Counter[str]:
 
 
 def open_shop(cluster: Cluster, week: type["Week"]) -> Shelf:
-    cluster.run("owner", "policy set commit_until_shipped=true currency=EUR")
+    cluster.run("owner", "policy set currency=EUR")
     for name, options in week.furnish(cluster).items():
         cluster.create_token(name, options)
     shelf, rows = Shelf(), []

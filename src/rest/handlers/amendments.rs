@@ -95,9 +95,8 @@ pub(super) async fn patch(
     operation_id = "ship_order",
     tag = "orders",
     summary = "Ships units of an order: they leave the shelf",
-    description = "For orders that were placed with `commit_until_shipped` in the stock policy. \
-        Units that wait for stock need `already_shipped`. The body is optional. The last of \
-        `shipments` is this one.",
+    description = "Units that wait for stock need `already_shipped`. The body is optional. The \
+        last of `shipments` is this one.",
     params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
     request_body = Option<api::ShipOrder>,
     responses(

@@ -17,7 +17,7 @@ use pygmy_storage::{disk::Level, persist::verify};
 use crate::{
     backup_record::BackupRecord,
     blocking::read_blocking,
-    errors::{not_applied, write_error},
+    errors::{DECIDE_SHIPPING, not_applied, write_error},
     extract::{OptionalJson, Params, parse_write},
     node_api::{Api, ReadReply},
     openapi,
@@ -71,6 +71,11 @@ pub(super) fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
     let (level, available_level) = (status.level.number(), status.available_level.number());
     let mut reply =
         api::ClusterStatus::new(cluster, level, available_level, status.warnings.clone());
+    if api.node.view().state.stock_policy().is_undecided {
+        reply.warnings.push(format!(
+            "counts that find further units are refused until you decide: {DECIDE_SHIPPING}"
+        ));
+    }
     reply.health = reply.members.iter().map(|member| health(api, member)).collect();
     if let Some(newest) = BackupRecord::newest_of(&api.node)
         && let Some(writer) = reply.health.iter_mut().find(|health| health.id == newest.member)

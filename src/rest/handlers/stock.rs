@@ -45,8 +45,7 @@ use crate::{
         after a count. `received` and `returned` need a positive delta, `damaged` a negative one; \
         `set` needs `count` or `correction`. A delta cannot remove reserved or committed units. A \
         count can be lower: then the missing units are `backordered`. Arriving units serve the \
-        oldest orders that wait for them. Without `commit_until_shipped` in the stock policy, do \
-        not count units that are sold and still on the shelf: they would be sold again.",
+        oldest orders that wait for them.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,

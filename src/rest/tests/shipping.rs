@@ -1,17 +1,23 @@
 //! Committed stock: shipments, counts, waiting orders, and items that are not sold from a stock.
 
+use std::sync::Arc;
+
 use pygmy_client::api::{LINES_MAX, WriteOutcome};
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::Level;
+use pygmy_storage::{
+    disk::{Level, MemoryVolume},
+    model::{Command, StockPolicy},
+};
 use serde_json::{Value, json};
 
-use crate::fixtures::store::{Store, TestRequest, buy, post, put, request};
+use crate::fixtures::store::{Store, TIMEOUT, TestRequest, buy, post, put, request, settings};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
+/// A store on which nothing is set.
 pub(super) async fn committing() -> Store {
-    let store = Store::start().await;
-    ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": true }))).await;
+    let store = Store::start_new(Arc::new(MemoryVolume::new()), settings()).await;
+    store.add_items().await;
     store
 }
 
@@ -267,4 +273,21 @@ async fn parcel_that_has_left_is_recorded_after_count() {
         assert_eq!(ok(&store, file).await["replaced"], 1);
     }
     assert_eq!(units(&store, 1).await, [0; 4]);
+}
+
+#[tokio::test]
+async fn undecided_store_warns_and_refuses_found_units() {
+    let store = Store::start().await;
+    ok(&store, buy(1, 3)).await;
+    let mut upgraded = StockPolicy::default();
+    upgraded.is_undecided = true;
+    store.node.write(None, Command::SetStockPolicy(upgraded), TIMEOUT).await.unwrap();
+    let warnings = || async { store.get("/v1/cluster").await.json()["warnings"].to_string() };
+    assert!(warnings().await.contains("commit_until_shipped"));
+    let refusal = store.send(count(1, 10)).await.problem(Code::WrongState, NOT_APPLIED);
+    assert!(refusal.detail.contains("commit_until_shipped"), "{refusal:?}");
+
+    ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": false }))).await;
+    assert!(!warnings().await.contains("commit_until_shipped"));
+    ok(&store, count(1, 10)).await;
 }

@@ -24,7 +24,7 @@ use self::{
     amendments::{erase, order_change, returns},
     catalog::{book_stock, count_parts, currency, items, locations, restock},
     checks::{
-        facts,
+        commit_default, facts,
         fetched::{Fetched, check_reference},
         lookup::{existing, with_sku},
     },
@@ -39,7 +39,9 @@ pub use crate::state::Effects;
 use crate::{
     disk::{
         Level,
-        level::{CHANNEL_KEYS, DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS},
+        level::{
+            CHANNEL_KEYS, COMMITS_BY_DEFAULT, DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS,
+        },
     },
     model::{
         Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, FACT_AGE_DAYS,
@@ -250,7 +252,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             Err(LocationRefusal::NeedsShipments.into())
         }
         Command::SetStockPolicy(policy) => {
-            state.cluster.set_stock_policy(*policy);
+            commit_default::set(state, *policy);
             state.push_change(ChangeKind::Policy, 0, Event::Edited);
             Ok(Outcome::PolicySet)
         }
@@ -285,7 +287,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             stock::sweep(state);
             Ok(Outcome::Ticked)
         }
-        Command::RaiseLevel(level) => Ok(raise_level(state, *level)),
+        Command::RaiseLevel(level) => Ok(raise_level(state, *level, fetched)),
         Command::ReserveNodeId { at_least } => {
             Ok(Outcome::NodeId(state.cluster.take_node_id(*at_least)))
         }
@@ -324,7 +326,7 @@ fn change_reservation(
     }
 }
 
-fn raise_level(state: &mut State, level: Level) -> Outcome {
+fn raise_level(state: &mut State, level: Level, fetched: Option<&Fetched>) -> Outcome {
     let before = state.level();
     let begins = |rule: Level| before < rule && rule <= level;
     if begins(DATED_CLAIMS) {
@@ -339,6 +341,9 @@ fn raise_level(state: &mut State, level: Level) -> Outcome {
     }
     if begins(SHELF_DEBTS) {
         stock::begin_debts(state);
+    }
+    if begins(COMMITS_BY_DEFAULT) {
+        commit_default::begin(state, fetched.is_some_and(|fetched| fetched.has_ordinary_orders));
     }
     if begins(CHANNEL_KEYS) {
         state.cluster.end_shared_keys(state.index());

@@ -135,6 +135,8 @@ pub(crate) const CHANNEL_KEYS: Level = Level(17);
 /// A channel order without `created_ms` is told from another one by its goods, and a report that
 /// is ignored says so.
 pub(crate) const REUSED_REFERENCES: Level = Level(17);
+/// Sold units stay on hand until they are shipped, unless the office has decided otherwise.
+pub(crate) const COMMITS_BY_DEFAULT: Level = Level(17);
 
 // The rules of the crates above this one.
 

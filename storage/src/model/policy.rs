@@ -59,10 +59,15 @@ pub struct StockPolicy {
     pub commits: bool,
     /// The most orders with unshipped units. They stay in memory.
     pub open_order_limit: u64,
+    /// Whether `commits` is off only because the store is older than its default.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub is_undecided: bool,
 }
 
+/// The policy of the first log entry. Raising the feature level of a new store sets `commits`.
 impl Default for StockPolicy {
     fn default() -> Self {
-        Self { commits: false, open_order_limit: 1_000_000 }
+        Self { commits: false, open_order_limit: 1_000_000, is_undecided: false }
     }
 }

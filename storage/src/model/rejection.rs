@@ -713,6 +713,16 @@ pub enum WrongState {
         #[serde(with = "Added::<15>")]
         order: OrderId,
     },
+    /// See [`StockPolicy::is_undecided`](super::StockPolicy::is_undecided).
+    #[doc(hidden)]
+    #[error(
+        "the count finds further units of item {item}, which may be sold ones that are not \
+         shipped yet"
+    )]
+    ShippingUndecided {
+        #[serde(with = "Added::<17>")]
+        item: ItemId,
+    },
 }
 
 /// Why a [`TokenChange`](super::TokenChange) was refused.

@@ -163,6 +163,7 @@ fn bulk_work_and_edits_leave_backlog() {
 #[test]
 fn batches_and_edits_get_units_of_overdue_reservations() {
     let mut m = with_backlog(Level::LATEST);
+    m.run(super::stock_policy(false));
     let orders = batch(&[(Some("first"), 1, 20), (None, 2, 1), (Some("third"), 1, 30)]);
     assert_eq!(batch_outcome(when_due(&mut m, Command::PlaceOrders(orders))).refused, []);
     assert!(matches!(when_due(&mut m, set_stock(1, HOLDS - 100)), Outcome::Item(_)));

@@ -11,6 +11,7 @@ mod channel_orders;
 mod channels;
 mod charges;
 mod chunks_read;
+mod commit_default;
 mod correction;
 mod customer_limits;
 mod damage;
@@ -94,10 +95,11 @@ impl Machine {
         Self::open(Arc::new(MemoryVolume::new())).0
     }
 
-    /// A store in memory, at the highest feature level.
+    /// A store in memory, at the highest feature level, that reports no shipments.
     fn latest() -> Self {
         let mut m = Self::memory();
         m.run(Command::RaiseLevel(Level::LATEST));
+        m.run(stock_policy(false));
         m
     }
 

@@ -35,7 +35,11 @@ impl PygmyCluster {
         facade.await_serving(START_TIMEOUT).await?;
         let [seed, url] = [cluster.api(0), facade.address()].map(|api| format!("http://{api}"));
         // A new cluster has its highest feature level already, unless a member was late.
-        pygmy_client::Client::new(&seed)?.raise_level(None).await?;
+        let client = pygmy_client::Client::new(&seed)?;
+        client.raise_level(None).await?;
+        // The single operations ship nothing, like those of the other stores.
+        let policy = pygmy_client::api::StockPolicy::new(false);
+        client.execute(pygmy_client::request::PutStockPolicy::new(&policy)).await?;
         let direct = Store::direct(&seed, timeout).await?;
         let any_node = Store::direct(&seed, timeout).await?.spread_writes();
         let through_facade = Store::at(&url, timeout).await?;

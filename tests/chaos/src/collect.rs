@@ -63,11 +63,11 @@ pub async fn load_items(cluster: &Cluster, count: u32, stock: u64) -> Result<Vec
     Ok(items)
 }
 
-/// Switches `commit_until_shipped` on. Most orders stay open, so their limit is the highest.
-pub async fn commit_until_shipped(cluster: &Cluster) -> Result<()> {
+/// Sets `commit_until_shipped`. Most orders stay open, so their limit is the highest.
+pub async fn commit_until_shipped(cluster: &Cluster, is_on: bool) -> Result<()> {
     let mut client = cluster.client(REQUEST_TIMEOUT);
     let limit = policy_range::OPEN_ORDER_LIMIT.end();
-    let body = format!("{{\"commit_until_shipped\":true,\"open_order_limit\":{limit}}}");
+    let body = format!("{{\"commit_until_shipped\":{is_on},\"open_order_limit\":{limit}}}");
     let deadline = Instant::now() + LOAD_TIMEOUT;
     loop {
         match client.put(0, "/v1/policy/stock", "policy", body.clone()).await {

@@ -156,8 +156,10 @@ async fn run_on(
 ) -> Result<Outcome> {
     let clock = Clock::start();
     let items = collect::load_items(cluster, spec.items, spec.stock).await?;
+    if spec.has_journal {
+        collect::commit_until_shipped(cluster, spec.commits()).await?;
+    }
     if spec.commits() {
-        collect::commit_until_shipped(cluster).await?;
         println!("commit_until_shipped is on");
     }
     let has_carts = spec.has_journal && collect::load_cart_item(cluster).await?;

@@ -157,12 +157,14 @@ impl Cluster {
         self.write_configs();
     }
 
-    /// Starts a cluster with a facade, waits until both serve, and loads the catalog.
+    /// Starts a cluster with a facade, waits until both serve, and sets up the book store.
     pub async fn start(spec: Spec) -> Self {
         let mut cluster = Self::prepare(spec);
         cluster.start_all();
         cluster.await_serving().await;
-        pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+        let url = cluster.facade("");
+        pygmy_ok(&["policy", "set", "commit_until_shipped=false", "--url", &url]).await;
+        pygmy_ok(&["load", CATALOG, "--url", &url]).await;
         cluster
     }
 

@@ -140,9 +140,10 @@ fn batch(rounds: u64) {
 fn checkout(commits: bool, rounds: u64) {
     let mut store = Store::new();
     store.apply(&encode(Command::RaiseLevel(Level::LATEST)));
-    if commits {
-        store.apply(&encode(scaling::fixture::commit_stock()));
-    }
+    store.apply(&encode(match commits {
+        true => scaling::fixture::commit_stock(),
+        false => Command::SetStockPolicy(Default::default()),
+    }));
     for id in 1..=ITEMS {
         let sku = Some(Some(format!("SKU-{id:06}")));
         store.apply(&encode(Command::PatchItem(PatchItem { id, sku, ..PatchItem::default() })));

@@ -250,8 +250,8 @@ pub(in crate::cli) struct Stock {
         conflicts_with = "set"
     )]
     pub(in crate::cli) delta: Option<i64>,
-    /// Counted units on hand. Include sold, unshipped ones only if the policy has
-    /// `commit_until_shipped`, or if they are in channel orders: otherwise they are sold again
+    /// Counted units on hand. Include the sold ones that are not shipped, unless the store reports
+    /// no shipments
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
     /// No books have the further units yet, so offer them

@@ -15,8 +15,8 @@ pub(in crate::cli) enum LocationCommand {
   pygmy location set main --withhold-found true
   pygmy location set town --title 'High Street'
   pygmy location set van --pooled false
-Further locations need `pygmy policy set commit_until_shipped=true`. All stock begins at main, so
-give a new location its goods with `pygmy transfer`. Waits until a change has reached all items.")]
+All stock begins at main, so give a new location its goods with `pygmy transfer`. Waits until a
+change has reached all items.")]
     Set(SetLocation),
     /// Remove a location
     #[command(after_help = "Example:

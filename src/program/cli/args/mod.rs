@@ -218,8 +218,7 @@ It has a row for each token that has a channel or has reported channel orders.")
     #[command(after_help = "Examples:
   pygmy ship 1 --reference DE-4711
   pygmy ship 1 5:2 sku:RR-1 --line 3:2
-Without lines it ships all that is left. The order must have been placed after
-`pygmy policy set commit_until_shipped=true`. Exits with 1 if the units wait for stock.")]
+Without lines it ships all that is left. Exits with 1 if the units wait for stock.")]
     Ship(Ship),
     /// Take a shipment back: its units are on the shelf again, and still to ship
     #[command(after_help = "Example:
@@ -379,9 +378,8 @@ booked once for the reference, so you can repeat an interrupted command.")]
   pygmy count --location town --reference december --finish --full
 The file is read as by `pygmy receive`. Without --full, items that it does not name keep their
 stock. A file counts as of its saving, and a pipe as of now, unless --happened-at has another time
-or `now`. Later sales are kept. Count sold, unshipped units only if the policy has
-`commit_until_shipped`, or if they are in channel orders. The same file changes nothing a second
-time, and a copy of it is refused.")]
+or `now`. Later sales are kept. Count sold, unshipped units too, unless the store reports no
+shipments. The same file changes nothing a second time, and a copy of it is refused.")]
     Count(Count),
     /// List, add, change or remove the places at which goods lie
     #[command(subcommand)]

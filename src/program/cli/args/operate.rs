@@ -82,7 +82,7 @@ pub(in crate::cli) enum PolicyCommand {
   pygmy policy set restock_interval_s=never
   pygmy policy set currency=EUR
   pygmy policy set currency=JPY currency_decimals=0
-  pygmy policy set commit_until_shipped=true
+  pygmy policy set commit_until_shipped=false
 Exits with 1 if the policy was changed at the same time; then this command changed nothing.")]
     Set(SetPolicy),
 }

@@ -164,7 +164,7 @@ fn format_policy(
     // With the defaults, the JSON stays a body of `PUT /v1/policy`.
     let default_limit = pygmy_storage::model::StockPolicy::default().open_order_limit;
     let stock = stock.filter(|stock| {
-        !json || stock.commit_until_shipped || stock.open_order_limit != Some(default_limit)
+        !json || !stock.commit_until_shipped || stock.open_order_limit != Some(default_limit)
     });
     if json && currency.is_none() && stock.is_none() {
         return CommandOutput::json(&now.policy, Exit::Ok);

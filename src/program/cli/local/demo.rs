@@ -15,8 +15,8 @@ use crate::{
     client::{
         Bearer, Client,
         request::{
-            BookStock, BookTransfer, GetItems, IssueToken, ListTokens, PutStockPolicy,
-            ReportChannelOrder, RevokeToken, SetCurrency, SetLocation,
+            BookStock, BookTransfer, GetItems, IssueToken, ListTokens, ReportChannelOrder,
+            RevokeToken, SetCurrency, SetLocation,
         },
     },
 };
@@ -102,7 +102,6 @@ fn body<T: DeserializeOwned>(json: Value) -> Result<T, CommandError> {
 pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), CommandError> {
     say("booking a depot, two branches and their goods");
     store.execute(SetCurrency::new(&body(json!({"currency": "EUR"}))?)).await?;
-    store.execute(PutStockPolicy::new(&body(json!({"commit_until_shipped": true}))?)).await?;
     for (name, title) in LOCATIONS {
         let withholds = (name == "main").then_some(true);
         let location = body(json!({"pooled": true, "title": title, "withhold_found": withholds}))?;

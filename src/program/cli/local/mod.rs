@@ -31,10 +31,12 @@ use super::{
     no, print, print_error,
 };
 use crate::{
-    client::{Client, ItemQuery, Timeouts},
+    api::StockPolicy,
+    client::{Client, ItemQuery, Timeouts, request::PutStockPolicy},
     partial_file::cannot,
 };
 
+const SEED_PROFILE: &str = "seed";
 const START_TIMEOUT_S: u64 = 60;
 const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -118,6 +120,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);
     directory.provide(&format!("config/{profile}"))?;
     let processes = directory.processes(profile)?;
+    let is_new = args.restore.is_none() && !processes.iter().any(Process::has_data);
     let mut restored = CommandOutput::ok("");
     if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
         // After the restore, the same command could not be repeated.
@@ -146,6 +149,10 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     })?;
     let (store, program) =
         (Client::new(&url)?.with_token(processes.first().and_then(access::token)), program());
+    // The book store reports no shipments.
+    if is_new && (args.example || profile == SEED_PROFILE) {
+        store.execute(PutStockPolicy::new(&StockPolicy::new(false))).await?;
+    }
     match catalog {
         Some(catalog) => say(load::store(catalog, &store, false).await?.text),
         None if args.demo && directory.is_demo_booked() => {}

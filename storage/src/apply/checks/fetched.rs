@@ -24,6 +24,8 @@ pub(crate) struct Fetched {
     pub(crate) channel_order: Option<Arc<Order>>,
     /// For a change of stock with its own time or a unique reference.
     pub(crate) stock: Option<StockSearch>,
+    /// For the raise of the feature level that changes the default of the stock policy.
+    pub(crate) has_ordinary_orders: bool,
 }
 
 /// Refuses a sale whose reference is not unique, if it must be.

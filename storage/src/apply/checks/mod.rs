@@ -1,5 +1,6 @@
 //! The checks that commands of several subjects share.
 
+pub(super) mod commit_default;
 pub(super) mod customer_limits;
 pub(crate) mod facts;
 pub(super) mod fetched;

@@ -7,8 +7,12 @@ use std::{collections::BTreeSet, slice, sync::Arc};
 
 use crate::{
     Result,
-    apply::{catalog::stock_search, checks::fetched::Fetched, past_orders::search::find},
-    disk::level::{COLD_AMENDMENTS, REFERENCE_INDEX},
+    apply::{
+        catalog::stock_search,
+        checks::{commit_default, fetched::Fetched},
+        past_orders::search::find,
+    },
+    disk::level::{COLD_AMENDMENTS, COMMITS_BY_DEFAULT, REFERENCE_INDEX},
     model::{Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch},
     state::{ChunkChange, Namesakes, State, Subjects},
 };
@@ -19,6 +23,14 @@ pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
     let command = &proposal.command;
     let order = match command {
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
+        Command::RaiseLevel(level)
+            if state.level() < COMMITS_BY_DEFAULT
+                && COMMITS_BY_DEFAULT <= *level
+                && !state.stock_policy().commits =>
+        {
+            let has_ordinary_orders = commit_default::has_ordinary_orders(state)?;
+            return Ok(Some(Fetched { has_ordinary_orders, ..Fetched::default() }));
+        }
         _ if state.level() < COLD_AMENDMENTS => return Ok(None),
         Command::ImportOrders(orders) => {
             let imported = find(state, state.history().as_deref(), orders, None)?;

@@ -5,6 +5,7 @@ use super::{
     shelves,
 };
 use crate::{
+    apply::checks::commit_default,
     disk::level::{FACTS, TRUE_COUNTS},
     model::{Item, Rejection, Spot, StockPast, StockReason, clamped},
     state::State,
@@ -97,6 +98,9 @@ impl Movement {
     /// Refuses an adjustment that the item cannot take.
     pub(crate) fn check(&self, state: &State, item: &Item) -> Result<(), Rejection> {
         let (Kind::Adjustment(how), units) = (&self.kind, self.amount()) else { return Ok(()) };
+        if how.counted.is_some() && self.units > 0 {
+            commit_default::check_found_units(state, item)?;
+        }
         let fits = if how.is_reported || item.is_counted_since(&self.at) {
             item.has_room_for(units)
         } else if item.needs_shelves(&self.at) {

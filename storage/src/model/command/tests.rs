@@ -321,7 +321,11 @@ fn commands_of_stock_and_money_have_golden_bytes() {
         held(ReservationChange::Extend { ttl_ms: 9 }),
         held(ReservationChange::Release),
         Command::ChangeStockOfSku { sku: "S".into(), change: count },
-        Command::SetStockPolicy(StockPolicy { commits: true, open_order_limit: 9 }),
+        Command::SetStockPolicy(StockPolicy {
+            commits: true,
+            open_order_limit: 9,
+            is_undecided: false,
+        }),
     ];
     let encoded = commands.map(|command| {
         let proposal = Proposal { stamp_ms: 0, key: None, command, author: Default::default() };

@@ -63,7 +63,11 @@ impl Books {
     pub(super) fn new(level: Level, places: usize, units: u64) -> Self {
         let mut m = Machine::memory();
         m.run(Command::RaiseLevel(level));
-        m.run(stock_policy(true));
+        // The judge also shows the faults of earlier levels, which had another default.
+        if !m.state().stock_policy().commits {
+            assert!(m.state().level() < Level::LATEST);
+            m.run(stock_policy(true));
+        }
         (1..places).for_each(|at| drop(m.run(locations::set(PLACES[at], at != VAN))));
         m.run(channel_orders::put_with_sku(ITEM, units));
         Self { m, now: 1, numbers: BTreeMap::new() }

@@ -127,7 +127,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     // Locations and channel orders then go through the whole upgrade.
     let commits = feature_level::level(&fleet, 0).await? >= Plot::Locations.level();
     if commits {
-        collect::commit_until_shipped(cluster).await?;
+        collect::commit_until_shipped(cluster, true).await?;
         println!("commit_until_shipped is on, with locations and channel orders");
     }
     let has_carts = collect::load_cart_item(cluster).await?;
