@@ -9,9 +9,7 @@ use rand::{Rng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 
 use crate::state_machine::{
-    Machine, at,
-    bound::patch_place,
-    channel_orders,
+    Machine, at, channel_orders,
     locations::{NAMES, sheet},
     stockroom,
 };
@@ -128,7 +126,12 @@ fn add_pickup(m: &Machine, command: &mut Command, random: &mut ChaCha8Rng) {
         Command::PlaceOrder(order) => order.pickup_location = location,
         Command::ChannelOrder(request) => add_channel_fields(m, request, location, random),
         Command::ChangeOrder(request) if matches!(request.change, OrderChange::Patch { .. }) => {
-            *command = patch_place(request.order, location.as_deref());
+            request.pickup_location = Some(location);
+            request.change =
+                OrderChange::Patch { label: None, metadata: None, customer: None, reference: None };
+            request.reference = None;
+            request.is_unique = false;
+            request.happened_ms = None;
         }
         _ => {}
     }
