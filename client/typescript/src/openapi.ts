@@ -1180,8 +1180,8 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, the share of the tax of the order.
              */
             tax_cents?: number | null;
-            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description A change of an item, an order, a reservation or the policy. */
         Change: {
@@ -1236,6 +1236,8 @@ export interface components {
             location?: string | null;
             /** @description As in a delivery or a count. */
             new_goods?: boolean | null;
+            /** @description A remark for the ledger, such as the cause of a loss. At most 200 bytes in UTF-8. */
+            note?: string | null;
             /** @description `received`, `count`, `damaged`, `returned` or `correction`. */
             reason: string;
             /** @description The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8. */
@@ -1245,8 +1247,8 @@ export interface components {
              * @description The units on hand, including those that are sold and not shipped. Also named `on_hand`.
              */
             set?: number | null;
-            /** @description `true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the item gets only one change with this `reason` and `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description `PUT /v1/channel-orders/{reference}/hold`. */
         ChannelHold: {
@@ -1306,6 +1308,8 @@ export interface components {
              * @description The reported `created_at`, RFC 3339 UTC. Missing if no report has had one.
              */
             created_at?: string | null;
+            /** @description `true` in the reply to a report that was not booked, because it has a lower revision and other lines than this state. */
+            ignored?: boolean;
             /** @description One line for each booked item. That of a removed item has 0 units. */
             lines: components["schemas"]["ChannelOrderLine"][];
             /**
@@ -1441,6 +1445,7 @@ export interface components {
         ChannelStatus: {
             /** @description The token's channel. Missing if it has none. */
             channel?: string | null;
+            ignored_reports?: components["schemas"]["IgnoredReports"] | null;
             /**
              * Format: date-time
              * @description The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none.
@@ -1726,8 +1731,8 @@ export interface components {
              * @description Tax on the addition, in cents. The order's `tax_included` applies to it.
              */
             tax_cents?: number | null;
-            /** @description `true`: refused with `reference_taken` if an edit of this order has this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the order gets only one edit with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description `POST /v1/customers/erase`: the personal data to remove from orders and reservations. */
         EraseCustomer: {
@@ -1856,6 +1861,19 @@ export interface components {
             scopes: components["schemas"]["Scope"][];
             /** @description Whether it has the scope `shop`. */
             shop?: boolean;
+        };
+        /** @description The reports of a token that had an outdated revision. */
+        IgnoredReports: {
+            /**
+             * Format: int64
+             * @description Their number since the last day without any.
+             */
+            count: number;
+            /**
+             * Format: date-time
+             * @description The time of the newest one, RFC 3339 UTC.
+             */
+            last_at: string;
         };
         /** @description The result of `POST /v1/import`. */
         Import: {
@@ -2286,6 +2304,8 @@ export interface components {
             index: number;
             /** @description Where it has happened, if known. */
             location?: string | null;
+            /** @description The remark in the request that changed the stock. */
+            note?: string | null;
             /**
              * Format: int64
              * @description The order that has caused it.
@@ -2575,7 +2595,7 @@ export interface components {
             /** @description `true`: the prices include the tax, so it is not added to the total. */
             tax_included?: boolean | null;
             /** @description As in a single order; not in an atomic batch. */
-            unique_reference?: boolean;
+            unique_reference?: boolean | null;
         };
         /** @description `POST /v1/items`. */
         NewItem: {
@@ -2610,9 +2630,9 @@ export interface components {
             sku?: string | null;
             /**
              * Format: int64
-             * @description Units on hand; 0 if left out.
+             * @description The units on hand now. Without it, the item has none, and loses the units that channel orders have reported for its SKU.
              */
-            stock?: number;
+            stock?: number | null;
             /** @description In place of `stock`: units by location. */
             stock_at?: {
                 [key: string]: number;
@@ -2693,8 +2713,8 @@ export interface components {
             tax_cents?: number | null;
             /** @description `true`: the prices include the tax, so it is not added to the total. */
             tax_included?: boolean | null;
-            /** @description `true`: refuse it with `reference_taken` if any order has this `reference`. */
-            unique_reference?: boolean;
+            /** @description Whether it is refused if an order has this `reference`; by default only with `already_sold`. */
+            unique_reference?: boolean | null;
         };
         /** @description `POST /v1/orders/batch` with all fields of the orders. */
         NewOrderBatch: {
@@ -2795,8 +2815,8 @@ export interface components {
              * @description The tax in it, in cents; 0 if left out.
              */
             tax_cents?: number | null;
-            /** @description `true`: refused with `reference_taken` if such a return has this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, only one such return is booked with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /**
          * @description An order.
@@ -3825,8 +3845,8 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, that of `lines` and `shipping`.
              */
             tax_cents?: number | null;
-            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description The requests to one node or facade in the last hour. */
         RequestHistory: {
@@ -3973,8 +3993,8 @@ export interface components {
              * @description The tax in the refund, in cents. Without it, the share of the tax of the order.
              */
             tax_cents?: number | null;
-            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description Units of an order line, in a shipment, a return, a cancellation or a refund. */
         ReturnedLine: {
@@ -4117,8 +4137,8 @@ export interface components {
             location?: string | null;
             /** @description The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8. */
             reference?: string | null;
-            /** @description `true`: refused with `reference_taken` if the order has a change of this kind with this `reference`. */
-            unique_reference?: boolean;
+            /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
+            unique_reference?: boolean | null;
         };
         /** @description All that one reference has delivered, moved or counted. */
         StockPaper: {
@@ -4222,7 +4242,7 @@ export interface components {
         };
         /** @description `/v1/policy/stock`: when sold units leave the shelf. */
         StockPolicy: {
-            /** @description `true`: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale. */
+            /** @description `true`, as in a new store: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale. */
             commit_until_shipped: boolean;
             /**
              * Format: int64
@@ -4567,6 +4587,7 @@ export type Found = components['schemas']['Found'];
 export type HashAt = components['schemas']['HashAt'];
 export type Health = components['schemas']['Health'];
 export type Identity = components['schemas']['Identity'];
+export type IgnoredReports = components['schemas']['IgnoredReports'];
 export type Import = components['schemas']['Import'];
 export type ImportChange = components['schemas']['ImportChange'];
 export type ImportColumn = components['schemas']['ImportColumn'];

@@ -83,14 +83,16 @@ class ChangeStock(TypedDict):
     """Where it has happened; by default at the token's location."""
     new_goods: NotRequired[bool | None]
     """As in a delivery or a count."""
+    note: NotRequired[str | None]
+    """A remark for the ledger, such as the cause of a loss. At most 200 bytes in UTF-8."""
     reason: str
     """`received`, `count`, `damaged`, `returned` or `correction`."""
     reference: NotRequired[str | None]
     """The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8."""
     set: NotRequired[int | None]
     """The units on hand, including those that are sold and not shipped. Also named `on_hand`."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if the item has a change with this `reason` and `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the item gets only one change with this `reason` and `reference`."""
 
 
 class ChannelHoldLine(TypedDict):
@@ -328,6 +330,15 @@ class Health(TypedDict):
     status: str
 
 
+class IgnoredReports(TypedDict):
+    """The reports of a token that had an outdated revision."""
+
+    count: int
+    """Their number since the last day without any."""
+    last_at: str
+    """The time of the newest one, RFC 3339 UTC."""
+
+
 class ImportChange(TypedDict):
     """A field of an existing item that an import would change."""
 
@@ -472,6 +483,8 @@ class LedgerRow(TypedDict):
     """Log index of the change."""
     location: NotRequired[str | None]
     """Where it has happened, if known."""
+    note: NotRequired[str | None]
+    """The remark in the request that changed the stock."""
     order: NotRequired[int | None]
     """The order that has caused it."""
     other_location: NotRequired[str | None]
@@ -668,8 +681,8 @@ class NewItem(TypedDict):
     """Whether sold units need a shipment. Without it, that follows `track_stock`."""
     sku: NotRequired[str | None]
     """The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8."""
-    stock: NotRequired[int]
-    """Units on hand; 0 if left out."""
+    stock: NotRequired[int | None]
+    """The units on hand now. Without it, the item has none, and loses the units that channel orders have reported for its SKU."""
     stock_at: NotRequired[dict[str, int]]
     """In place of `stock`: units by location."""
     title: str
@@ -1273,8 +1286,8 @@ class ShipOrder(TypedDict):
     """Where it has happened; by default at the token's location."""
     reference: NotRequired[str | None]
     """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
 
 
 class StockPaperLine(TypedDict):
@@ -1315,7 +1328,7 @@ class StockPolicy(TypedDict):
     """`/v1/policy/stock`: when sold units leave the shelf."""
 
     commit_until_shipped: bool
-    """`true`: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale."""
+    """`true`, as in a new store: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale."""
     open_order_limit: NotRequired[int | None]
     """The most orders with unshipped units; 1,000,000 if left out."""
 
@@ -1906,8 +1919,8 @@ class CancelOrder(TypedDict):
     """The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, the share of the tax of the order."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
 
 
 class ChannelHold(TypedDict):
@@ -1942,6 +1955,8 @@ class ChannelOrder(TypedDict):
 
     created_at: NotRequired[str | None]
     """The reported `created_at`, RFC 3339 UTC. Missing if no report has had one."""
+    ignored: NotRequired[bool]
+    """`true` in the reply to a report that was not booked, because it has a lower revision and other lines than this state."""
     lines: list[ChannelOrderLine]
     """One line for each booked item. That of a removed item has 0 units."""
     order: int
@@ -1984,6 +1999,7 @@ class ChannelStatus(TypedDict):
 
     channel: NotRequired[str | None]
     """The token's channel. Missing if it has none."""
+    ignored_reports: NotRequired[IgnoredReports | None]
     last_report_at: NotRequired[str | None]
     """The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none."""
     location: NotRequired[str | None]
@@ -2103,8 +2119,8 @@ class EditOrder(TypedDict):
     """Further shipping, in cents. It needs no added lines."""
     tax_cents: NotRequired[int | None]
     """Tax on the addition, in cents. The order's `tax_included` applies to it."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if an edit of this order has this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the order gets only one edit with this `reference`."""
 
 
 class Identity(TypedDict):
@@ -2344,7 +2360,7 @@ class NewBatchOrder(TypedDict):
     """Tax, in cents."""
     tax_included: NotRequired[bool | None]
     """`true`: the prices include the tax, so it is not added to the total."""
-    unique_reference: NotRequired[bool]
+    unique_reference: NotRequired[bool | None]
     """As in a single order; not in an atomic batch."""
 
 
@@ -2386,8 +2402,8 @@ class NewOrder(TypedDict):
     """Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum."""
     tax_included: NotRequired[bool | None]
     """`true`: the prices include the tax, so it is not added to the total."""
-    unique_reference: NotRequired[bool]
-    """`true`: refuse it with `reference_taken` if any order has this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Whether it is refused if an order has this `reference`; by default only with `already_sold`."""
 
 
 class NewOrderBatch(TypedDict):
@@ -2418,8 +2434,8 @@ class NewReturn(TypedDict):
     """`true`: the units go back to the stock."""
     tax_cents: NotRequired[int | None]
     """The tax in it, in cents; 0 if left out."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if such a return has this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, only one such return is booked with this `reference`."""
 
 
 class OrderHistory(TypedDict):
@@ -2521,8 +2537,8 @@ class RefundOrder(TypedDict):
     """`true`: the shipping is paid back."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, that of `lines` and `shipping`."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
 
 
 class RequestHistory(TypedDict):
@@ -2551,8 +2567,8 @@ class ReturnOrder(TypedDict):
     """Required with `lines`. `true`: the units go back to the stock. `false`: they are written off as damaged."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Without it, the share of the tax of the order."""
-    unique_reference: NotRequired[bool]
-    """`true`: refused with `reference_taken` if the order has a change of this kind with this `reference`."""
+    unique_reference: NotRequired[bool | None]
+    """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
 
 
 class SalesReport(TypedDict):
