@@ -6,10 +6,11 @@ use pygmy_storage::{
     disk::{Level, codec},
     model::{
         Amendment, BatchOutcome, BatchRefusal, Cancellation, Change, ChangeAction, ChangeKind,
-        ChannelCall, ChannelOrder, Charged, ChargedLine, Command, Currency, ImportOutcome,
-        ImportRefusal, Item, KeyHash, KeyRecord, LedgerRow, Metadata, Order, OrderCharge,
-        OrderLine, Outcome, PriceHistory, PriceSpan, RefusedLine, Rejection, ReportedUnits,
-        Reservation, ReservationStatus, Return, Shelf, StockReason, WrongState,
+        ChannelCall, ChannelOrder, Charged, ChargedLine, Command, CreateItem, Currency,
+        IgnoredReports, ImportOutcome, ImportRefusal, Item, KeyHash, KeyRecord, LedgerRow,
+        Metadata, Order, OrderCharge, OrderLine, Outcome, PriceHistory, PriceSpan, RefusedLine,
+        Rejection, ReportedUnits, Reservation, ReservationStatus, Return, Sender, Shelf, StockFact,
+        StockPolicy, StockReason, WrongState,
     },
     packed::{Chunk, Summary},
     state::ItemPage,
@@ -522,4 +523,27 @@ fn chunk_summaries_have_golden_bytes() {
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";
     check(&Summary::of(&orders), golden);
+}
+
+#[test]
+fn additions_of_level_17_have_golden_bytes() {
+    let mut policy = StockPolicy::default();
+    policy.is_undecided = true;
+    let mut fact = StockFact::default();
+    fact.note = Some("n".into());
+    let creation = CreateItem { is_stock_omitted: true, ..CreateItem::default() };
+    let mut sender = Sender::default();
+    sender.ignored = Some(IgnoredReports { count: 2, last_ms: 3 });
+    check_sealed(&policy, "1100fc40420f0001");
+    check_sealed(&fact, "11000000000001016e");
+    check_sealed(&creation, "11000000000000000000000000000001");
+    check_sealed(&sender, "1100000000010203");
+    check_sealed(
+        &Item { lacks_first_stock: true, ..item() },
+        "110101540158020300050101060507fb2c0100000000000000000000000000000000000001",
+    );
+    check_sealed(&Outcome::ReportIgnored(7), "111807");
+    check_sealed(&Rejection::OtherGoods(()), "1133");
+    check_sealed(&Rejection::GoodsGone(()), "1134");
+    check_sealed(&WrongState::ShippingUndecided { item: 7 }, "110f07");
 }
