@@ -129,6 +129,7 @@ pub(crate) const SHIPPING_TAX: Level = Level(17);
 /// A later return of an imported order puts its units into the stock.
 pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 /// An item that is created without a stock loses the units that were sold of its SKU before.
+#[doc(hidden)]
 pub const OMITTED_STOCK: Level = Level(17);
 /// Each channel has idempotency keys of its own, whatever the scope of its token.
 pub(crate) const CHANNEL_KEYS: Level = Level(17);
