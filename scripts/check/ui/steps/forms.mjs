@@ -72,8 +72,8 @@ export async function stockFormsSendTheirVersion() {
   await hideTimeouts(page);
   const path = "/v1/items/131";
   await open(page, "/items/131");
-  const delivery = ["POST", "/stock", { delta: 10, reason: "received", reference: "note-9" }];
-  await api("POST", `${path}/stock`, delivery[2]);
+  const delivery = (reference) => ({ delta: 10, reason: "received", reference });
+  await api("POST", `${path}/stock`, delivery("note-9"));
   const loss = ["POST", "/stock", { delta: -1, reason: "damaged" }];
   await collide(path, "Write off", { units: "2" }, loss, /109 on hand.*note-9.*written off 1 unit/);
   await sendAgain("107 units on hand");
@@ -83,7 +83,7 @@ export async function stockFormsSendTheirVersion() {
   await collide(held, "Release", {}, ["PUT", "/lines", units(3, 131)], "3 × Green tea 31");
   await sendAgain("is released");
   await act(page, "Deactivate", {}, "is not for sale");
-  await collide(path, "Delete", {}, delivery, "117 units on hand");
+  await collide(path, "Delete", {}, ["POST", "/stock", delivery("note-10")], "117 units on hand");
   const forget = async () => (await import("/ui/api.js")).prepare("POST", "/v1/orders/1/cancel");
   await assert.rejects(page.evaluate(forget), /needs the version/);
 }
