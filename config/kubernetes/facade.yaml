@@ -8,6 +8,7 @@ data:
     [facade]
     listen = "0.0.0.0:8080"
     insecure = true
+    allowed_hosts = ["pygmy"]
     seeds = ["pygmy-0.pygmy-nodes:8080", "pygmy-1.pygmy-nodes:8080", "pygmy-2.pygmy-nodes:8080"]
 ---
 apiVersion: v1

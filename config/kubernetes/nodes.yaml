@@ -11,6 +11,7 @@ data:
     [api]
     listen = "0.0.0.0:8080"
     insecure = true
+    allowed_hosts = ["pygmy-nodes"]
 
     [peer]
     listen = "0.0.0.0:9100"

@@ -15,7 +15,8 @@ use http::{
 };
 use pygmy_client::api::Identity;
 use pygmy_http::{
-    access::{authorize_request, bearer, has_expired, unauthenticated},
+    access::{authorize_request, bearer, has_expired, sends_token, unauthenticated},
+    anonymous,
     audit::AuditRecord,
     endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
@@ -26,7 +27,7 @@ use quick_cache::sync::Cache;
 use tokio::time::Instant;
 
 use crate::{
-    Core,
+    Core, Settings,
     read_retry::{ReplicaRead, Timeouts},
     route::Read,
     upstream::UpstreamRequest,
@@ -59,22 +60,23 @@ impl Core {
 }
 
 /// Checks that a request has the token that it needs. A facade without a token of its own requires
-/// one only while a member does.
+/// one only while a member does, but judges each one that is sent.
 pub(super) async fn check(
     core: &Core,
     endpoint: &Endpoint,
     request: &Parts,
 ) -> Result<(), ApiError> {
-    if core.settings.authorization.is_none() && !core.own_token_is_refused() {
-        return Ok(());
-    }
-
     if endpoint.scope().is_none() {
         return Ok(());
     }
     let refused = |token: Option<&str>, error: &ApiError| {
         AuditRecord::refusal(endpoint, token, request, error.code().status());
     };
+    let Settings { authorization, origins, insecure, .. } = &core.settings;
+    if authorization.is_none() && !core.own_token_is_refused() && !sends_token(&request.headers) {
+        return anonymous::check(origins, *insecure, &request.uri, &request.headers)
+            .inspect_err(|error| refused(None, error));
+    }
     let client =
         identify(core, &request.headers).await.inspect_err(|error| refused(None, error))?;
     authorize_request(&client, endpoint, &request.uri)
@@ -129,6 +131,6 @@ async fn ask(core: &Core, sent: &HeaderMap, is_known: bool) -> Result<Option<Ide
     }
     let client = reply.buffered().and_then(|body| serde_json::from_slice::<Identity>(body).ok());
     let client = client.ok_or_else(|| unavailable(Code::Overloaded))?;
-    // A member that requires no token lets anonymous clients in. This facade does not.
+    // An open member of an earlier version takes an unknown token for none.
     Ok(client.name.is_some().then_some(client))
 }

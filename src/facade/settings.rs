@@ -60,6 +60,8 @@ pub struct Settings {
     pub rate_limit: Option<RateLimit>,
     /// The web pages that may use the facade.
     pub origins: Origins,
+    /// Whether requests that have passed a proxy are answered without a token.
+    pub insecure: bool,
 }
 
 impl Default for Settings {
@@ -87,6 +89,7 @@ impl Default for Settings {
             legacy_get_buy: true,
             rate_limit: None,
             origins: Origins::default(),
+            insecure: false,
         }
     }
 }

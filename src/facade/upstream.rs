@@ -16,7 +16,8 @@ use axum::{body::Body, response::Response};
 use bytes::Bytes;
 use http::{
     HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header as std_header,
-    header::HeaderName, request::Parts,
+    header::{Entry, HeaderName},
+    request::Parts,
 };
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Body as _;
@@ -29,7 +30,13 @@ use pygmy_client::{
     attempts::Stated,
 };
 use pygmy_http::{
-    audit, head::RequestHead, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody,
+    anonymous::{is_facade, is_forwarding_header},
+    audit,
+    head::RequestHead,
+    origin::DECIDED_BY,
+    problem::Code,
+    request_id,
+    serve::TimedBody,
     tls::Tls,
 };
 
@@ -353,14 +360,18 @@ impl UpstreamReply {
 fn forwarded_headers(from: HeaderMap, via: &HeaderValue) -> HeaderMap {
     // The facade has read the body and connects to another host. It also enforces the client's rate
     // limit: a member that trusts the facade's address would count the request again. The same
-    // holds for the check of the origin.
+    // holds for the checks of the origin and of proxies.
     let mut headers = end_to_end(from, |name| {
-        matches!(
-            name.as_str(),
-            "host" | "content-length" | "expect" | "forwarded" | "x-forwarded-for"
-        ) || *name == audit::FORWARDED_FOR
+        matches!(name.as_str(), "host" | "content-length" | "expect")
+            || is_forwarding_header(name)
+            || *name == audit::FORWARDED_FOR
             || DECIDED_BY.contains(name)
     });
+    if let Entry::Occupied(hops) = headers.entry(std_header::VIA) {
+        // Other facades need their own hops, to detect a loop.
+        let facades: Vec<_> = hops.remove_entry_mult().1.filter(is_facade).collect();
+        headers.extend(facades.into_iter().map(|hop| (std_header::VIA, hop)));
+    }
     headers.append(std_header::VIA, via.clone());
     headers
 }
@@ -450,6 +461,9 @@ mod tests {
             ("accept", "text/csv"),
             ("x-forwarded-for", "192.0.2.1"),
             ("forwarded", "for=192.0.2.1"),
+            ("x-forwarded-proto", "https"),
+            ("x-real-ip", "192.0.2.1"),
+            ("via", "1.1 Caddy"),
             ("pygmy-forwarded-for", "192.0.2.1"),
             ("origin", "http://127.0.0.1:8080"),
             ("referer", "http://127.0.0.1:8080/docs"),

@@ -1,6 +1,6 @@
 //! Authorization: the scope that each request needs. Nodes and facades share these rules.
 
-use http::{HeaderMap, Uri, header::AUTHORIZATION};
+use http::{HeaderMap, HeaderValue, Uri, header::AUTHORIZATION};
 use jiff::Timestamp;
 use pygmy_client::api::{Identity, Scope};
 
@@ -22,9 +22,22 @@ pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     str::from_utf8(token.trim_ascii()).ok().filter(|_| is_valid)
 }
 
+/// Whether a request tries to name a token, which is then judged in every store. A header in a
+/// wrong form counts, too. `Basic` does not, because it is the login of a proxy.
+pub fn sends_token(headers: &HeaderMap) -> bool {
+    let is_basic = |value: &HeaderValue| {
+        let scheme = value.as_bytes().first_chunk::<6>();
+        scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case(b"basic "))
+    };
+    headers.get(AUTHORIZATION).is_some_and(|value| !is_basic(value))
+}
+
 /// The error for a request without a valid token.
 pub fn unauthenticated(headers: &HeaderMap) -> ApiError {
     let detail = match bearer(headers) {
+        None if sends_token(headers) => {
+            "The header Authorization names no token. Send it as `Authorization: Bearer TOKEN`."
+        }
         None => "This store requires a token. Send it as `Authorization: Bearer TOKEN`.",
         Some(_) => {
             "The token is unknown, revoked or expired. `pygmy token create` makes a new one."

@@ -34,6 +34,8 @@ use tokio::{sync::watch, task::JoinSet};
 pub use self::codec::{decode_reply, decode_request, encode_reply, encode_request};
 use self::unwritten::{CountedStream, Unwritten};
 use crate::{
+    access::sends_token,
+    anonymous::proxy_header,
     app::{Answer, App},
     chunks::Chunks,
     endpoints::paths,
@@ -138,7 +140,9 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
         return frames.app.answer(request).await;
     };
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
-    if (frames.requires_token)() {
+    // The requests in the frames would not show that their connection has passed a proxy.
+    let headers = request.headers();
+    if (frames.requires_token)() || sends_token(headers) || proxy_header(headers).is_some() {
         *request.uri_mut() = Uri::from_static(paths::IDENTITY);
         let identity = frames.app.answer(request).await;
         if identity.status() != StatusCode::OK {

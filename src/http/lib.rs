@@ -7,6 +7,7 @@
 #![allow(missing_docs)]
 
 pub mod access;
+pub mod anonymous;
 pub mod app;
 pub mod audit;
 pub mod changed_items;

@@ -17,7 +17,7 @@
 //! 5. Any other origin is refused, and so is a browser that names none, because a page can suppress
 //!    `Referer`. It cannot suppress `Accept-Language`. Together with the `User-Agent` of all
 //!    browsers, that header identifies one.
-//! 6. All other requests come from programs and are accepted, whatever their `Host` is.
+//! 6. All other requests come from programs and are accepted.
 
 use std::{
     net::{Ipv4Addr, Ipv6Addr},
@@ -179,17 +179,22 @@ impl Origins {
         };
         page.host.eq_ignore_ascii_case(host.host)
             && port(page) == port(host)
-            && self.knows(&host.host.to_ascii_lowercase())
+            && self.knows(host.host)
+    }
+
+    /// Whether the host of `host:port` is a name of this server.
+    pub(crate) fn is_own_host(&self, authority: &str) -> bool {
+        self.knows(Authority::parse(authority).host)
     }
 
     fn knows(&self, host: &str) -> bool {
         let address = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
+        let last_label = host.rsplit('.').next().unwrap_or(host);
         host.parse::<Ipv4Addr>().is_ok()
             || address.is_some_and(|address| address.parse::<Ipv6Addr>().is_ok())
             // Browsers resolve these to loopback, without DNS.
-            || host == "localhost"
-            || host.ends_with(".localhost")
-            || self.0.own_names.iter().any(|name| name == host)
+            || last_label.eq_ignore_ascii_case("localhost")
+            || self.0.own_names.iter().any(|name| name.eq_ignore_ascii_case(host))
     }
 }
 

@@ -11,10 +11,11 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::{StreamExt, future::BoxFuture};
-use http::{HeaderMap, header::AUTHORIZATION};
+use http::{HeaderMap, Uri, header::AUTHORIZATION};
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
     access::{authorize_request, bearer, unauthenticated},
+    anonymous,
     audit::{AuditRecord, is_audited},
     endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
@@ -43,14 +44,24 @@ pub(super) const TOKEN_PREFIX: &str = "pygmy_";
 const RECOVERY_POLL: Duration = Duration::from_millis(10);
 
 /// Whether a request must pass [`guard`]. In a store without tokens most do not.
-pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, headers: &HeaderMap) -> bool {
+pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, request: &Request) -> bool {
+    let headers = request.headers();
     // In this order: the state of a replica that has recovered has the setting of the cluster.
     endpoint.scope().is_some()
         && (!api.node.has_recovered()
             || api.requires_token()
             || headers.contains_key(AUTHORIZATION)
             || is_audited(endpoint, headers)
-            || endpoint.is(Mark::Feed))
+            || endpoint.is(Mark::Feed)
+            || check_anonymous(api, request.uri(), headers).is_err())
+}
+
+/// Refuses a request that an open store answers only with a token.
+fn check_anonymous(api: &Api, uri: &Uri, headers: &HeaderMap) -> Result<(), ApiError> {
+    if needs_valid_token(api, headers) {
+        return Ok(());
+    }
+    anonymous::check(&api.settings.origins, api.settings.insecure, uri, headers)
 }
 
 /// Passes a request to its handler if its client has the scope, and audits it.
@@ -67,10 +78,9 @@ pub(super) async fn guard(
     }
     let (mut parts, body) = request.into_parts();
     let (is_recovering, is_required) = (!api.node.has_recovered(), api.requires_token());
-    let found = match is_required {
-        true => authenticate(api, &parts.headers).await,
-        // The audit log names the token in either case.
-        false => or_anonymous(api, &parts.headers, find(api, &parts.headers)),
+    let found = match check_anonymous(api, &parts.uri, &parts.headers) {
+        Ok(()) => authenticate(api, &parts.headers).await,
+        Err(error) => Err(error),
     };
     let (client, hash) = match found {
         Ok(found) => found,
@@ -89,7 +99,7 @@ pub(super) async fn guard(
     // The handlers of these clients can refuse them, too.
     let limited = (record.is_none() && is_checkout(&client)).then(|| Box::new(parts.clone()));
     let mut response = match authorize_request(&client, &endpoint, &parts.uri) {
-        Err(error) if is_required => {
+        Err(error) => {
             if record.is_none() && limited.is_none() {
                 AuditRecord::refusal(
                     &endpoint,
@@ -100,7 +110,7 @@ pub(super) async fn guard(
             }
             refuse(error, &Request::from_parts(parts, body))
         }
-        _ => {
+        Ok(()) => {
             ADMITTED
                 .scope((Arc::clone(&client), hash), handler(Request::from_parts(parts, body)))
                 .await
@@ -176,18 +186,17 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
         })?;
         found = find(api, headers);
     }
-    or_anonymous(api, headers, found)
-}
-
-fn or_anonymous(api: &Api, headers: &HeaderMap, found: Option<Client>) -> Result<Client, ApiError> {
     let found = found.or_else(|| (!needs_valid_token(api, headers)).then(anonymous));
     found.ok_or_else(|| unauthenticated(headers))
 }
 
-/// Checks that the token of a request is still valid. A body can arrive long after its headers, so
-/// this precedes each write that is made from one.
+/// Checks that the token of a request is still valid, or that it still needs none. A body can
+/// arrive long after its headers, so this precedes each write that is made from one.
 pub(super) fn recheck(api: &Api, headers: &HeaderMap) -> Result<(), ApiError> {
-    find(api, headers).map(drop).ok_or_else(|| unauthenticated(headers))
+    match needs_valid_token(api, headers) && find(api, headers).is_none() {
+        true => Err(unauthenticated(headers)),
+        false => Ok(()),
+    }
 }
 
 /// Whether a request has a valid token with a scope, also if it needs none.
@@ -196,8 +205,7 @@ pub(super) fn has_scope(api: &Api, headers: &HeaderMap, scope: Scope) -> bool {
 }
 
 /// Whether a request has only the rights of the scope `checkout`: it may set no prices, and see no
-/// customer. That holds also if this node requires no token, because a facade may. A token that has
-/// just ended may have been one of these.
+/// customer. A token that has just ended may have been one of these.
 pub(super) fn is_limited_to_checkout(api: &Api, headers: &HeaderMap) -> bool {
     bearer(headers).is_some_and(|secret| secret.starts_with(TOKEN_PREFIX))
         && find(api, headers).is_none_or(|(client, _)| is_checkout(&client))

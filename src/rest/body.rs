@@ -107,9 +107,7 @@ pub(super) async fn read_up_to(
         }
         chunks.push(chunk);
     }
-    if api.requires_token() {
-        authentication::recheck(api, &request.headers)?;
-    }
+    authentication::recheck(api, &request.headers)?;
     let body = chunks.into_bytes();
     if let Some(logged) = request.extensions.get::<LoggedBody>() {
         logged.set(&body);

@@ -124,7 +124,7 @@ fn authorize(
 ) -> impl Future<Output = Response> {
     let endpoint = head.found.endpoint;
     let route = |request| route(api, router, request);
-    match authentication::is_guarded(api, &endpoint, request.headers()) {
+    match authentication::is_guarded(api, &endpoint, &request) {
         true => authentication::guard(api, endpoint, request, route).left_future(),
         false => route(request).right_future(),
     }

@@ -33,6 +33,8 @@ pub struct Settings {
     pub max_imports: usize,
     /// Whether requests need a token.
     pub require_token: bool,
+    /// Whether requests that have passed a proxy are answered without a token.
+    pub insecure: bool,
 }
 
 impl Default for Settings {
@@ -50,6 +52,7 @@ impl Default for Settings {
             import_limit_bytes: 1 << 30,
             max_imports: 2,
             require_token: false,
+            insecure: false,
         }
     }
 }

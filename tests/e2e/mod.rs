@@ -29,6 +29,7 @@ mod monitoring;
 mod moved_members;
 mod nginx;
 mod open_files;
+mod open_store;
 mod order_history;
 mod paused_members;
 mod policies;

@@ -9,6 +9,7 @@ use pygmy_harness::{
     skipped, until,
 };
 use reqwest::Method;
+use serde_json::json;
 use tokio::process::Command;
 
 const MANUAL: &str = include_str!("../../docs/operating/proxy.md");
@@ -35,22 +36,29 @@ async fn feed_and_large_import_pass_nginx() {
     let url = format!("http://{address}");
     until("nginx answers", async || cluster.http.try_get(&format!("{url}/livez")).await).await;
 
-    let feed = cluster.http.request(Method::GET, &format!("{url}/v1/changes"));
+    let (tokens, admin) = ("/v1/tokens", json!({ "name": "ops", "scopes": ["admin"] }));
+    assert_eq!(cluster.http.post(&format!("{url}{tokens}"), &admin, None).await.status, 401);
+    let created = cluster.http.post(&cluster.facade(tokens), &admin, None).await.json();
+    let (secret, token_file) = (created["secret"].as_str().unwrap(), directory.join("ops.token"));
+    fs::write(&token_file, secret).unwrap();
+    let request = |method, url: &str| cluster.http.request(method, url).bearer_auth(secret);
+
+    let feed = request(Method::GET, &format!("{url}/v1/changes"));
     let mut feed = feed.header("accept", "text/event-stream").send().await.unwrap();
-    pygmy_ok(&["buy", "5", "--url", &url]).await;
+    pygmy_ok(&["buy", "5", "--url", &url, "--token-file", token_file.to_str().unwrap()]).await;
     while !String::from_utf8_lossy(&feed.chunk().await.unwrap().unwrap()).contains("order") {}
     drop(feed);
 
     let ignored = "x".repeat(2000);
     let rows: String = (100..1100).map(|id| format!("{id},Title,Topic,5,{ignored}\n")).collect();
-    let import = cluster.http.request(Method::POST, &format!("{url}/v1/import"));
+    let import = request(Method::POST, &format!("{url}/v1/import"));
     let body = format!("id,title,topic,price_cents,remark\n{rows}");
     let reply = import.header("content-type", "text/csv").body(body).send().await.unwrap();
     let report = reply.text().await.unwrap();
     assert!(report.contains(r#""created":1000"#), "{report}");
 
     let delivery = format!("{url}/v1/deliveries?dry_run=true");
-    let delivery = cluster.http.request(Method::POST, &delivery);
+    let delivery = request(Method::POST, &delivery);
     let body = format!(r#"{{"lines": [{{"item": 5, "quantity": 1}}]{}}}"#, " ".repeat(2_000_000));
     let reply = delivery.header("content-type", "application/json").body(body).send().await;
     assert_eq!(reply.unwrap().status(), 200);

@@ -19,7 +19,7 @@ use tokio::{
 async fn ask(address: &str, path: &str, accept: &str) -> (TcpStream, u16) {
     let asked = async {
         let mut stream = TcpStream::connect(address).await.unwrap();
-        let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\naccept: {accept}\r\n\r\n");
+        let request = format!("GET {path} HTTP/1.1\r\nhost: [::1]\r\naccept: {accept}\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         let mut status = [0; 12];
         stream.read_exact(&mut status).await.unwrap();

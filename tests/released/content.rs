@@ -42,7 +42,7 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
     }
     if let Some(tokens) = release.expected_if_any("tokens") {
         // The secret in a node's configuration has the scope `admin`.
-        let (config, url) = (cluster.config("node1"), cluster.facade(""));
+        let (config, url) = (cluster.config("node1"), cluster.node("node1", ""));
         let list = ["token", "list", "--json", "--config", config.to_str().unwrap(), "--url", &url];
         let found = serde_json::from_str(&pygmy_ok(&list).await).unwrap();
         expect_contains(&found, &tokens, &format!("{}: /v1/tokens", release.name));

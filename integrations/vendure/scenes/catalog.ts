@@ -48,7 +48,7 @@ export async function beforeAdoption(business: Business): Promise<void> {
   assert.deepEqual(await business.store.getItemsBySku(["soap"]), []);
 }
 
-/** The shop must not even try to write, because a store that requires no token would let it. */
+/** The shop does not even try a write that its token does not allow. */
 export async function tokenForOrders(business: Business): Promise<void> {
   const { east } = business;
   await adoption(business);

@@ -62,7 +62,6 @@ export class Store {
     return (await levelOf(this.client)) >= GROWTH_LEVEL;
   }
 
-  /** A store that requires no token would accept the writes of any scope. */
   async mayWriteStock(): Promise<boolean> {
     return (await identityOf(this.client)).scopes.includes("stock");
   }

@@ -16,7 +16,7 @@ export function page() {
     }
   }
   return [
-    heading("Sign in", "This store requires a token. It is kept until this tab is closed."),
+    heading("Sign in", "This address requires a token. It is kept until this tab is closed."),
     h(
       "form.card.stack",
       { onsubmit },

@@ -17,7 +17,7 @@ use crate::api::BATCH_ORDERS_MAX;
 pub struct ApiSection {
     /// Address and port of the REST interface.
     pub listen: SocketAddr,
-    /// Allow an address that other machines can reach.
+    /// Allow an address that other machines can reach, and requests of a proxy without a token.
     pub insecure: bool,
     /// Certificate and key of the listener; `None` for plain HTTP.
     pub tls: Option<TlsFiles>,
@@ -42,6 +42,8 @@ pub struct ApiSection {
     pub rate_limit: Option<rate_limit::Settings>,
     /// Origins whose web pages may use the interface, in the form of the `Origin` header.
     pub allowed_origins: Vec<String>,
+    /// Further host names under which requests without a token are answered.
+    pub allowed_hosts: Vec<String>,
     /// Maximum number of live change feeds; more get a 503 `overloaded`.
     pub max_feeds: usize,
     /// Interval of comments on a live feed without changes.
@@ -89,6 +91,7 @@ impl ApiSection {
             legacy_get_buy: reader.switch("legacy_get_buy", default.legacy_get_buy).value,
             rate_limit: reader.rate_limit(),
             allowed_origins: reader.allowed_origins(),
+            allowed_hosts: reader.allowed_hosts(),
             max_feeds: reader.size("max_feeds", default.max_feeds, 0..=1_000_000),
             // Clients and facades close a feed that is silent for more than 30 s.
             feed_comment_s: reader
@@ -106,7 +109,8 @@ impl ApiSection {
 
     /// Settings of the REST interface in a cluster with these members.
     pub(crate) fn settings(&self, members: &[MemberConfig]) -> Settings {
-        let members = members.iter().map(|member| member.api.as_str());
+        let members = members.iter().map(|member| &member.api);
+        let own_names = members.chain(&self.allowed_hosts).map(String::as_str);
         Settings {
             request_timeout: Duration::from_millis(self.request_timeout_ms),
             body_limit_bytes: self.body_limit_bytes,
@@ -114,7 +118,8 @@ impl ApiSection {
             max_batch_orders: self.max_batch_orders,
             legacy_get_buy: self.legacy_get_buy,
             rate_limit: self.rate_limit.clone().map(RateLimit::new),
-            origins: Origins::new(self.allowed_origins.clone(), members),
+            origins: Origins::new(self.allowed_origins.clone(), own_names),
+            insecure: self.insecure,
             max_feeds: self.max_feeds,
             feed_comment_interval: Duration::from_secs(self.feed_comment_s),
             import_limit_bytes: self.import_limit_bytes,

@@ -36,7 +36,7 @@ pub struct FacadeSection {
     pub name: String,
     /// Address and port of the REST interface.
     pub listen: SocketAddr,
-    /// Allow an address that other machines can reach.
+    /// Allow an address that other machines can reach, and requests of a proxy without a token.
     pub insecure: bool,
     /// Certificate and key of the listener; `None` for plain HTTP.
     pub tls: Option<TlsFiles>,
@@ -71,6 +71,8 @@ pub struct FacadeSection {
     pub rate_limit: Option<rate_limit::Settings>,
     /// Origins whose web pages may use the interface, in the form of the `Origin` header.
     pub allowed_origins: Vec<String>,
+    /// Further host names under which requests without a token are answered.
+    pub allowed_hosts: Vec<String>,
     /// Maximum number of live change feeds; more get a 503 `overloaded`.
     pub max_feeds: usize,
     /// Run the worker threads under SCHED_BATCH, as with `batch_scheduling` in `[node]`.
@@ -131,6 +133,7 @@ impl FacadeSection {
         let legacy_get_buy = reader.switch("legacy_get_buy", default.legacy_get_buy).value;
         let rate_limit = reader.rate_limit();
         let allowed_origins = reader.allowed_origins();
+        let allowed_hosts = reader.allowed_hosts();
         let max_feeds = reader.size("max_feeds", default.max_feeds, 0..=1_000_000);
         let batch_scheduling = reader.switch("batch_scheduling", true).value;
         reader.finish();
@@ -154,6 +157,7 @@ impl FacadeSection {
             legacy_get_buy,
             rate_limit,
             allowed_origins,
+            allowed_hosts,
             max_feeds,
             batch_scheduling,
             token,
@@ -162,7 +166,7 @@ impl FacadeSection {
 
     /// Settings of the facade.
     pub(crate) fn settings(&self) -> Settings {
-        let seeds = self.seeds.iter().map(String::as_str);
+        let own_names = self.seeds.iter().chain(&self.allowed_hosts).map(String::as_str);
         Settings {
             name: self.name.clone(),
             seeds: self.seeds.clone(),
@@ -177,7 +181,8 @@ impl FacadeSection {
             body_limit: self.body_limit_bytes,
             legacy_get_buy: self.legacy_get_buy,
             rate_limit: self.rate_limit.clone().map(RateLimit::new),
-            origins: Origins::new(self.allowed_origins.clone(), seeds),
+            origins: Origins::new(self.allowed_origins.clone(), own_names),
+            insecure: self.insecure,
             ..Settings::default()
         }
     }

@@ -1,9 +1,12 @@
-//! `allowed_origins`, a key of `[api]` and `[facade]`.
+//! `allowed_origins` and `allowed_hosts`, keys of `[api]` and `[facade]`.
 
 use super::reader::Reader;
 
 /// Maximum number of allowed origins.
 const ORIGINS_MAX: usize = 64;
+
+/// Maximum number of allowed host names.
+const HOSTS_MAX: usize = 64;
 
 impl Reader<'_> {
     /// Reads `allowed_origins`; the default is none.
@@ -17,6 +20,28 @@ impl Reader<'_> {
         }
         if texts.value.len() > ORIGINS_MAX {
             let what = format!("must be at most {ORIGINS_MAX}, not {}", texts.value.len());
+            self.refuse(&texts.origin, KEY, what);
+        }
+        texts.value.into_iter().map(|text| text.value).collect()
+    }
+
+    /// Reads `allowed_hosts`; the default is none.
+    pub(super) fn allowed_hosts(&mut self) -> Vec<String> {
+        const KEY: &str = "allowed_hosts";
+        let Some(texts) = self.texts_if_given(KEY) else { return Vec::new() };
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
+        for text in &texts.value {
+            if text.value.is_empty() || !text.value.bytes().all(is_plain) {
+                let what = format!(
+                    "{:?} is not a host name such as \"pygmy.internal\"; write each name in full, \
+                     without scheme and port",
+                    text.value
+                );
+                self.refuse(&text.origin, KEY, what);
+            }
+        }
+        if texts.value.len() > HOSTS_MAX {
+            let what = format!("must be at most {HOSTS_MAX}, not {}", texts.value.len());
             self.refuse(&texts.origin, KEY, what);
         }
         texts.value.into_iter().map(|text| text.value).collect()

@@ -8,7 +8,7 @@ use std::{
 use http::{HeaderMap, header::VIA};
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
-    access::{SECRET_PREFIX, bearer, unauthenticated},
+    access::{SECRET_PREFIX, bearer, sends_token, unauthenticated},
     problem::ApiError,
 };
 use pygmy_raft::credentials::SecretProof;
@@ -85,10 +85,10 @@ pub(crate) fn known_token(api: &Api, headers: &HeaderMap) -> Option<Arc<Token>> 
     api.node.read_views().token_or_revoked(&TokenHash::of(bearer(headers)?))
 }
 
-/// Whether a request without a valid token is refused. An open store takes a placeholder for no
-/// token. But a token that has ended would lose its channel and its location there.
+/// Whether a request without a valid token is refused. A mistyped token is so in every store,
+/// because it would lose its limits, its channel and its location.
 pub(crate) fn needs_valid_token(api: &Api, headers: &HeaderMap) -> bool {
-    api.requires_token() || known_token(api, headers).is_some()
+    api.requires_token() || sends_token(headers)
 }
 
 impl Api {

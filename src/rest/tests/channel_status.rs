@@ -58,7 +58,7 @@ async fn faults_are_shown_and_answers_are_not() {
 }
 
 #[tokio::test]
-async fn open_store_refuses_only_ended_tokens() {
+async fn open_store_refuses_ended_and_unknown_tokens() {
     let store = lamps().await;
     let till = token(&store, "till", "channel", Some("town")).await;
     assert_eq!(store.send(request("DELETE", "/v1/tokens/till")).await.status, 204);
@@ -67,7 +67,8 @@ async fn open_store_refuses_only_ended_tokens() {
     let rows = channels(&store, |rows| rows[0].is_object()).await;
     assert_eq!(table(&rows, "channel token token_ended"), ["town till true"]);
     for (number, secret) in [(2, "none".to_owned()), (3, format!("pygmy_{:064}", 0))] {
-        ok(&store, sale(number, "L", 1).header("authorization", format!("Bearer {secret}"))).await;
+        let mistyped = sale(number, "L", 1).header("authorization", format!("Bearer {secret}"));
+        assert_eq!(store.send(mistyped).await.status, 401);
     }
 }
 

@@ -101,9 +101,9 @@ async fn requiring_tokens_needs_an_admin_token() {
     };
     let (admin, read) = (bearer("admin").await, bearer("read").await);
     let switch = |on: bool| patch(&json!({ "require_token": on }));
-    for request in [switch(true), switch(true).header("authorization", &read)] {
-        store.send(request).await.problem(Code::WrongState, NOT_APPLIED);
-    }
+    store.send(switch(true)).await.problem(Code::WrongState, NOT_APPLIED);
+    let narrow = switch(true).header("authorization", &read);
+    store.send(narrow).await.problem(Code::Forbidden, NOT_APPLIED);
     for (on, status) in [(true, 401), (false, 200)] {
         assert_eq!(store.send(switch(on).header("authorization", &admin)).await.status, 200);
         assert_eq!(store.get("/v1/items/1").await.status, status);

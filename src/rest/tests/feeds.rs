@@ -354,7 +354,7 @@ async fn slow_subscriber_is_disconnected() {
     socket.set_recv_buffer_size(4096).unwrap();
     let mut idle = socket.connect(address).await.unwrap();
     let request = format!(
-        "GET /v1/changes?after={start} HTTP/1.1\r\nhost: x\r\naccept: text/event-stream\r\n\r\n"
+        "GET /v1/changes?after={start} HTTP/1.1\r\nhost: [::1]\r\naccept: text/event-stream\r\n\r\n"
     );
     idle.write_all(request.as_bytes()).await.unwrap();
     let mut reading = Feed::open(&store, &format!("?after={start}&kinds=order"), None).await;

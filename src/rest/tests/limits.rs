@@ -398,7 +398,7 @@ const ORDER: &str = r#"{"lines":[{"item":1,"quantity":1}]}"#;
 /// The head of a request for an order, with additional header lines.
 fn order_head(target: &str, more: &str) -> String {
     format!(
-        "POST {target} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\
+        "POST {target} HTTP/1.1\r\nhost: [::1]\r\nconnection: close\r\n\
          content-type: application/json\r\ncontent-length: {}\r\n{more}",
         ORDER.len()
     )
@@ -495,13 +495,13 @@ async fn refusal_reaches_a_client_that_still_sends() {
     ] {
         let mut stream = TcpStream::connect(listening.address).await.unwrap();
         let head = format!(
-            "POST {target} HTTP/1.1\r\nhost: x\r\ncontent-type: {kind}\r\n\
+            "POST {target} HTTP/1.1\r\nhost: [::1]\r\ncontent-type: {kind}\r\n\
              content-length: {BYTES}\r\n\r\n"
         );
         stream.write_all(head.as_bytes()).await.unwrap();
         stream.write_all(&vec![b' '; BYTES]).await.unwrap_or_else(|e| panic!("{target}: {e}"));
         // The connection accepts another request.
-        let next = "GET /livez HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";
+        let next = "GET /livez HTTP/1.1\r\nhost: [::1]\r\nconnection: close\r\n\r\n";
         stream.write_all(next.as_bytes()).await.unwrap();
         let mut text = String::new();
         let read = tokio::time::timeout(TIMEOUT, stream.read_to_string(&mut text)).await;
@@ -519,7 +519,7 @@ async fn body_over_the_limit_is_refused_before_it_is_sent() {
     let listening = Listening::start(&store, Limits::default()).await;
     let head = |bytes: usize| {
         format!(
-            "POST /v1/orders HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\n\
+            "POST /v1/orders HTTP/1.1\r\nhost: [::1]\r\nexpect: 100-continue\r\n\
              content-type: application/json\r\ncontent-length: {bytes}\r\n"
         )
     };
@@ -545,7 +545,7 @@ async fn connections() {
     let mut open = Vec::new();
     for _ in 0..2 {
         let mut stream = TcpStream::connect(listening.address).await.unwrap();
-        stream.write_all(b"GET /livez HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+        stream.write_all(b"GET /livez HTTP/1.1\r\nhost: [::1]\r\n\r\n").await.unwrap();
         let mut first = [0; 12];
         stream.read_exact(&mut first).await.unwrap();
         assert_eq!(&first, b"HTTP/1.1 200");

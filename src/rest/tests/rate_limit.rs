@@ -26,6 +26,7 @@ async fn limited() -> (Store, Store, FakeRelativeClock) {
         trusted_proxies: vec![FACADE.parse::<std::net::IpAddr>().unwrap().into()],
     };
     let mut settings = settings();
+    settings.insecure = true;
     settings.rate_limit = Some(RateLimit::with_clock(limit, move || test_clock.now().into()));
     let open = Store::start().await;
     (open.with_settings(settings), open, clock)

@@ -18,7 +18,6 @@ fn order() -> Value {
     json!({ "lines": [{ "item": 1, "quantity": 1 }], "customer": "ida", "reference": "ida-1" })
 }
 
-/// The node requires no token, as behind a facade that does.
 #[tokio::test]
 async fn checkout_sets_no_prices() {
     let store = Store::start().await;

@@ -137,7 +137,7 @@ impl Client {
             .expect("the load sends valid paths");
         let headers = request.headers_mut();
         headers.clone_from(&self.headers);
-        headers.insert(header::HOST, HeaderValue::from_static("pygmy"));
+        headers.insert(header::HOST, HeaderValue::from_static("localhost"));
         if let Some(key) = key {
             let key = HeaderValue::from_str(key).expect("a key is visible ASCII");
             headers.insert(IDEMPOTENCY_KEY, key);

@@ -29,6 +29,7 @@ fn limited(store: &Store) -> (FacadeClient, FakeRelativeClock) {
         trusted_proxies: vec![PROXY.parse::<IpAddr>().unwrap().into()],
     };
     let mut settings = settings(vec![store.nodes[0].address.to_string()]);
+    settings.insecure = true;
     settings.rate_limit = Some(RateLimit::with_clock(limit, move || shared.now().into()));
     (FacadeClient::start(settings), clock)
 }

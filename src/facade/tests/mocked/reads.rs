@@ -273,7 +273,7 @@ async fn requests_are_forwarded_unchanged() {
         .header(header::REQUEST_ID, "abc")
         .header(header::IDEMPOTENCY_KEY, "mine")
         .header("x-other", "1")
-        .header("host", "client")
+        .header("host", "localhost")
         .header("connection", "x-private")
         .header("x-private", "1")
         .body(Body::from("any \u{0} bytes"))

@@ -77,6 +77,17 @@ fn rate_limit_keys_are_checked_together() {
 }
 
 #[test]
+fn allowed_hosts_are_plain_names() {
+    let at_node = |host: &str| {
+        node(&NODE.replacen("[peer]", &format!("allowed_hosts = [{host:?}]\n[peer]"), 1))
+    };
+    assert_eq!(at_node("pygmy.internal").expect("loads").api.allowed_hosts, ["pygmy.internal"]);
+    for wrong in ["*", "pygmy:8080", "http://pygmy"] {
+        assert!(at_node(wrong).expect_err("refused").contains("is not a host name"), "{wrong}");
+    }
+}
+
+#[test]
 fn allowed_origins_match_header_format() {
     let at_node = |lines: &str| node(&NODE.replacen("[peer]", &format!("{lines}\n[peer]"), 1));
     let at_facade =

@@ -55,7 +55,7 @@ fn facade_errors_name_file_line_and_key() {
              seeds, cluster_id, deadline_ms, attempt_timeout_ms, cache_ttl_s, cache_entries, \
              max_in_flight, max_connections, body_limit_bytes, header_timeout_ms, \
              shutdown_delay_ms, legacy_get_buy, rate_limit_per_second, rate_limit_burst, \
-             trusted_proxies, allowed_origins, max_feeds, batch_scheduling",
+             trusted_proxies, allowed_origins, allowed_hosts, max_feeds, batch_scheduling",
         ),
     ] {
         refused_facade(change, expected);

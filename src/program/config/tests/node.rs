@@ -47,7 +47,8 @@ fn node_errors_name_file_line_and_key() {
              tls_key_file, tls_optional, require_token, listen, \
              max_connections, header_timeout_ms, request_timeout_ms, shutdown_delay_ms, \
              body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, \
-             rate_limit_per_second, rate_limit_burst, trusted_proxies, allowed_origins, max_feeds, \
+             rate_limit_per_second, rate_limit_burst, trusted_proxies, allowed_origins, \
+             allowed_hosts, max_feeds, \
              feed_comment_s, import_limit_bytes, max_imports",
         ),
         (

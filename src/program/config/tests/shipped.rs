@@ -83,6 +83,7 @@ fn documented_defaults_match_built_in_ones() {
         "rate_limit_per_second",
         "rate_limit_burst",
         "trusted_proxies",
+        "allowed_hosts",
         "change_history",
         "price_history",
         "reservation_limit",

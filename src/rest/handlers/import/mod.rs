@@ -54,7 +54,6 @@ pub(super) use self::{
     read::refused,
 };
 use crate::{
-    authentication::recheck,
     errors::not_applied,
     extract::Params,
     node_api::Api,
@@ -211,14 +210,11 @@ async fn run(
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
     let stock = if unchanged_since.is_some() { ImportStock::OnlyNew } else { options.stock };
-    // Also if this node requires no token: a facade that does checks it only at the start.
-    let has_token = api.requires_token() || recheck(api, headers).is_ok();
-    let credentials = has_token.then_some(headers);
 
     let mut writer = Writer {
         api,
         author: api.author(headers).map_err(refuse)?,
-        credentials,
+        credentials: headers,
         key,
         terms,
         began,

@@ -93,8 +93,8 @@ impl Entry {
 /// Writes the rows, or predicts their result in a dry run.
 pub(super) struct Writer<'a> {
     pub(super) api: &'a Api,
-    /// The headers with the token that each group needs. `None`: the client is anonymous.
-    pub(super) credentials: Option<&'a HeaderMap>,
+    /// The headers with the token that each group needs.
+    pub(super) credentials: &'a HeaderMap,
     pub(super) author: Author,
     pub(super) key: &'a str,
     pub(super) terms: KeyTerms,
@@ -138,11 +138,7 @@ impl Writer<'_> {
         mut group: Vec<EntryRows>,
         progress: &mut Progress,
     ) -> Result<(), ApiError> {
-        match self.credentials {
-            Some(headers) => recheck(self.api, headers)?,
-            None if self.api.requires_token() => recheck(self.api, &HeaderMap::new())?,
-            None => {}
-        }
+        recheck(self.api, self.credentials)?;
         let needs_state = |entry: &EntryRows| {
             entry.has_foreign_numbers
                 || !entry.inferred.is_empty()

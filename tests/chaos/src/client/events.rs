@@ -29,7 +29,7 @@ impl Events {
     /// Subscribes to the changes of reservations after an index. `None` if the node starts no feed.
     pub async fn begin(node: SocketAddr, after: LogIndex) -> Option<Self> {
         let request = Request::get("/v1/changes?kinds=reservation")
-            .header(header::HOST, "pygmy")
+            .header(header::HOST, "localhost")
             .header(header::ACCEPT, "text/event-stream")
             .header("last-event-id", after)
             .body(Full::<Bytes>::default())

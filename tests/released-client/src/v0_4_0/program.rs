@@ -86,7 +86,7 @@ constants! {
 }
 
 structs! {
-    closed ApiSection {listen: SocketAddr, insecure: bool, tls: Option<TlsFiles>, max_connections:
+    open ApiSection {listen: SocketAddr, insecure: bool, tls: Option<TlsFiles>, max_connections:
         usize, header_timeout_ms: u64, request_timeout_ms: u64, shutdown_delay_ms: u64,
         body_limit_bytes: usize, max_in_flight: usize, max_batch_orders: usize, legacy_get_buy:
         bool, rate_limit: Option<pygmy::http::rate_limit::Settings>, allowed_origins: Vec<String>,
@@ -97,7 +97,7 @@ structs! {
         Vec<MemberConfig>}
     closed ConfigError {problems: Vec<String>}
     closed FacadeConfig {facade: FacadeSection, log: LogSection}
-    closed FacadeSection {name: String, listen: SocketAddr, insecure: bool, tls: Option<TlsFiles>,
+    open FacadeSection {name: String, listen: SocketAddr, insecure: bool, tls: Option<TlsFiles>,
         nodes_tls: Option<TlsFiles>, seeds: Vec<String>, cluster_id: Option<String>, deadline_ms:
         u64, attempt_timeout_ms: u64, cache_ttl_s: u64, cache_entries: usize, max_in_flight: usize,
         max_connections: usize, header_timeout_ms: u64, shutdown_delay_ms: u64, body_limit_bytes:
@@ -120,14 +120,14 @@ structs! {
     closed StorageSection {checkpoint_interval_ms: u64, checkpoint_entries: u64, snapshot_entries:
         u64, keep_log_entries: u64, log_limit_mb: u64, cache_mb: u64, backup_dir: Option<PathBuf>,
         backup_url: Option<String>, backup_interval_s: u64, backup_keep: usize}
-    closed pygmy::facade::Settings {name: String, seeds: Vec<String>, cluster_id: Option<String>,
+    open pygmy::facade::Settings {name: String, seeds: Vec<String>, cluster_id: Option<String>,
         authorization: Option<HeaderValue>, deadline: Duration, attempt_timeout: Duration,
         read_attempt_timeout: Duration, connect_timeout: Duration, session_wait: Duration,
         poll_interval: Duration, probe_min: Duration, probe_max: Duration, cache_ttl: Duration,
         cache_entries: usize, cache_bytes: u64, max_in_flight: usize, max_feeds: usize, body_limit:
         usize, body_budget: usize, legacy_get_buy: bool, rate_limit: Option<RateLimit>, origins:
         Origins}
-    closed pygmy::http::node::Settings {request_timeout: Duration, body_limit_bytes: usize,
+    open pygmy::http::node::Settings {request_timeout: Duration, body_limit_bytes: usize,
         max_in_flight: usize, max_batch_orders: usize, legacy_get_buy: bool, rate_limit:
         Option<RateLimit>, origins: Origins, max_feeds: usize, feed_comment_interval: Duration,
         import_limit_bytes: u64, max_imports: usize, require_token: bool}
