@@ -43,6 +43,8 @@ async function shipmentForm(order, change) {
     .filter((line) => line.ready > 0 && needsShipment(line));
   const input = (line) => lineInput(line, line.position, { max: line.ready, value: line.ready });
   const isReady = order.fulfillment === "ready" || (order.fulfillment === "waiting" && open.length);
+  const isElsewhere =
+    order.pickup_location && token?.location && token.location !== order.pickup_location;
 
   function request(values) {
     const lines = open.map(({ position }) => ({ line: position, quantity: +values[position] }));
@@ -51,7 +53,7 @@ async function shipmentForm(order, change) {
     const some = lines.filter(({ quantity }) => quantity);
     // Without lines the store ships everything, so a form of zeros is sent as it is, and refused.
     const body = { lines: isAll ? undefined : some.length ? some : lines };
-    const { reference, location = order.pickup_location } = values;
+    const { reference, location } = values;
     // A parcel whose shipment was taken back leaves with the same tracking number.
     const takenBack = (order.shipments_taken_back ?? []).map((one) => one.reference);
     if (reference && takenBack.includes(reference)) body.unique_reference = false;
@@ -60,7 +62,9 @@ async function shipmentForm(order, change) {
 
   return {
     action: shipAction(order),
-    obstacle: !isReady && "No units are ready to ship.",
+    obstacle: isElsewhere
+      ? `This order is collected at ${order.pickup_location}, and you are at ${token.location}.`
+      : !isReady && "No units are ready to ship.",
     hint: [order.customer, order.reference].filter(Boolean).join(" · "),
     fields: [
       !order.pickup_location && [

@@ -71,6 +71,27 @@ async fn each_reply_shows_the_pickup_location() {
 }
 
 #[tokio::test]
+async fn branch_hands_over_only_its_own_collections() {
+    let store = lamps().await;
+    let town = branch_token(&store, ("desk", "town")).await;
+    for location in ["main", "town"] {
+        ok(&store, town(collect("/v1/orders", location, 1))).await;
+    }
+    let before = offers(&store).await;
+    for body in [json!({}), json!({ "location": "main" })] {
+        refused(&store, town(post("/v1/orders/1/ship", &body)), Code::WrongState).await;
+    }
+    assert_eq!(offers(&store).await, before);
+    ok(&store, town(post("/v1/orders/2/ship", &json!({ "location": "town" })))).await;
+    let happened = json!({ "location": "main", "already_shipped": true });
+    assert_eq!(
+        ok(&store, town(post("/v1/orders/1/ship", &happened))).await["fulfillment"],
+        "shipped"
+    );
+    assert_consistent(&store);
+}
+
+#[tokio::test]
 async fn office_sees_who_waits_and_where() {
     let store = lamps().await;
     for request in [collect("/v1/orders", "town", 2), buy(1, 1)] {

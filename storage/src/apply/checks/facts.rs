@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::fetched::{Fetched, check_reference};
 use crate::{
+    disk::level::OWN_COLLECTIONS,
     model::{
         Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, DAY_MS, FACT_AGE_DAYS,
         LocationRefusal, LogTimeMs, Order, OrderChange, Proposal, Rejection, Source, StockSearch,
@@ -90,7 +91,7 @@ fn find_location(
 /// sale's location, and not the token's. An order outlives the location of its sale.
 ///
 /// A bound order leaves where it waits. Only a planned shipment still has the token's location, so
-/// that a packer at another one is refused.
+/// that a packer at another one is refused, whichever location the request names.
 pub(crate) fn location_of(
     state: &State,
     (command, author): (&Command, &Author),
@@ -105,11 +106,16 @@ pub(crate) fn location_of(
     let pickup = shipped_by(state, command).and_then(|row| row.pickup_location.as_deref());
     let pickup = pickup.filter(|name| state.locations().find(name).is_ok());
     let own = author.location.as_deref();
-    let name = named.as_deref().or(match command {
+    let is_planned = matches!(
+        command,
+        Command::ChangeOrder(ChangeOrder { change: OrderChange::Ship { .. }, .. })
+    );
+    let is_of_other_branch = is_planned
+        && state.level() >= OWN_COLLECTIONS
+        && own.zip(pickup).is_some_and(|(own, pickup)| own != pickup);
+    let name = named.as_deref().filter(|_| !is_of_other_branch).or(match command {
         _ if changes_sale => of_sale,
-        Command::ChangeOrder(ChangeOrder { change: OrderChange::Ship { .. }, .. }) => {
-            own.or(pickup)
-        }
+        _ if is_planned => own.or(pickup),
         _ => pickup.or(own),
     });
     let name = name.filter(|name| Some(*name) != of_sale || state.locations().find(name).is_ok());
