@@ -5,7 +5,8 @@ use std::sync::Arc;
 use pygmy_client::api::{CreateToken, REFERENCE_BYTES_MAX};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::model::{
-    Author, BookStock, Booking, Command, KeyClaim, LogTimeMs, SourceFilter,
+    Author, BookStock, Booking, ChangeOrder, Command, KeyClaim, LogTimeMs, OrderChange,
+    ReservationChange, SourceFilter,
 };
 
 use crate::{errors::not_applied, validation::Validator};
@@ -116,7 +117,16 @@ fn confine_shop(author: &Author, command: &Command) -> Result<(), ApiError> {
         Command::PlaceOrders(batch) => {
             batch.orders.iter().try_for_each(|one| check(one.order.reference.as_deref()))
         }
-        _ => check(command.unique_reference().map(|(reference, _)| reference)),
+        Command::ConfirmCharged(confirm) => check(confirm.reference.as_deref()),
+        Command::ChangeReservationIf { change: ReservationChange::Confirm(confirm), .. } => {
+            check(confirm.reference.as_deref())
+        }
+        Command::ChangeOrder(ChangeOrder {
+            change: OrderChange::Patch { reference: Some(reference), .. },
+            ..
+        }) => check(reference.as_deref()),
+        Command::ChannelOrder(request) => check(Some(&request.reference)),
+        _ => Ok(()),
     }
 }
 

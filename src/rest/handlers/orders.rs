@@ -300,7 +300,7 @@ pub(super) async fn get(
 }
 
 pub(super) fn is_seen(author: &Author, row: &FullOrder) -> bool {
-    author.has(&row.order.source, row.order.reference.as_deref())
+    author.has_order(&row.order.source, row.reference())
         || author.serves(row.amendment.as_ref().and_then(|amendment| amendment.open_at()))
 }
 
@@ -353,7 +353,8 @@ pub(super) async fn list(
     params.finish()?;
     let reply = api.read(freshness).await?;
     let wanted = (listing.pickup_location.as_ref(), listing.filter.reference.as_deref());
-    confine_filter(&api.author(&headers)?, &mut listing.source, wanted)?;
+    let author = api.author(&headers)?;
+    confine_filter(&author, &mut listing.source, wanted)?;
     let view = reply.view.clone();
     if let Some(sku) = sku {
         let Some(item) = view.item_with_sku(&sku) else {
@@ -365,6 +366,8 @@ pub(super) async fn list(
     // on this thread.
     let read = move || {
         let mut page = view.list_orders(&listing, after, limit)?;
+        // An order of a shop's channel may have been corrected to another shop.
+        page.rows.retain(|row| !author.is_shop || is_seen(&author, row));
         let sizes = page.rows.iter().map(render::order_bytes);
         let fitting = render::rows_of_page(sizes.clone());
         let size = sizes.take(fitting).sum();

@@ -117,6 +117,53 @@ async fn shop_reaches_nothing_of_another() {
 }
 
 #[tokio::test]
+async fn corrected_reference_moves_order_to_its_shop() {
+    let store = clothes().await;
+    let north = token(&store, json!({ "name": "north", "shop": true })).await;
+    let south = token(&store, json!({ "name": "south", "shop": true })).await;
+    ok(&store, north(sale("north:2"))).await;
+    ok(&store, patch("/v1/orders/1", &json!({ "reference": "south:2" }))).await;
+    for path in ["/v1/orders", "/v1/orders?reference=north:2", "/v1/orders?reference=south:2"] {
+        assert_eq!(ok(&store, north(get(path))).await["orders"], json!([]), "{path}");
+    }
+    for hidden in [get("/v1/orders/1"), post("/v1/orders/1/cancel", &json!({}))] {
+        assert_eq!(store.send(north(hidden)).await.status, 404);
+    }
+    let found = ok(&store, south(get("/v1/orders?reference=south:2"))).await;
+    assert_eq!(table(&found["orders"], "id"), ["1"]);
+    assert_eq!(store.send(south(sale("south:2"))).await.json()["order"]["id"], 1);
+    for own in [
+        get("/v1/orders/1"),
+        reserve("south:addition"),
+        post("/v1/orders/1/edit", &json!({ "add": some("M", 1), "reservation": 1 })),
+        post("/v1/orders/1/cancel", &json!({})),
+    ] {
+        ok(&store, south(own)).await;
+    }
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn shop_sets_no_reference_of_another() {
+    let store = clothes().await;
+    let north = token(&store, json!({ "name": "north", "shop": true })).await;
+    ok(&store, north(sale("north:1"))).await;
+    ok(&store, north(reserve("north:2"))).await;
+    let foreign = json!({ "reference": "south:7" });
+    let credit = json!({
+        "lines": some("M", 1), "restock": true, "refund_cents": 1, "reference": "south:7",
+    });
+    for refused in [
+        patch("/v1/orders/1", &foreign),
+        post("/v1/reservations/1/confirm", &foreign),
+        post("/v1/returns", &credit),
+    ] {
+        store.send(north(refused)).await.problem(Code::Forbidden, NOT_APPLIED);
+    }
+    ok(&store, north(patch("/v1/orders/1", &json!({ "reference": "north:7" })))).await;
+}
+
+#[tokio::test]
 async fn shop_brings_items_and_stock() {
     let open = clothes().await;
     let wide = post("/v1/tokens", &json!({ "name": "a", "shop": true, "scopes": ["read"] }));

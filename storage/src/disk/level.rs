@@ -170,6 +170,8 @@ pub const SHOWN_UNBOOKED: Level = Level(16);
 pub const UNIQUE_FACTS: Level = COMPARED_REPETITIONS;
 /// A token with a location hands over no order that is collected at another one.
 pub(crate) const OWN_COLLECTIONS: Level = Level(17);
+/// The present reference of an order says which shop has it, and not the first one.
+pub(crate) const PRESENT_REFERENCE: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

@@ -50,7 +50,16 @@ impl Author {
         self.is_shop && names_channel(reference, self.channel.as_deref())
     }
 
-    /// Whether it may see and change the reservation or the order with this source and reference.
+    /// Whether it may see and change the order with this source and this present reference. For a
+    /// shop, a reference with a prefix decides alone, so no order belongs to two shops.
+    pub fn has_order(&self, source: &Source, reference: Option<&str>) -> bool {
+        match self.is_shop && reference.is_some_and(|reference| reference.contains(':')) {
+            true => self.owns(reference),
+            false => self.sees(source.channel.as_deref()),
+        }
+    }
+
+    /// Whether it may see and change the reservation with this source and reference.
     pub fn has(&self, source: &Source, reference: Option<&str>) -> bool {
         self.sees(source.channel.as_deref()) || self.owns(reference)
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::State;
 use crate::{
+    disk::level::PRESENT_REFERENCE,
     model::{Author, Command, LogIndex, Order, ReservationId, Source},
     packed::CHUNK_ROWS,
 };
@@ -109,6 +110,28 @@ impl State {
         named.map(Arc::from).or_else(|| inherited().or(author.channel.as_ref()).cloned())
     }
 
+    /// The reference by which a shop has an order, if `present` is the one that it has now.
+    pub(crate) fn deciding_reference<'a>(
+        &self,
+        order: &'a Order,
+        present: Option<&'a str>,
+    ) -> Option<&'a str> {
+        if self.level() >= PRESENT_REFERENCE { present } else { order.reference.as_deref() }
+    }
+
+    /// Whether an author may change an order with this present reference.
+    pub(crate) fn is_order_of(
+        &self,
+        author: &Author,
+        order: &Order,
+        present: Option<&str>,
+    ) -> bool {
+        match self.level() >= PRESENT_REFERENCE {
+            true => author.has_order(&order.source, present),
+            false => author.has(&order.source, order.reference.as_deref()),
+        }
+    }
+
     /// Whether an order with the reference of a command is the same sale. Channels number their
     /// sales independently. A sale without a channel may have been reported before the shop had
     /// channels.
@@ -121,9 +144,10 @@ impl State {
         }
         let is_credit = command.new_order().is_some_and(|new| new.credit.is_some());
         let is_reported = command.new_order().is_some_and(|new| new.recorded.is_some());
+        let present = command.unique_reference().map(|(reference, _)| reference);
         is_credit == order.credit.is_some()
             && match (self.channel_of(command, author), &order.source.channel) {
-                _ if author.owns(order.reference.as_deref()) => true,
+                _ if author.owns(self.deciding_reference(order, present)) => true,
                 (Some(new), Some(old)) => new == *old,
                 (Some(_), None) if author.is_confined || is_reported => {
                     order.is_recorded || order.imported.is_some()

@@ -126,8 +126,12 @@ fn plan_addition(
     }
     if let Some(hold) = hold {
         // An order can be older than the channel of its shop.
+        let present = amendment.reference.as_ref().unwrap_or(&order.reference).as_deref();
         let is_of_shop = state.level() >= SHOPS
-            && names_channel(order.reference.as_deref(), hold.source.channel.as_deref());
+            && names_channel(
+                state.deciding_reference(order, present),
+                hold.source.channel.as_deref(),
+            );
         if order.source.channel.is_some()
             && order.source.channel != hold.source.channel
             && !is_of_shop

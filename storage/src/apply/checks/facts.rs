@@ -24,7 +24,7 @@ pub(crate) fn begin(
     let channel = match (fetched.and_then(|fetched| fetched.order.as_ref()), command.reservation())
     {
         (Some(order), _)
-            if author.has(&order.source, order.reference.as_deref())
+            if has_order(state, author, order)
                 || author.serves(shipped_by(state, command).and_then(Amendment::open_at)) =>
         {
             order.source.channel.clone()
@@ -50,6 +50,12 @@ pub(crate) fn begin(
         if may_have_location { find_location(state, (command, author), fetched)? } else { None };
     state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
     Ok(())
+}
+
+fn has_order(state: &State, author: &Author, order: &Order) -> bool {
+    let corrected = || state.amendment(order.id)?.reference.as_ref();
+    !author.is_confined
+        || state.is_order_of(author, order, corrected().unwrap_or(&order.reference).as_deref())
 }
 
 /// The order that a command ships.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     disk::Since,
-    model::{Author, Command, Order, OrderChange, OrderId, PlaceOrderOfBatch, ReservationChange},
+    model::{Command, Order, OrderChange, OrderId, PlaceOrderOfBatch, ReservationChange},
 };
 
 /// How far the proposer has searched the orders for a reference. `apply` searches the later ones.
@@ -27,11 +27,10 @@ pub struct ReferenceSearch {
 
 impl ReferenceSearch {
     /// Keeps the first order that the command repeats. A channel order has precedence.
-    pub(crate) fn offer(&mut self, order: &Order, author: &Author, is_repeated: bool) {
+    pub(crate) fn offer(&mut self, order: &Order, is_seen: bool, is_repeated: bool) {
         if self.found.is_none() || is_repeated && (self.is_reused || order.is_stock_only) {
             self.is_reused = !is_repeated;
-            (self.found, self.is_hidden) =
-                (Some(order.id), !author.has(&order.source, order.reference.as_deref()));
+            (self.found, self.is_hidden) = (Some(order.id), !is_seen);
         }
     }
 }

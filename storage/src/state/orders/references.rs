@@ -81,9 +81,14 @@ impl Namesakes<'_> {
         let (state, mut others) = (self.state, Vec::new());
         let wanted =
             commands.iter().zip(0..).filter_map(|(it, at)| Some((it.unique_reference()?.0, at)));
+        let is_seen = |at: usize, order: &Order| {
+            let present = commands[at].unique_reference().map(|(reference, _)| reference);
+            state.is_order_of(author, order, present)
+        };
         self.find(wanted.collect(), &mut |at, order| {
             if state.is_same_sale(&commands[at], author, order) {
-                searches[at].offer(order, author, state.repeats_sale(&commands[at], author, order));
+                let is_repeated = state.repeats_sale(&commands[at], author, order);
+                searches[at].offer(order, is_seen(at, order), is_repeated);
                 others.extend(searches[at].is_reused.then_some((at, order.id)));
             }
         })?;
@@ -94,7 +99,7 @@ impl Namesakes<'_> {
             {
                 let row = FullOrder::new(order, Some(amendment), None);
                 let is_repeated = state.repeats_changed_sale(&commands[at], author, &row);
-                searches[at].offer(&row.order, author, is_repeated);
+                searches[at].offer(&row.order, is_seen(at, &row.order), is_repeated);
             }
         }
         Ok(())
