@@ -18,6 +18,7 @@ mod machine;
 mod ownership;
 mod partial_file;
 mod permissions;
+mod private_output;
 mod relay;
 mod secret;
 pub mod server;

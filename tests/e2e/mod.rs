@@ -33,6 +33,7 @@ mod open_store;
 mod order_history;
 mod paused_members;
 mod policies;
+mod private_files;
 mod purge;
 mod relay;
 mod reload;

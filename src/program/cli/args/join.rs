@@ -26,7 +26,7 @@ need no --url, --ca-file or token.")]
   pygmy cluster join-token
   pygmy cluster join-token --facade --uses 5 --expires-in 24h
   pygmy cluster join-token --revoke 3fa9c1d2
-  (umask 077; pygmy cluster join-token --config node1.toml > token)
+  pygmy cluster join-token --config node1.toml > token
 The last form is for a cluster with certificates of your own. That token contains the cluster
 secret, and is valid until the secret is rotated.")]
     JoinToken {

@@ -65,6 +65,7 @@ pub(in crate::cli) async fn join_token(
 ) -> Result<CommandOutput, CommandError> {
     let token = invite(&reading.remote.client()?, &args).await?;
     let id = token.id();
+    crate::private_output::protect();
     if reading.json {
         let shown = serde_json::json!({ "id": id, "token": token.encode() });
         return Ok(CommandOutput::json(&shown, Exit::Ok));

@@ -13,6 +13,7 @@ use crate::{
     },
     client::{Bearer, Client, request::ListLocations},
     config::NodeConfig,
+    private_output,
 };
 
 pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
@@ -22,6 +23,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             (new.ttl_seconds, new.channel, new.location) = (expires_in, channel, location);
             let client = client(&mut admin)?;
             let created = client.create_token(&new).await.map_err(admin_error)?;
+            private_output::protect();
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
             }

@@ -288,6 +288,7 @@ struct Output {
 impl Output {
     fn open(path: Option<&Path>) -> Result<Self, CommandError> {
         let Some(path) = path else {
+            crate::private_output::protect();
             return Ok(Self { stream: Box::new(io::stdout()), file: None });
         };
         let cannot_write = |error| cannot("write to", path, &error);
@@ -304,7 +305,7 @@ impl Output {
                 let _ = file.out.set_permissions(old.permissions());
                 file
             }
-            Err(_) => Partial::create(path, "export")?,
+            Err(_) => Partial::create_private(path, "export")?,
         };
         let stream = Box::new(file.out.try_clone().map_err(cannot_write)?);
         Ok(Self { stream, file: Some(file) })

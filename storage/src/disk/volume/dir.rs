@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Read, Write},
-    os::unix::fs::{DirBuilderExt, MetadataExt},
+    os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt},
     path::{self, Path, PathBuf},
     sync::Arc,
 };
@@ -20,6 +20,8 @@ const LOCK: &str = "LOCK";
 const ENGINES: &str = "db";
 const FILES: &str = "files";
 const TEMPORARY: &str = ".tmp";
+/// The rights of the group and of all others in a mode.
+const OTHER_USERS: u32 = 0o077;
 /// A file that only reserves disk space. It is removed before the state database is opened, because
 /// sled cannot open one on a full disk. It is named like a temporary file, so that every version
 /// removes it at its start.
@@ -69,6 +71,7 @@ impl DirVolume {
             }
         }
         let volume = Self { root: root.to_owned(), cache_bytes, lock, created };
+        volume.make_private()?;
         // Files that an earlier process did not commit.
         for name in names(&volume.root.join(FILES))? {
             if name.ends_with(TEMPORARY) {
@@ -156,6 +159,23 @@ impl DirVolume {
         let file = File::open(&path).map_err(|e| Error::io(context(), e))?;
         let bytes = file.metadata().map_err(|e| Error::io(context(), e))?.len();
         Ok((file, bytes))
+    }
+
+    /// Closes the directories to other users, also those that an earlier version or the operator
+    /// has created. A root with other entries may be shared, and has no data of its own.
+    fn make_private(&self) -> Result<()> {
+        let is_own = |name: &String| [LOCK, ENGINES, FILES].contains(&name.as_str());
+        let root = names(&self.root)?.iter().all(is_own).then(|| self.root.clone());
+        for dir in root.into_iter().chain([ENGINES, FILES].map(|name| self.root.join(name))) {
+            let Ok(mode) = fs::metadata(&dir).map(|found| found.permissions().mode()) else {
+                continue;
+            };
+            if mode & OTHER_USERS != 0 {
+                // Refused for another user's directory, and by file systems without modes.
+                let _ = fs::set_permissions(&dir, fs::Permissions::from_mode(mode & !OTHER_USERS));
+            }
+        }
+        Ok(())
     }
 
     fn engine_path(&self, name: &str) -> PathBuf {

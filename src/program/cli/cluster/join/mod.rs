@@ -76,6 +76,7 @@ pub(in crate::cli) async fn run(command: JoinCommand) -> Result<CommandOutput, C
                 secret: config.cluster.secret,
                 require_token: config.api.require_token,
             };
+            crate::private_output::protect();
             Ok(CommandOutput { text: token.encode(), note: Some(note), exit: Exit::Ok })
         }
         JoinCommand::Join(args) => join(args.member, Place::New { learner: args.learner }).await,
