@@ -219,7 +219,8 @@ def record(program: Path, directory: Path, is_draft: bool, is_archive: bool) -> 
     level = await_level()
     if is_archive:
         (directory / "archive").mkdir()
-        call("PATCH", "/v1/cluster/settings", {"archive_to": str(directory / "archive")})
+        settings = {"archive_to": str(directory / "archive"), "encrypt_to": []}
+        call("PATCH", "/v1/cluster/settings", settings)
         await_archived()
     years = [2018, 2019] if level >= 9 else []
     kind = BranchFacts if level >= 16 else Facts

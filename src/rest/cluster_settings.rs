@@ -43,6 +43,11 @@ pub fn current(node: &Node) -> Result<ClusterSettings, ApiError> {
     Ok(registry::get(&node.read_views().registry())?.0)
 }
 
+/// Whether the operator has neither set a key for backups and archive, nor declined one.
+pub fn is_encryption_undecided(settings: &ClusterSettings) -> bool {
+    settings.encrypt_to.is_empty() && !settings.encryption_declined
+}
+
 /// Whether the cluster requires tokens. An unreadable record must not open the store, so it does.
 pub fn requires_token(registry: &Registry) -> bool {
     registry::get::<ClusterSettings>(registry).map_or(true, |(settings, _)| settings.require_token)

@@ -34,7 +34,7 @@ use tokio::task::LocalSet;
 
 use super::{
     s3_server::S3Server,
-    scheduled_backups::{await_status, set},
+    scheduled_backups::{NO_KEY, await_status, set},
 };
 
 fn text(path: &Path) -> &str {
@@ -301,7 +301,7 @@ async fn new_leader_warns_of_hanging_archive() {
     cluster.start_all();
     cluster.await_serving().await;
     pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
-    set(&cluster, &["archive_to=s3://shop/archive"]).await;
+    set(&cluster, &["archive_to=s3://shop/archive", NO_KEY]).await;
     for name in cluster.names() {
         await_archived(&cluster, &name, 0).await;
     }
@@ -323,7 +323,7 @@ async fn archive_follows_old_copy_of_the_data() {
         cluster.await_serving().await;
     };
     fs::create_dir(&archive).unwrap();
-    set(&cluster, &[&format!("archive_to={}", archive.display())]).await;
+    set(&cluster, &[&format!("archive_to={}", archive.display()), NO_KEY]).await;
     buy_archived(&cluster, "ada").await;
     let save =
         || assert!(Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap().success());
@@ -352,7 +352,7 @@ async fn archive_begins_again_after_loss_and_gap() {
     let (url, target) = (cluster.facade(""), parent.path().join("archive"));
     let setting = format!("archive_to={}", target.display());
     fs::create_dir(&target).unwrap();
-    set(&cluster, &[&setting]).await;
+    set(&cluster, &[&setting, NO_KEY]).await;
     buy_archived(&cluster, "ada").await;
     fs::remove_dir_all(&target).unwrap();
     buy(&cluster, "bob").await;

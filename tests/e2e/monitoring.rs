@@ -91,7 +91,7 @@ async fn metrics_count_requests_and_match_their_files() {
     assert_eq!(cluster.http.post(&cluster.facade("/v1/tokens"), &token, None).await.status, 201);
     let targets =
         ["backup_to", "archive_to"].map(|key| format!("{key}={}", backups.path().display()));
-    super::scheduled_backups::set(&cluster, &[&targets[0], &targets[1]]).await;
+    super::scheduled_backups::set(&cluster, &[&targets[0], &targets[1], "encrypt_to=none"]).await;
     let series = "pygmy_archive_restorable_timestamp_seconds";
     await_value(&cluster, &node, series, |time| time > 1e9).await;
     let series = "pygmy_last_backup_timestamp_seconds";

@@ -6,11 +6,11 @@ use std::{
     path::Path,
 };
 
-use pygmy_harness::{
-    cluster::{Cluster, Spec},
-    process::binary,
-};
+use age::secrecy::ExposeSecret;
+use pygmy_harness::cluster::{Cluster, Spec};
 use tokio::process::Command;
+
+use super::scheduled_backups::{await_status, set};
 
 fn mode(path: &Path) -> u32 {
     fs::metadata(path).unwrap().permissions().mode() & 0o777
@@ -19,7 +19,7 @@ fn mode(path: &Path) -> u32 {
 /// Runs a line of a shell with the usual umask, in the cluster's directory.
 async fn shell(cluster: &Cluster, arguments: &str) {
     let mut shell = Command::new("sh");
-    shell.arg("-c").arg(format!("umask 022; \"$0\" {arguments}")).arg(binary());
+    shell.arg("-c").arg(format!("umask 022; \"$0\" {arguments}")).arg(env!("CARGO_BIN_EXE_pygmy"));
     shell.current_dir(cluster.directory()).env("PYGMY_URL", cluster.facade(""));
     let output = shell.output().await.unwrap();
     assert!(output.status.success(), "{arguments}: {output:?}");
@@ -58,4 +58,31 @@ async fn start_closes_open_data_directory() {
     cluster.start_node("node1");
     cluster.await_serving().await;
     assert_eq!(directories.map(|directory| mode(&directory)), [0o700; 3]);
+}
+
+#[tokio::test]
+#[expect(deprecated, reason = "operators have keys of this kind")]
+async fn each_backup_uses_key_of_store() {
+    let mut cluster = Cluster::start(Spec::one()).await;
+    let key = age::x25519::Identity::generate();
+    fs::write(cluster.directory().join("key.txt"), key.to_string().expose_secret()).unwrap();
+    set(&cluster, &[&format!("encrypt_to={}", key.to_public())]).await;
+    for arguments in ["backup plain", "backup --stale stale", "backup - > piped"] {
+        shell(&cluster, arguments).await;
+    }
+    cluster.kill("node1");
+    shell(&cluster, &format!("backup --data {:?} offline", cluster.data("node1"))).await;
+    for name in ["plain", "stale", "piped", "offline"] {
+        let bytes = fs::read(cluster.directory().join(name)).unwrap();
+        assert!(bytes.starts_with(b"age-encryption.org/"), "{name}");
+        shell(&cluster, &format!("backup --check --identity key.txt {name}")).await;
+    }
+}
+
+#[tokio::test]
+async fn status_warns_of_schedule_without_key() {
+    let target = tempfile::tempdir().unwrap();
+    let schedule = format!("[storage]\nbackup_dir = {:?}", target.path());
+    let cluster = Cluster::start(Spec::one().with_node_sections(&schedule)).await;
+    await_status(&cluster, "are written without encryption").await;
 }

@@ -95,7 +95,8 @@ async fn backups_of_replaced_member_do_not_end_silently() {
     };
     let old = backup(&id, 1, 3);
     let kept = [backup(&id, 2, 1), backup(&format!("{:032}", 0), 1, 3)];
-    set(&cluster, &[&format!("backup_to={path}"), "backup_interval_s=1", "keep_days=2"]).await;
+    set(&cluster, &[&format!("backup_to={path}"), "backup_interval_s=1", "keep_days=2", NO_KEY])
+        .await;
     until("the old backup is deleted", async || (!old.exists()).then_some(())).await;
     let leader = cluster.leader().await;
     cluster.stop(&leader).await;
@@ -107,6 +108,9 @@ async fn backups_of_replaced_member_do_not_end_silently() {
 }
 
 /// Changes settings of the cluster.
+/// The setting with which a target needs no key.
+pub(crate) const NO_KEY: &str = "encrypt_to=none";
+
 pub(crate) async fn set(cluster: &Cluster, settings: &[&str]) {
     let url = cluster.facade("");
     let mut args = vec!["cluster", "settings", "--url", &url];

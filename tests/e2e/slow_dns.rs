@@ -73,6 +73,6 @@ async fn archive_is_written_with_slow_dns() {
     cluster.set_variable("TEST_DNS_MS", "5500");
     cluster.start_all();
     cluster.await_serving().await;
-    set(&cluster, &["archive_to=s3://shop/archive"]).await;
+    set(&cluster, &["archive_to=s3://shop/archive", "encrypt_to=none"]).await;
     await_status(&cluster, "archive: restorable to").await;
 }

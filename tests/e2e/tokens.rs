@@ -123,7 +123,7 @@ const NARROW: [(&str, [&str; 2]); 6] = [
             "GET /v1/metrics/requests, GET /v1/metrics/orders",
         ],
     ),
-    ("backup", ["GET /v1/backup", "GET /v1/cluster"]),
+    ("backup", ["GET /v1/backup", "GET /v1/cluster, GET /v1/cluster/settings"]),
 ];
 
 fn file(cluster: &Cluster, token: &str) -> String {

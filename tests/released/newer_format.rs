@@ -178,7 +178,11 @@ async fn complete_download_from_newer_store_is_kept() {
     let mut changed = whole.clone();
     changed[whole.len() / 2] ^= 1;
     for (bytes, exit) in [(whole[..whole.len() - 1].to_vec(), 1), (changed, 1), (whole, 0)] {
-        let store = Mock::start(move |_| MockReply::bytes(200, bytes.clone())).await;
+        let store = Mock::start(move |seen| match seen.line.as_str() {
+            "GET /v1/cluster/settings" => MockReply::json(200, serde_json::json!({})),
+            _ => MockReply::bytes(200, bytes.clone()),
+        })
+        .await;
         let output = pygmy(&["backup", file.to_str().unwrap(), "--url", &store.url]).await;
         assert_eq!((output.status.code(), file.exists()), (Some(exit), exit == 0), "{output:?}");
     }

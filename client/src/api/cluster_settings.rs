@@ -22,6 +22,9 @@ pub struct ClusterSettings {
     pub keep_days: u64,
     /// The age recipients that can decrypt backups and archive; empty for no encryption.
     pub encrypt_to: Vec<String>,
+    /// Whether the operator has declined encryption, by setting an empty `encrypt_to`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub encryption_declined: bool,
 }
 
 impl Default for ClusterSettings {
@@ -33,6 +36,7 @@ impl Default for ClusterSettings {
             archive_to: None,
             keep_days: 7,
             encrypt_to: Vec::new(),
+            encryption_declined: false,
         }
     }
 }
@@ -63,7 +67,8 @@ pub struct ClusterSettingsPatch {
     #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, minimum = 1, maximum = 36_500))]
     pub keep_days: Option<u64>,
-    /// The age recipients, each like `age1...`.
+    /// The age recipients, each like `age1...`. An empty list declines encryption. A target needs
+    /// one of the two, in this request or an earlier one.
     #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, max_items = 16))]
     pub encrypt_to: Option<Vec<String>>,

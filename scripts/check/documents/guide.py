@@ -297,8 +297,7 @@ def loses_all_machines_and_goes_back():
 def encrypts_its_backups():
     run_block("backup_to=/mnt/backups")
     until("pygmy backup --check --identity key.txt /mnt/backups/*.age")
-    run("pygmy backup - | age -r $(age-keygen -y key.txt) > store.age")
-    executed.add("pygmy backup - | age -r age1… > store.age")
+    run("pygmy backup - > store.age", "age -d -i key.txt store.age > /dev/null")
 
 
 def moves_a_member():

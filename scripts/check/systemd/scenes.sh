@@ -106,7 +106,8 @@ starts_relay() {
 # The directories appear while the service runs, and it has no drop-in.
 archives_and_warns_of_missing_directory() {
     install -d -o pygmy /mnt/archive
-    run pygmy cluster settings --set archive_to=/mnt/archive --set backup_to=/mnt/missing
+    run pygmy cluster settings --set archive_to=/mnt/archive --set backup_to=/mnt/missing \
+        --set encrypt_to=none
     await status_has 'restorable to'
     run systemctl restart pygmy-node
     await status_has 'cannot write its backup to /mnt/missing'

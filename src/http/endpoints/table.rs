@@ -165,7 +165,7 @@ table! {
         read(&[Admin], ANY, NO, &[Observes]),
         write("POST", &[Admin], NO, WithKey, &[Observes]);
     SETTINGS = "/v1/cluster/settings":
-        read(&[Admin], ANY, NO, &[]),
+        read(&[Admin, Backup], ANY, NO, &[]),
         write("PATCH", &[Admin], NO, WithKey, &[Versioned]);
     MEMBERS = "/v1/cluster/members":
         write("POST", &[Admin], NO, Never, &[Observes]);

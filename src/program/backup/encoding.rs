@@ -28,6 +28,10 @@ impl Recipients {
         keys.iter().map(parse).collect::<Result<_, _>>().map(Self)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The end of the names of their files.
     pub(crate) fn suffix(&self) -> &'static str {
         if self.0.is_empty() { "" } else { ENCRYPTED }

@@ -5,3 +5,4 @@ pub(crate) mod archive;
 pub(crate) mod encoding;
 pub(crate) mod names;
 pub(crate) mod repository;
+pub(crate) mod stream;

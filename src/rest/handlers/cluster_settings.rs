@@ -18,7 +18,7 @@ use pygmy_storage::{
 
 use crate::{
     authentication::has_scope,
-    cluster_settings::Recipient,
+    cluster_settings::{Recipient, is_encryption_undecided},
     errors::{self, not_applied},
     extract::{Json, Params, parse_write},
     node_api::{Api, remaining},
@@ -114,6 +114,7 @@ pub(super) async fn patch(
                       with this request.";
         return Err(not_applied(ApiError::new(Code::WrongState, detail)));
     }
+    check_encryption(&patch, &new).map_err(not_applied)?;
     let version = required.map_or(version, |named| Some(named).filter(|v| *v != UNCHANGED));
     let command = registry::replace(version, &new);
     let reply = api.write_within(&headers, claim, command, remaining(deadline)).await?;
@@ -131,8 +132,26 @@ fn patched(mut settings: ClusterSettings, patch: ClusterSettingsPatch) -> Cluste
     settings.backup_interval_s = patch.backup_interval_s.unwrap_or(settings.backup_interval_s);
     settings.archive_to = patch.archive_to.unwrap_or(settings.archive_to);
     settings.keep_days = patch.keep_days.unwrap_or(settings.keep_days);
-    settings.encrypt_to = patch.encrypt_to.unwrap_or(settings.encrypt_to);
+    if let Some(recipients) = patch.encrypt_to {
+        settings.encryption_declined = recipients.is_empty();
+        settings.encrypt_to = recipients;
+    }
     settings
+}
+
+/// The first file is written at once, and a later key does not encrypt it.
+fn check_encryption(patch: &ClusterSettingsPatch, new: &ClusterSettings) -> Result<(), ApiError> {
+    let names_target =
+        [&patch.backup_to, &patch.archive_to].into_iter().flatten().any(Option::is_some);
+    let mut validator = Validator::default();
+    validator.check(
+        !(names_target && is_encryption_undecided(new)),
+        "/encrypt_to",
+        "is needed with a target, because its files have the data of all customers. Name the \
+         public key that `age-keygen -y FILE` prints, or decline encryption with an empty list \
+         (--set encrypt_to=none)",
+    );
+    validator.finish()
 }
 
 fn check(patch: &ClusterSettingsPatch) -> Result<(), ApiError> {

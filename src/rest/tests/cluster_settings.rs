@@ -48,6 +48,22 @@ async fn patch_keeps_other_settings() {
 }
 
 #[tokio::test]
+async fn target_needs_key_or_its_refusal() {
+    let store = Store::start().await;
+    for target in ["backup_to", "archive_to"] {
+        let refused = store.send(patch(&json!({ target: "/a" }))).await;
+        assert_eq!(refused.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer, "/encrypt_to");
+    }
+    for accepted in [
+        json!({ "backup_to": null, "keep_days": 3 }),
+        json!({ "backup_to": "/a", "encrypt_to": [] }),
+        json!({ "archive_to": "/b" }),
+    ] {
+        assert_eq!(store.send(patch(&accepted)).await.status, 200, "{accepted}");
+    }
+}
+
+#[tokio::test]
 async fn invalid_settings_are_refused() {
     let store = Store::start().await;
     let before = store.position();

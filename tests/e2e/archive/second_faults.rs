@@ -22,8 +22,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{
-    Drill, S3Server, await_archived, await_status, buy_archived, customers, files, index, new_key,
-    set, text,
+    Drill, NO_KEY, S3Server, await_archived, await_status, buy_archived, customers, files, index,
+    new_key, set, text,
 };
 
 #[tokio::test]
@@ -33,7 +33,7 @@ async fn restore_takes_no_trouble_of_s3_for_damage() {
     };
     let (mut cluster, target) = (Cluster::start(Spec::one()).await, s3.directory("shop/archive"));
     fs::create_dir_all(&target).unwrap();
-    set(&cluster, &[&format!("archive_to={}", target.display())]).await;
+    set(&cluster, &[&format!("archive_to={}", target.display()), NO_KEY]).await;
     await_archived(&cluster, "node1", 0).await;
     let point = index(&buy_archived(&cluster, "ada").await).to_string();
     pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &cluster.facade("")]).await;
@@ -84,7 +84,7 @@ async fn restore_needs_key_of_later_erasures() {
 #[tokio::test]
 async fn restore_keeps_only_applied_changes_of_settings() {
     let (cluster, target) = (Cluster::start(Spec::one()).await, TempDir::new().unwrap());
-    set(&cluster, &[&format!("archive_to={}", text(target.path()))]).await;
+    set(&cluster, &[&format!("archive_to={}", text(target.path())), NO_KEY]).await;
     await_archived(&cluster, "node1", 0).await;
     let point = index(&buy_archived(&cluster, "ada").await).to_string();
     let patch = async |keep_days: u64, name: &str, value: &str| {
@@ -130,7 +130,7 @@ async fn wrong_clock_deletes_no_base() {
             cluster.clock("node1").advance(Duration::from_secs(30 * 24 * 3600));
         }
         let from = cluster.log("node1").len();
-        set(&cluster, &[&archive_to, &format!("keep_days={days}")]).await;
+        set(&cluster, &[&archive_to, NO_KEY, &format!("keep_days={days}")]).await;
         cluster.await_log("node1", from, "wrote a base of the archive").await;
     }
     let bases = files(target.path()).into_iter().filter(|file| text(file).ends_with(".backup"));
@@ -152,7 +152,7 @@ async fn member_without_access_is_reported_and_hands_over() {
     cluster.await_serving().await;
     let url = cluster.facade("");
     pygmy_ok(&["load", CATALOG, "--url", &url]).await;
-    set(&cluster, &["archive_to=s3://shop/archive", "backup_to=s3://shop/backups"]).await;
+    set(&cluster, &["archive_to=s3://shop/archive", "backup_to=s3://shop/backups", NO_KEY]).await;
     for key in ["archive_to=s3://shop/archive", "backup_to=s3://shop/backups"] {
         await_status(&cluster, &format!("node3 fails the test of {key}: InvalidAccessKeyId")).await;
     }

@@ -67,7 +67,8 @@ async fn denied_archive_names_both_user_ids() {
     let _node = spawn(wrapped(&AS_OTHER_USER, &serve), &node.log);
     pygmy_ok(&["wait", "--url", &node.url, "--timeout", "60"]).await;
     let setting = format!("archive_to={}", archive.display());
-    pygmy_ok(&["cluster", "settings", "--set", &setting, "--url", &node.url]).await;
+    let plain = "--set=encrypt_to=none";
+    pygmy_ok(&["cluster", "settings", "--set", &setting, plain, "--url", &node.url]).await;
     let warning = "archive belongs to user id 64999 and has the mode 0700, and this process has \
                    user id 64997. Members that share a directory need equal user ids";
     await_log(&node.log, warning).await;

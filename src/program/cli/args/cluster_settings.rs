@@ -8,10 +8,11 @@ use super::Reading;
 #[command(after_help = "Examples:
   pygmy cluster settings
   pygmy cluster settings --set require_token=true --token-file ops.token
-  pygmy cluster settings --set backup_to=s3://shop/backups --set keep_days=30
+  pygmy cluster settings --set backup_to=s3://shop/backups --set encrypt_to=none
   pygmy cluster settings --set backup_to=none
 Keys: require_token, backup_to, backup_interval_s, archive_to, keep_days, encrypt_to. Commas
-separate the age recipients of encrypt_to; none removes a target or all recipients.")]
+separate the age recipients of encrypt_to; none removes a target or declines encryption. A target
+needs a recipient, or encrypt_to=none.")]
 pub(in crate::cli) struct Settings {
     /// Change a setting; can be repeated
     #[arg(long, value_name = "KEY=VALUE")]

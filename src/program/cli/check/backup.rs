@@ -1,14 +1,15 @@
-//! `pygmy backup`: writes a backup of a store or of a data directory to a temporary file, checks
-//! it, and then renames it.
+//! `pygmy backup`: writes a backup of a store or of a data directory to a temporary file, and
+//! renames that when it is checked.
 
 use std::{
     fs::File,
-    io::{self, BufWriter, IsTerminal, Write},
+    io::{self, BufWriter, IsTerminal},
     os::fd::AsFd,
     path::Path,
     sync::Arc,
 };
 
+use bytes::Bytes;
 use futures_util::StreamExt;
 use indicatif::HumanBytes;
 use pygmy_base::task::spawn_blocking;
@@ -17,25 +18,33 @@ use pygmy_rest::time;
 use pygmy_storage::{
     Error,
     disk::{DirVolume, Volume},
-    persist::snapshot,
+    persist::snapshot::{self, Header},
 };
 use serde::Serialize;
+use tokio::sync::mpsc;
 
 use super::{
     backup_source::{BackupFile, Source, bar, identities, spinner},
+    new_backup,
     source_reads::{ReadError, Retries},
 };
 use crate::{
+    backup::stream::{COPIED_BYTES, ChunkReader, ChunkWriter},
     cli::{
         CommandError, CommandOutput, Exit, args::Backup, cluster::serve::with_causes, no,
         print_error,
     },
+    client::Client,
     ownership::Handover,
-    partial_file::{Partial, cannot},
+    partial_file::{FileError, Partial, cannot},
+    private_output,
 };
 
 /// The page cache for reading a data directory.
 const CACHE_BYTES: u64 = 64 << 20;
+
+const ENCRYPTED: &str =
+    "The backup is encrypted to the keys of encrypt_to, so a check or a restore needs --identity.";
 
 /// The contents of a backup.
 #[derive(Debug, Serialize)]
@@ -51,6 +60,22 @@ struct Summary {
     leader: u64,
     /// The time of the newest write in it.
     log_time: String,
+}
+
+impl Summary {
+    fn of(header: &Header, file: String, bytes: u64) -> Self {
+        let (index, orders, items) = (header.applied.unwrap_or(0), header.orders, header.items);
+        let (term, leader) = offline_backup::last_leader(header).unwrap_or_default();
+        Self { file, index, orders, items, bytes, term, leader, log_time: time(header.log_time_ms) }
+    }
+}
+
+/// A backup that was written and checked.
+struct Taken {
+    /// `None` if it is from a later version than this program.
+    header: Option<Header>,
+    /// What it may lack, and whether it is encrypted.
+    note: Option<String>,
 }
 
 pub(in crate::cli) async fn backup(args: Backup) -> Result<CommandOutput, CommandError> {
@@ -92,7 +117,9 @@ async fn to_standard_output(args: &Backup) -> Result<CommandOutput, CommandError
     let name = Path::new("standard output");
     let out = io::stdout().as_fd().try_clone_to_owned();
     let out = File::from(out.map_err(|error| cannot("write", name, &error))?);
-    Ok(CommandOutput { note: write(args, &out, name).await?, ..CommandOutput::ok("") })
+    private_output::protect();
+    let Taken { note, .. } = write(args, &out, name).await?;
+    Ok(CommandOutput { note, ..CommandOutput::ok("") })
 }
 
 /// Writes a backup, checks it, syncs it to disk, and moves it to its final name.
@@ -107,8 +134,9 @@ async fn take(args: &Backup) -> Result<(Option<Summary>, Option<String>), Comman
     };
     check_absent()?;
     let partial = Partial::create_private(file, "backup")?;
-    let note = write(args, &partial.out, &partial.path).await?;
-    let summary = check_new(&partial.path, file).await?;
+    let Taken { header, note } = write(args, &partial.out, file).await?;
+    let bytes = partial.out.metadata().map_err(|error| cannot("read", file, &error))?.len();
+    let summary = header.map(|header| Summary::of(&header, file.display().to_string(), bytes));
     check_absent()?;
     spawn_blocking(move || partial.commit())
         .await
@@ -120,24 +148,37 @@ fn exists(file: &Path) -> Result<bool, CommandError> {
     Ok(file.try_exists().map_err(|error| cannot("access", file, &error))?)
 }
 
-/// Writes a backup from the source that the arguments name. Returns what it may lack.
-async fn write(args: &Backup, out: &File, name: &Path) -> Result<Option<String>, CommandError> {
+/// Writes a backup from the source that the arguments name.
+async fn write(args: &Backup, out: &File, name: &Path) -> Result<Taken, CommandError> {
     let progress = spinner();
-    let out = progress.wrap_write(out.try_clone().map_err(|error| cannot("write", name, &error))?);
-    let note = match &args.data {
-        Some(directory) => read_directory(directory, out).await.map(Some),
-        None => download(args, out, name).await,
+    let out = out.try_clone().map_err(|error| cannot("write", name, &error))?;
+    let (mut out, (chunks, received)) = (progress.wrap_write(out), mpsc::channel(1));
+    let client = args.data.is_none().then(|| args.reading.remote.client()).transpose()?;
+    let (store, path, shown) = (client.clone(), name.to_owned(), name.display().to_string());
+    let copy =
+        move || new_backup::write(ChunkReader::new(received), &mut out, &path, store.as_ref());
+    let read = async {
+        match (&client, &args.data) {
+            (Some(client), _) => download(args, client, chunks).await,
+            (None, Some(directory)) => read_directory(directory, ChunkWriter(chunks)).await,
+            (None, None) => Ok(None),
+        }
     };
+    let (note, written) = tokio::join!(read, checked(&shown, copy));
     progress.finish_and_clear();
-    note
+    // A failure of the source leaves the copy truncated, so it is the cause of both.
+    let (note, written) = (note?, written?);
+    let encryption = written.is_encrypted.then_some(ENCRYPTED);
+    let notes: Vec<_> = note.as_deref().into_iter().chain(encryption).collect();
+    Ok(Taken { header: written.header, note: (!notes.is_empty()).then(|| notes.join("\n")) })
 }
 
+/// Returns what the backup may lack.
 async fn download(
     args: &Backup,
-    mut out: impl Write,
-    name: &Path,
+    client: &Client,
+    out: mpsc::Sender<Bytes>,
 ) -> Result<Option<String>, CommandError> {
-    let client = args.reading.remote.client()?;
     let chunks = match args.stale {
         true => client.stale_backup().await.map(StreamExt::boxed),
         false => client.backup().await.map(StreamExt::boxed),
@@ -153,17 +194,21 @@ async fn download(
             error.message += "; the backup is incomplete, and no file was written";
             error
         })?;
-        out.write_all(&chunk).map_err(|error| cannot("write", name, &error))?;
+        if out.send(chunk).await.is_err() {
+            // The writer has failed, and reports why.
+            break;
+        }
     }
     let note = "This is the state of one node. Writes that it had not applied are missing.";
     Ok(args.stale.then(|| note.to_owned()))
 }
 
+/// Returns what the backup may lack.
 async fn read_directory(
     directory: &Path,
-    out: impl Write + Send + 'static,
-) -> Result<String, CommandError> {
-    let root = directory.to_owned();
+    out: ChunkWriter,
+) -> Result<Option<String>, CommandError> {
+    let (root, channel) = (directory.to_owned(), out.0.clone());
     let export = move || {
         // Opening a volume would create it.
         if !DirVolume::exists(&root) {
@@ -172,7 +217,8 @@ async fn read_directory(
         // Opening the databases creates files.
         let handover = Handover::if_foreign(&root);
         let volume: Arc<dyn Volume> = Arc::new(DirVolume::open(&root, CACHE_BYTES)?);
-        let exported = offline_backup::export(&volume, &mut BufWriter::new(out));
+        let exported =
+            offline_backup::export(&volume, &mut BufWriter::with_capacity(COPIED_BYTES, out));
         if let Some(Err(error)) = handover.map(|handover| handover.complete()) {
             let root = root.display();
             print_error(&format!("root still has files in {root}: {error}; run chown -R on it"));
@@ -180,8 +226,13 @@ async fn read_directory(
         exported
     };
     let exported = spawn_blocking(export).await.map_err(io::Error::other);
-    let Extent { member, unconfirmed, log_damage } =
-        exported.flatten().map_err(|error| cannot("back up", directory, &error))?;
+    let is_abandoned = channel.is_closed();
+    let Extent { member, unconfirmed, log_damage } = match exported.flatten() {
+        Ok(extent) => extent,
+        // The writer has failed, and reports why.
+        Err(_) if is_abandoned => return Ok(None),
+        Err(error) => return Err(cannot("back up", directory, &error).into()),
+    };
     let mut note = format!(
         "Writes that {member} had not received are missing. If other members are left, back them \
          up, too, and restore the backup with the highest term. Among equal terms, choose the \
@@ -196,7 +247,7 @@ async fn read_directory(
     if let Some(damage) = log_damage {
         note += &format!("\nWARNING: {damage}. All writes after the last checkpoint are missing.");
     }
-    Ok(note)
+    Ok(Some(note))
 }
 
 /// Checks a backup that the operator names.
@@ -217,27 +268,13 @@ async fn check_named(args: &Backup) -> Result<Summary, CommandError> {
     checked(&name, work).await
 }
 
-/// Checks a new file. `None` if it is complete, and from a later version than this program.
-async fn check_new(file: &Path, name: &Path) -> Result<Option<Summary>, CommandError> {
-    let (file, name) =
-        (BackupFile::new(file.to_owned(), &Arc::default()), name.display().to_string());
-    let shown = name.clone();
-    let work = move || match summary(&file, shown) {
-        Err(error) if matches!(error.downcast_ref(), Some(Error::UnknownFormat { .. })) => {
-            snapshot::verify_checksum(&mut file.open(&bar("checking"))?)?;
-            Ok(None)
-        }
-        summary => summary.map(Some),
-    };
-    checked(&name, work).await
-}
-
 async fn checked<T: Send + 'static>(
     name: &str,
     work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
 ) -> Result<T, CommandError> {
     let result = spawn_blocking(work).await.map_err(anyhow::Error::from);
     result.flatten().map_err(|error| match error.downcast_ref::<Error>() {
+        None if error.is::<FileError>() => no(error.to_string()),
         Some(error) if !matches!(error, Error::UnknownFormat { .. }) => {
             no(format!("{name} is not a complete backup: {error}; create another one"))
         }
@@ -251,8 +288,5 @@ async fn checked<T: Send + 'static>(
 /// Reads a whole backup.
 fn summary(backup: &BackupFile, file: String) -> anyhow::Result<Summary> {
     let header = snapshot::verify(&mut backup.open(&bar("checking"))?)?;
-    let (index, orders, items) = (header.applied.unwrap_or(0), header.orders, header.items);
-    let (term, leader) = offline_backup::last_leader(&header).unwrap_or_default();
-    let (bytes, log_time) = (backup.path.metadata()?.len(), time(header.log_time_ms));
-    Ok(Summary { file, index, orders, items, bytes, term, leader, log_time })
+    Ok(Summary::of(&header, file, backup.path.metadata()?.len()))
 }

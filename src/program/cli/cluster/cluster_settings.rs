@@ -36,18 +36,11 @@ pub(in crate::cli) async fn settings(args: Settings) -> Result<CommandOutput, Co
     Ok(CommandOutput { note, ..output })
 }
 
-/// Tells of files that a change leaves without the key of the settings.
+/// Tells of files that a new key does not encrypt.
 fn encryption_note(patch: &ClusterSettingsPatch, now: &ClusterSettings) -> Option<&'static str> {
     let targets = [(&patch.backup_to, &now.backup_to), (&patch.archive_to, &now.archive_to)];
-    let has_target =
-        |is_new: bool| targets.iter().any(|(set, now)| set.is_some() == is_new && now.is_some());
-    if now.encrypt_to.is_empty() {
-        return has_target(true).then_some(
-            "The files are not encrypted, and have the data of customers. Set encrypt_to to \
-             encrypt the later ones.",
-        );
-    }
-    (patch.encrypt_to.is_some() && has_target(false)).then_some(
+    let has_old_target = targets.iter().any(|(set, now)| set.is_none() && now.is_some());
+    (patch.encrypt_to.is_some() && !now.encrypt_to.is_empty() && has_old_target).then_some(
         "Earlier files stay as they are, unencrypted or with their old key, until they are older \
          than keep_days.",
     )
@@ -119,7 +112,6 @@ mod tests {
             now.encrypt_to.extend(is_encrypted.then(|| "age1".to_owned()));
             encryption_note(&patch, &now).unwrap_or_default()
         };
-        assert!(note(&["archive_to=/a"], false).contains("not encrypted"));
         assert!(note(&["encrypt_to=age1"], true).contains("Earlier files"));
         assert_eq!(note(&["archive_to=/a", "encrypt_to=age1"], true), "");
         assert_eq!(note(&["keep_days=3"], false), "");

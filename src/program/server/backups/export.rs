@@ -1,12 +1,11 @@
-//! Writes a backup of a view to a repository: exported, checked and encrypted as one stream. The
-//! check comes before the encryption, because a node has no key to read the file again.
+//! Writes a backup of a view to a repository: exported, checked and encrypted as one stream.
 
 use std::{
-    io::{self, Read, Write},
+    io::{self, BufReader, Write},
     sync::Arc,
 };
 
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use pygmy_raft::production::Node;
 use pygmy_storage::{persist::snapshot, query::View};
 use tokio::{sync::mpsc, task::spawn_blocking};
@@ -14,6 +13,7 @@ use tokio::{sync::mpsc, task::spawn_blocking};
 use crate::backup::{
     encoding::Recipients,
     repository::{Part, Repository},
+    stream::{COPIED_BYTES, ChunkReader, CopyingReader},
 };
 
 /// The file appears only if it is complete.
@@ -38,7 +38,8 @@ pub(super) async fn write(
     let encode = spawn_blocking(move || {
         let mut parts = PartWriter(parts);
         let checked = recipients.encrypt(&mut parts, |copy| {
-            snapshot::verify(&mut CopyingReader { chunks: exported, rest: Bytes::new(), copy })?;
+            let copied = CopyingReader::new(ChunkReader::new(exported), copy);
+            snapshot::verify(&mut BufReader::with_capacity(COPIED_BYTES, copied))?;
             Ok(())
         });
         match checked.and_then(|()| Ok(parts.send(Part::End)?)) {
@@ -50,23 +51,6 @@ pub(super) async fn write(
     let (exported, encoded, stored) =
         tokio::join!(export, encode, repository.upload(path, encoded));
     exported.and(encoded?).and(stored)
-}
-
-/// Reads the chunks of an export, and copies each one to a writer.
-struct CopyingReader<'a> {
-    chunks: mpsc::Receiver<Bytes>,
-    rest: Bytes,
-    copy: &'a mut dyn Write,
-}
-
-impl Read for CopyingReader<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.rest.is_empty() {
-            self.rest = self.chunks.blocking_recv().unwrap_or_default();
-            self.copy.write_all(&self.rest)?;
-        }
-        (&mut self.rest).reader().read(buffer)
-    }
 }
 
 struct PartWriter(mpsc::Sender<Part>);

@@ -5,6 +5,7 @@ mod conditions;
 mod export;
 mod schedule;
 mod standby;
+mod unencrypted;
 mod writers;
 
 use std::{sync::Arc, time::Duration};
@@ -28,6 +29,7 @@ impl Backups {
     pub(super) fn start(node: &Arc<Node>, config: &NodeConfig) -> Self {
         let (own, data_dir) = (config.storage.backup_schedule(), &config.node.data_dir);
         supervise(node, "the list of backup writers", writers::run(node.clone(), own.is_some()));
+        supervise(node, "the check of encrypt_to", unencrypted::warn(node.clone(), own.is_some()));
         if own.is_some() {
             let task = schedule::run(node.clone(), own, data_dir.clone());
             supervise(node, "the backup schedule of this member", task);
