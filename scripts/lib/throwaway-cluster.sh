@@ -42,7 +42,10 @@ start() {
     PIDS[$name]=$!
 }
 
-start_node() { start serve "$1" --set api.request_timeout_ms="$REQUEST_MS"; }
+start_node() {
+    start serve "$1" --set api.request_timeout_ms="$REQUEST_MS" \
+        --set api.legacy_get_buy=true --set api.legacy_restock=true
+}
 
 kill_leader() {
     local end=$((SECONDS + 30))

@@ -93,6 +93,7 @@ class Node:
     def start(self, stack: ExitStack) -> None:
         began = time.monotonic()
         command = [*self.command, "--set=log.filter=error,audit=off"]
+        command.append("--set=api.legacy_get_buy=true")
         self.process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL))
         stack.callback(self.process.terminate)
         stack.callback(self.http.close)

@@ -53,7 +53,7 @@ pub struct Settings {
     /// The most bytes of request bodies in memory. The facade uses at least four times
     /// `body_limit`.
     pub body_budget: usize,
-    /// Whether `GET /buy/{n}` of the legacy API sells.
+    /// Whether `GET /buy/{n}` of the legacy API is forwarded. The members decide whether it sells.
     pub legacy_get_buy: bool,
     /// The rate limit of each client. The listener must tell the clients' addresses
     /// ([`tell_peer`](pygmy_http::serve::Limits::tell_peer)).

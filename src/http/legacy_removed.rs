@@ -30,11 +30,22 @@ pub fn replaced(method: &Method, path: &str) -> Option<ApiError> {
     Some(if method.is_safe() { error } else { error.outcome(WriteOutcome::NotApplied) })
 }
 
-/// The error for `GET /buy/{n}` if the configuration disables it.
+/// The error for `GET /buy/{n}` unless the configuration enables it.
 pub fn buy_switched_off() -> ApiError {
     ApiError::new(
         Code::Replaced,
-        "Buying by GET is disabled. Use POST /v1/orders, or set legacy_get_buy = true.",
+        "Buying by GET is off, because a link preview would buy. Use POST /v1/orders, or set \
+         legacy_get_buy = true for each node.",
+    )
+    .outcome(WriteOutcome::NotApplied)
+}
+
+/// The error for `POST /restock/` unless the configuration enables it.
+pub fn restock_switched_off() -> ApiError {
+    ApiError::new(
+        Code::Replaced,
+        "Restocking is off, because it adds units that have not arrived. Use POST /v1/deliveries, \
+         or set legacy_restock = true for each node.",
     )
     .outcome(WriteOutcome::NotApplied)
 }

@@ -17,6 +17,8 @@ pub struct Settings {
     pub max_batch_orders: usize,
     /// Whether the legacy endpoint `GET /buy/{n}/` sells.
     pub legacy_get_buy: bool,
+    /// Whether the legacy endpoint `POST /restock/` refills the items that are sold out.
+    pub legacy_restock: bool,
     /// The rate limit for each client. It needs the client's address from the listener
     /// ([`tell_peer`](pygmy_http::serve::Limits::tell_peer)).
     pub rate_limit: Option<RateLimit>,
@@ -44,7 +46,8 @@ impl Default for Settings {
             body_limit_bytes: 256 * 1024,
             max_in_flight: 4096,
             max_batch_orders: pygmy_client::api::BATCH_ORDERS_MAX,
-            legacy_get_buy: true,
+            legacy_get_buy: false,
+            legacy_restock: false,
             rate_limit: None,
             origins: Origins::default(),
             max_feeds: 2000,

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pygmy_harness::{
-    cluster::{Cluster, Spec},
+    cluster::{CATALOG, Cluster, Spec},
+    process::pygmy_ok,
     until,
 };
 use serde_json::{Value, json};
@@ -213,7 +214,11 @@ async fn raw(address: &str, method: &str, path: &str) -> (String, String) {
 
 #[tokio::test]
 async fn legacy_client_works_at_facade_and_nodes() {
-    let cluster = Cluster::start(Spec::three()).await;
+    let mut cluster = Cluster::prepare(Spec::three());
+    cluster.set_variable("PYGMY_API_LEGACY_RESTOCK", "true");
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
     let mut addresses = vec![cluster.facade("").trim_start_matches("http://").to_owned()];
     addresses.extend(cluster.members.iter().map(|member| member.api.clone()));
     let mut stock = 5;

@@ -71,6 +71,8 @@ async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
     pygmy_ok(&["buy", "5", "--url", &url]).await;
     assert!(String::from_utf8(local.run(&["status"]).stdout).unwrap().contains("not running"));
     local.ok(&["start", "node2"], "is ready");
+    let restock = local.0.http.request(reqwest::Method::POST, &local.0.node("node2", "/restock/"));
+    assert_eq!(restock.send().await.unwrap().status(), 200, "the example is a book store");
     local.fails(&["kill", "node7"], "node1 node2 node3 facade");
     local.fails(&["up", "--profile", "seed"], "Stop it first");
     local.ok(&["down"], "stopping node3");

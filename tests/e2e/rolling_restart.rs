@@ -48,7 +48,7 @@ async fn unsafe_restart_is_refused() {
     fs::write(&config, valid.replace("[api]", "[api]\nmax_feed = 1")).unwrap();
     expect_refusal(&url, "restart --force", "max_feed").await;
     assert_eq!(stops(&cluster, "node1"), 0);
-    fs::write(&config, valid.replace("[api]", "[api]\nlegacy_get_buy = false")).unwrap();
+    fs::write(&config, valid.replace("legacy_get_buy = true", "")).unwrap();
     change(&url, "restart --force").await;
     assert_eq!(cluster.http.get(&cluster.node("node1", "/buy/1/")).await.status, 410);
 }

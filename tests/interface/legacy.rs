@@ -24,7 +24,8 @@ const PROBLEM_FIELDS: [&str; 5] = ["type", "status", "code", "outcome", "retryab
 #[tokio::test]
 async fn legacy_replies_are_unchanged() {
     let node = Single::prepare();
-    let _process = node.start().await;
+    let _process = node.spawn(&["--set=api.legacy_get_buy=true", "--set=api.legacy_restock=true"]);
+    pygmy_ok(&["wait", "--url", &node.url, "--timeout", "60"]).await;
     pygmy_ok(&["policy", "set", "commit_until_shipped=false", "--url", &node.listen]).await;
     expect_released_replies("legacy-node.txt", &node.listen).await;
 

@@ -38,6 +38,8 @@ pub struct ApiSection {
     pub max_batch_orders: usize,
     /// Serve `GET /buy/{n}/` of the legacy API.
     pub legacy_get_buy: bool,
+    /// Serve `POST /restock/` of the legacy API.
+    pub legacy_restock: bool,
     /// Rate limit of each client; `None` if there is no limit.
     pub rate_limit: Option<rate_limit::Settings>,
     /// Origins whose web pages may use the interface, in the form of the `Origin` header.
@@ -89,6 +91,7 @@ impl ApiSection {
                 1..=BATCH_ORDERS_MAX as u64,
             ),
             legacy_get_buy: reader.switch("legacy_get_buy", default.legacy_get_buy).value,
+            legacy_restock: reader.switch("legacy_restock", default.legacy_restock).value,
             rate_limit: reader.rate_limit(),
             allowed_origins: reader.allowed_origins(),
             allowed_hosts: reader.allowed_hosts(),
@@ -117,6 +120,7 @@ impl ApiSection {
             max_in_flight: self.max_in_flight,
             max_batch_orders: self.max_batch_orders,
             legacy_get_buy: self.legacy_get_buy,
+            legacy_restock: self.legacy_restock,
             rate_limit: self.rate_limit.clone().map(RateLimit::new),
             origins: Origins::new(self.allowed_origins.clone(), own_names),
             insecure: self.insecure,

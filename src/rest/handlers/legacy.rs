@@ -138,7 +138,7 @@ fn fields(item: &Item, view: &View) -> Map<String, Value> {
     tag = "original",
     summary = "Buys one unit of an item",
     description = "For legacy clients only, because this GET request changes the store; others use \
-        `POST /v1/orders`. If it is disabled in the configuration, the reply has status 410. \
+        `POST /v1/orders`. Unless the configuration enables it, the reply has status 410. \
         `HEAD` is refused with 405 and buys nothing.",
     params(("n" = String, Path, description = "The item number"), openapi::Write),
     responses(
@@ -256,9 +256,11 @@ pub(super) async fn invalidate(_: PathText) -> Response {
     operation_id = "restock",
     tag = "original",
     summary = "Restocks every item that is sold out",
+    description = "Unless the configuration enables it, the reply has status 410.",
     params(openapi::Write),
     responses(
         (status = 200, description = "Whether any item was restocked", body = openapi::Restocked),
+        openapi::GoneErrors,
         openapi::WriteErrors,
     ),
 )]
@@ -267,6 +269,9 @@ pub(super) async fn restock(
     headers: HeaderMap,
     params: Params,
 ) -> Result<Response, ApiError> {
+    if !api.settings.legacy_restock {
+        return Err(legacy_removed::restock_switched_off());
+    }
     params.finish().map_err(not_applied)?;
     let reply = api.write(&headers, Command::Restock).await?;
     Ok(match &reply.applied.outcome {

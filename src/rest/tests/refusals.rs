@@ -5,7 +5,7 @@ use pygmy_client::api::{TITLE_BYTES_MAX, WriteOutcome, header};
 use pygmy_http::problem::Code;
 use serde_json::json;
 
-use crate::fixtures::store::{Store, TestRequest, buy, get, post, put, request, settings};
+use crate::fixtures::store::{Store, TestRequest, buy, get, post, put, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
@@ -493,10 +493,10 @@ async fn removed_legacy_endpoints_are_gone() {
 }
 
 #[tokio::test]
-async fn legacy_buy_can_be_disabled() {
-    let mut settings = settings();
-    settings.legacy_get_buy = false;
-    let store = Store::start_with(settings).await;
+async fn legacy_writes_are_off_by_default() {
+    let store = Store::start_with(crate::Settings::default()).await;
+    expect(&store, request("POST", "/restock/"), Code::Replaced, NOT_APPLIED, &[]).await;
+    assert_eq!(store.item(3).await["stock"], 0);
     for path in ["/buy/1/", "/buy/1", "/buy/99/"] {
         expect(&store, get(path), Code::Replaced, NOT_APPLIED, &[]).await;
     }

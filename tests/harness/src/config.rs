@@ -23,7 +23,7 @@ pub struct Further<'a> {
     pub sections: &'a str,
 }
 
-/// The configuration of one of the members of a cluster with this name.
+/// The configuration of one of the members of a cluster with this name. Many tests buy by `GET`.
 pub fn node(
     cluster: &str,
     members: &[Member],
@@ -33,7 +33,7 @@ pub fn node(
 ) -> String {
     let mut text = format!(
         "[node]\nname = \"{}\"\ndata_dir = {data:?}\n{node}\n[api]\nlisten = \"{}\"\n{api}\n\
-         [peer]\nlisten = \"{}\"\n\n[cluster]\nname = \"{cluster}\"\n\
+         legacy_get_buy = true\n[peer]\nlisten = \"{}\"\n\n[cluster]\nname = \"{cluster}\"\n\
          secret = \"only for tests on loopback\"\n",
         own.name, own.api, own.peer
     );

@@ -27,7 +27,7 @@ pub(in crate::cli) struct Up {
     /// directory of its own
     #[arg(long, conflicts_with_all = ["example", "catalog", "restore", "profile"])]
     pub(in crate::cli) demo: bool,
-    /// Load the built-in sample items
+    /// Load the built-in sample items, and serve /buy/ and /restock/ of the legacy API
     #[arg(long, conflicts_with = "catalog")]
     pub(in crate::cli) example: bool,
     /// Load this catalog; existing items stay unchanged

@@ -121,6 +121,9 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     directory.provide(&format!("config/{profile}"))?;
     let processes = directory.processes(profile)?;
     let is_new = args.restore.is_none() && !processes.iter().any(Process::has_data);
+    if args.example {
+        processes.iter().try_for_each(Process::mark_as_book_store)?;
+    }
     let mut restored = CommandOutput::ok("");
     if let (Some(file), Some(first)) = (args.restore.clone(), processes.first()) {
         // After the restore, the same command could not be repeated.

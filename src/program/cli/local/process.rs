@@ -59,6 +59,32 @@ impl Process {
         Ok(created.map_err(|error| cannot("create", &marker, &error))?)
     }
 
+    /// While this file exists, the process belongs to the book store of `up --example`.
+    fn book_store_marker(&self) -> PathBuf {
+        self.directory().join("book-store")
+    }
+
+    pub(super) fn mark_as_book_store(&self) -> Result<(), CommandError> {
+        let marker = self.book_store_marker();
+        let created = fs::create_dir_all(self.directory()).and_then(|()| fs::write(&marker, ""));
+        Ok(created.map_err(|error| cannot("create", &marker, &error))?)
+    }
+
+    /// The variables that switch on the legacy writes of a book store, unless the operator has
+    /// decided otherwise.
+    fn book_store_variables(&self) -> Vec<String> {
+        let Some(file) = self.settings().ok().filter(|_| self.book_store_marker().exists()) else {
+            return Vec::new();
+        };
+        let is_in_file = |key: &str| file.get("api").is_some_and(|api| api.get(key).is_some());
+        ["legacy_get_buy", "legacy_restock"]
+            .into_iter()
+            .filter(|key| !self.is_facade() && !is_in_file(key))
+            .map(|key| format!("PYGMY_API_{}", key.to_ascii_uppercase()))
+            .filter(|name| std::env::var_os(name).is_none())
+            .collect()
+    }
+
     pub(super) fn config(&self) -> String {
         format!("config/{}/{}.toml", self.profile, self.name)
     }
@@ -143,6 +169,7 @@ impl Process {
             .args(self.join_marker().exists().then_some("--join"))
             .args(self.arguments())
             .envs(token.map(|file| (TOKEN_VARIABLE, file)))
+            .envs(self.book_store_variables().into_iter().map(|name| (name, "true")))
             .current_dir(&self.root)
             // Outside the group of this process, it receives no Ctrl-C of the terminal.
             .process_group(0)

@@ -14,7 +14,7 @@ fn missing_keys_have_documented_defaults() {
     assert_eq!(config.api.body_limit_bytes, 262_144);
     assert_eq!(config.api.max_in_flight, 4096);
     assert_eq!(config.api.max_batch_orders, 1000);
-    assert!(config.api.legacy_get_buy);
+    assert!(!config.api.legacy_get_buy && !config.api.legacy_restock);
     assert_eq!(config.api.rate_limit, None);
     assert_eq!((config.api.max_feeds, config.api.feed_comment_s), (2000, 15));
     assert_eq!((config.api.import_limit_bytes, config.api.max_imports), (1 << 30, 2));
@@ -46,7 +46,7 @@ fn node_errors_name_file_line_and_key() {
             "FILE:6: api.lsten: unknown key; the keys of api are insecure, tls_cert_file, \
              tls_key_file, tls_optional, require_token, listen, \
              max_connections, header_timeout_ms, request_timeout_ms, shutdown_delay_ms, \
-             body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, \
+             body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, legacy_restock, \
              rate_limit_per_second, rate_limit_burst, trusted_proxies, allowed_origins, \
              allowed_hosts, max_feeds, \
              feed_comment_s, import_limit_bytes, max_imports",
@@ -77,7 +77,7 @@ fn node_errors_name_file_line_and_key() {
         ),
         (
             "legacy_get_buy = 1",
-            "FILE:6: api.legacy_get_buy: must be true or false (default true), not a whole number",
+            "FILE:6: api.legacy_get_buy: must be true or false (default false), not a whole number",
         ),
         (
             "[raft]\nheartbeat_ms = 100\nelection_min_ms = 200",
