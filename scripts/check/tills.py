@@ -50,7 +50,7 @@ class Till:
         self.shop, self.directory = shop, shop.directory / name
         self.directory.mkdir()
         self.token = shop.directory / f"{name}.token"
-        words = f"token create {name} --scope channel --channel {channel}".split()
+        words = f"token create {name} --scope channel --channel {channel} --location any".split()
         self.token.write_bytes(subprocess.check_output([os.environ["PYGMY_BIN"], *words]))
         self.client = Client(URL, token=self.token.read_text())
 

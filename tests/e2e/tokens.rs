@@ -462,18 +462,30 @@ async fn cluster_setting_closes_members_and_facade() {
 }
 
 #[tokio::test]
-async fn channel_token_among_branches_is_advised_location() {
+async fn selling_token_among_branches_needs_location() {
     let node = Single::prepare();
     let _process = node.start().await;
-    let is_advised = async |line: &str| {
+    let run = async |line: &str| {
         let words: Vec<_> = line.split(' ').chain(["--url", &node.url]).collect();
-        let output = pygmy(&words).await;
-        assert!(output.status.success(), "{line}: {output:?}");
-        String::from_utf8_lossy(&output.stderr).contains("create it again with --location")
+        pygmy(&words).await
     };
-    assert!(!is_advised("token create a --scope channel --channel town").await);
-    is_advised("policy set commit_until_shipped=true").await;
-    is_advised("location set town").await;
-    assert!(is_advised("token create b --scope channel --channel town").await);
-    assert!(!is_advised("token create c --scope channel --channel town --location town").await);
+    for line in [
+        "token create old --scope channel --channel town",
+        "policy set commit_until_shipped=true",
+        "location set town",
+        "token create till --scope channel --channel town --location town",
+        "token create web --scope shop --location any",
+        "token create cart --scope checkout",
+        "token create ops --scope admin",
+    ] {
+        assert!(run(line).await.status.success(), "{line}");
+    }
+    for scope in ["channel --channel town", "shop", "order"] {
+        let refused = run(&format!("token create new --scope {scope}")).await;
+        assert!(String::from_utf8_lossy(&refused.stderr).contains("--location any"), "{refused:?}");
+    }
+    let listed: Value = serde_json::from_slice(&run("channels --json").await.stdout).unwrap();
+    let rows = listed["channels"].as_array().unwrap().iter();
+    let shown: Vec<_> = rows.map(|row| format!("{} {}", row["token"], row["location"])).collect();
+    assert_eq!(shown, [r#""old" "any""#, r#""till" "town""#, r#""web" "any""#]);
 }

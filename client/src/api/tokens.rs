@@ -177,7 +177,8 @@ pub struct CreateToken {
     /// Whether it has the scope `channel`, for the sales of its channel only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub channel_only: bool,
-    /// The location of its facts that name none.
+    /// The location of its facts that name none, or `any` for no location. In a store with several
+    /// locations, a token with the scope `order`, `channel` or `shop` needs one of the two.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
@@ -192,6 +193,9 @@ pub struct CreateToken {
 impl CreateToken {
     /// The longest `ttl_seconds`: ten years.
     pub const TTL_SECONDS_MAX: u64 = 3650 * 86_400;
+
+    /// The `location` of a token that belongs to none.
+    pub const ANY_LOCATION: &str = "any";
 
     /// The longest name, in bytes.
     pub const NAME_BYTES_MAX: usize = 64;

@@ -39,7 +39,7 @@ export async function brokenTill(business: Business): Promise<void> {
   const { store } = business;
   const firing = await watch(business);
   const own = readFileSync(`${DIR}/till.token`);
-  const body = { name: "broken", channel_only: true, channel: "till" };
+  const body = { name: "broken", channel_only: true, channel: "till", location: "any" };
   writeFileSync(`${DIR}/till.token`, (await store.request("POST", "/v1/tokens", { body })).secret);
   await business.till("sell 5 lmap=1");
   await store.request("DELETE", "/v1/tokens/{name}", { path: { name: "broken" } });

@@ -102,7 +102,7 @@ async function backOut(business: Business): Promise<void> {
   assert.deepEqual(await store.getItemsBySku(["bean"]), []);
   east.traits.alias = "east-2";
   await assert.rejects(east.command("adopt"), /the token is for the shop east, and not east-2/);
-  const body = { name: "east-2", shop: true };
+  const body = { name: "east-2", shop: true, location: "any" };
   east.wire.token = (await store.request("POST", "/v1/tokens", { body })).secret;
   await east.command("adopt");
   await (await Purchase.paid(east, { bean: 3 })).ship({ bean: 1 });

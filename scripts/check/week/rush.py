@@ -12,8 +12,8 @@ from week import expect, sums
 
 Kind = Literal["parcel", "collection", "till"]
 TOKENS: dict[Kind, str] = {
-    "parcel": "--scope channel --channel shop",
-    "collection": "--scope channel --channel app",
+    "parcel": "--scope channel --channel shop --location any",
+    "collection": "--scope channel --channel app --location any",
     "till": "--scope channel --channel counter --location town",
 }
 COATS = [f"COAT-{size}" for size in range(16)]

@@ -13,7 +13,7 @@ from shop import PRICES, Shelf, Takings, Till, WebShop, write_table
 
 TOKENS = {
     "web": "--scope checkout --channel web",
-    "packer": "--scope order",
+    "packer": "--scope order --location any",
     "till-1": "--scope channel --channel town",
     "ada": "--scope stock",
     "ben": "--scope stock",

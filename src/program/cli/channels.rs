@@ -6,7 +6,7 @@ use super::{
     text::show::{self, cell, time},
 };
 use crate::{
-    api::{ChannelList, ChannelStatus},
+    api::{ChannelList, ChannelStatus, CreateToken},
     client::request::ListChannels,
 };
 
@@ -18,6 +18,8 @@ const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-
 const IGNORED: &str = "An ignored report had a lower revision and other lines than its order. That \
                        is harmless if it was only late. After a restore of its shop, the change \
                        is lost until the shop reports it with a higher revision.";
+const ANY: &str = "What a token with the location \"any\" hands over leaves main first, unless the \
+                   sale names a location. Give the till of a branch a new token with --location.";
 const FULL: &str = "The store keeps no further sales of unknown SKUs. Once the items exist, let \
                     the shops send their reports again.";
 
@@ -35,6 +37,9 @@ fn text(ChannelList { channels, unknown_skus_full, .. }: &ChannelList) -> String
         return NONE.to_owned();
     }
     let mut texts = vec![overview(channels)];
+    let is_anywhere =
+        |row: &ChannelStatus| row.location.as_deref() == Some(CreateToken::ANY_LOCATION);
+    texts.extend(channels.iter().any(is_anywhere).then(|| ANY.to_owned()));
     let refusals = channels.iter().flat_map(|row| row.refusals.iter().map(move |one| (row, one)));
     texts.extend(refusals.map(|(row, one)| {
         let (name, first, last) = (name(row), time(&one.first_at), time(&one.last_at));

@@ -50,6 +50,12 @@ pub(super) async fn list(
         let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
         let mut all = api::ChannelList::default();
         all.channels = rows(&view).iter().filter_map(|row| row.shown(now_ms)).collect();
+        if view.state.locations().are_several() {
+            let valid = all.channels.iter_mut().filter(|row| !row.token_ended);
+            for row in valid.filter(|row| row.token.is_some()) {
+                row.location.get_or_insert_with(|| api::CreateToken::ANY_LOCATION.to_owned());
+            }
+        }
         all.unknown_skus_full = view.state.are_unknown_sales_full();
         Ok(all)
     };

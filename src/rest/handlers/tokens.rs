@@ -10,6 +10,7 @@ use pygmy_http::{
     endpoints::paths,
     problem::{self, ApiError, Code},
 };
+use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     disk::level::{REGISTRY, SHOPS, STOCKROOM},
     model::{Command, Outcome, TokenChange, TokenHash},
@@ -17,7 +18,7 @@ use pygmy_storage::{
 
 use crate::{
     authentication::{TOKEN_PREFIX, authenticate},
-    errors,
+    errors::{self, not_applied},
     extract::{Json, Params, PathText, parse_write},
     facts::is_name,
     node_api::{Api, clients::scopes},
@@ -147,6 +148,7 @@ pub(super) async fn create(
             }
             Ok((new, api.timeout(&headers)?))
         })?;
+    let location = decide_location(&api, &scopes, location).await.map_err(not_applied)?;
     // The default generator is cryptographically secure, and seeded by the operating system.
     let [high, low]: [u128; 2] = rand::random();
     let secret = format!("{TOKEN_PREFIX}{high:032x}{low:032x}");
@@ -181,6 +183,34 @@ pub(super) async fn create(
     let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(with_write_headers(&reply, response))
+}
+
+/// The location to store with a new token. The sales of a till without one would leave `main`,
+/// while its branch still offers the goods, so a token that sells must name a location or `any`.
+async fn decide_location(
+    api: &Api,
+    scopes: &[Scope],
+    named: Option<String>,
+) -> Result<Option<String>, ApiError> {
+    let is_any = named.as_deref() == Some(CreateToken::ANY_LOCATION);
+    let hands_over = |scope: &Scope| matches!(scope, Scope::Order | Scope::Channel | Scope::Shop);
+    let sells = scopes.iter().any(hands_over) && !scopes.contains(&Scope::Admin);
+    let is_undecided = sells && named.is_none();
+    if !(is_any || is_undecided) || scopes.contains(&Scope::Clerk) {
+        return Ok(named);
+    }
+    let view = api.read(Freshness::Linearizable).await?.view;
+    let locations = view.state.locations();
+    let mut validator = Validator::default();
+    validator.check(
+        !(is_undecided && locations.are_several()),
+        "/location",
+        "is needed for a token that sells, because this store has several locations. For a till, \
+         name its branch. For a system that ships from any shelf, or names the location of each \
+         sale, send any (--location any)",
+    );
+    validator.finish()?;
+    Ok(named.filter(|name| locations.find(name).is_ok()))
 }
 
 /// The clerks of a location share a channel, so that each sees what the others have put aside.

@@ -31,7 +31,7 @@ pub(super) async fn token(
     scope: &str,
     channel: Option<&str>,
 ) -> impl Fn(TestRequest) -> TestRequest + use<> {
-    let body = json!({ "name": name, "scopes": [scope], "channel": channel });
+    let body = json!({ "name": name, "scopes": [scope], "channel": channel, "location": "any" });
     let created = ok(store, post("/v1/tokens", &body)).await;
     let bearer = format!("Bearer {}", created["secret"].as_str().unwrap());
     move |request| request.header("authorization", &bearer)

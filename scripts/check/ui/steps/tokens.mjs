@@ -8,12 +8,13 @@ export async function tokenDecidesTheButtons() {
   for (const scope of ["read", "order", "admin"]) {
     // A retry needs a new name, because the secret of a lost reply is gone.
     await until("a token", async () => {
-      const body = { name: `${scope}-${Date.now()}`, scopes: [scope] };
+      const body = { name: `${scope}-${Date.now()}`, scopes: [scope], location: "any" };
       return (tokens[scope] = await api("POST", "/v1/tokens", body).catch(() => null));
     });
   }
   await until("a token", async () => {
-    const body = { name: `till-${Date.now()}`, scopes: [], channel: "pier", channel_only: true };
+    const till = { scopes: [], channel: "pier", channel_only: true, location: "any" };
+    const body = { name: `till-${Date.now()}`, ...till };
     return (tokens.till = await api("POST", "/v1/tokens", body).catch(() => null));
   });
   await until("a token", async () => {

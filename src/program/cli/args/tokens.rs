@@ -64,7 +64,8 @@ The secret is shown only once.")]
         #[arg(long, value_name = "NAME", required_if_eq("scope", "channel"))]
         channel: Option<String>,
         /// Location of its sales, counts and other facts that name none. With the scope clerk, it
-        /// moves the goods of no other
+        /// moves the goods of no other. With several locations, the scopes order, channel and shop
+        /// need one, or "any"
         #[arg(long, value_name = "NAME", required_if_eq("scope", "clerk"))]
         location: Option<String>,
         /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]

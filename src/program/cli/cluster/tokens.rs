@@ -11,7 +11,7 @@ use crate::{
         args::{Admin, TokenCommand},
         text::show,
     },
-    client::{Bearer, Client, request::ListLocations},
+    client::{Bearer, Client},
     config::NodeConfig,
     private_output,
 };
@@ -27,15 +27,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
             }
-            let mut note = format!("Created {}. Its secret cannot be shown again.", created.name);
-            if new.channel.is_some()
-                && new.location.is_none()
-                && !new.shop
-                && has_branches(&client).await
-            {
-                note += "\nIt has no location, so its sales leave main first. For the till of a \
-                         branch, revoke it, and create it again with --location.";
-            }
+            let note = format!("Created {}. Its secret cannot be shown again.", created.name);
             Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
         }
         TokenCommand::List(mut admin) => {
@@ -70,11 +62,6 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             })
         }
     }
-}
-
-/// An error must not keep the new secret from being printed.
-async fn has_branches(client: &Client) -> bool {
-    client.execute(ListLocations::new()).await.is_ok_and(|all| all.locations.len() > 1)
 }
 
 fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError> {
