@@ -91,7 +91,7 @@ def refund_concurrently(orders: range) -> None:
 
 
 def erase() -> None:
-    body: Json = {"customer": "ada", "reasons": True}
+    body: Json = {"customer": "ada", "unshipped": True}
     while cursor := json.loads(send("/v1/customers/erase", body))["next_cursor"]:
         body["cursor"] = cursor
 

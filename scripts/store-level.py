@@ -170,7 +170,8 @@ def fill(level: int, imports: list[list[object]], facts: Facts | None) -> dict[s
         orders = [{**order(n), "idempotency_key": f"key-{n}"} for n in range(first, first + 500)]
         call("POST", "/v1/orders/batch", {"atomic": True, "orders": orders})
     if level >= 4:
-        call("POST", "/v1/customers/erase", {"customer": "c77", "reference": True})
+        whole = {"metadata": False, "reasons": False, "unshipped": True} if level >= 17 else {}
+        call("POST", "/v1/customers/erase", {"customer": "c77", "reference": True, **whole})
     if level >= 8:
         call("PUT", "/v1/policy/stock", {"commit_until_shipped": True})
         for units in (1, 2):

@@ -103,7 +103,7 @@ fn confine_shop(author: &Author, command: &Command) -> Result<(), ApiError> {
         Some(reference) if !author.owns(Some(reference)) => {
             let own = author.channel.as_deref().unwrap_or_default();
             let detail = format!(
-                "This token is for the shop {own}, so its references begin with \"{own}:\", unlike \
+                "This token is for the shop {own}, so its references begin with `{own}:`, unlike \
                  {reference:?}. Create a token whose channel is the name of this shop."
             );
             Err(ApiError::new(Code::Forbidden, detail))

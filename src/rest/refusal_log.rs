@@ -29,6 +29,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pairs of a token and a code in one entry.
 const PAIRS_MAX: usize = 200;
 const DETAIL_BYTES_MAX: usize = 300;
+const ERASABLE_FIELDS: [&str; 4] = ["customer", "reference", "metadata", "reason"];
 
 /// The refusals that are not proposed yet, by token and code.
 type Unwritten = Mutex<BTreeMap<(String, String), NotedRefusal>>;
@@ -59,14 +60,31 @@ impl RefusalLog {
         if unwritten.len() >= PAIRS_MAX && !unwritten.contains_key(&key) {
             return;
         }
-        // A parser may quote the body, whose personal data no erasure would reach here.
-        let mut detail =
-            if error.code() == Code::Malformed { problem.title } else { problem.detail };
+        let mut detail = impersonal_detail(error.code(), &problem);
         let end = (0..=DETAIL_BYTES_MAX).rfind(|at| detail.is_char_boundary(*at));
         detail.truncate(end.unwrap_or_default());
         let noted = unwritten.entry(key).or_default();
         (noted.token, noted.channel) = (token.name.clone(), token.channel.clone());
         (noted.code, noted.detail, noted.count) = (problem.code, detail, noted.count + 1);
+    }
+}
+
+/// The detail of a problem without the client's texts that may be personal, because no erasure
+/// would reach them here.
+fn impersonal_detail(code: Code, problem: &Problem) -> String {
+    let Problem { title, detail, errors, .. } = problem;
+    // A parser may quote any part of the body, and a missing route its path.
+    if matches!(code, Code::Malformed | Code::NotFound) {
+        return title.clone();
+    }
+    // The keys of metadata are parts of the pointers.
+    if errors.iter().any(|error| error.pointer.contains("/metadata")) {
+        return "The metadata exceeds a limit, or has a control character.".to_owned();
+    }
+    let is_about_person = ERASABLE_FIELDS.iter().any(|field| detail.contains(field));
+    match detail.find('"').zip(detail.rfind('"')).filter(|_| is_about_person) {
+        Some((first, last)) => format!("{}(left out){}", &detail[..first], &detail[last + 1..]),
+        None => detail.clone(),
     }
 }
 

@@ -235,7 +235,7 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
     let good_time = good["placed_at"].as_str().unwrap();
     await_status(&cluster, &format!("archive: restorable to {good_time}")).await;
     let late = buy_archived(&cluster, "ada").await;
-    pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &url]).await;
+    pygmy_ok(&["erase-customer", "ada", "--unshipped", "--url", &url]).await;
     pygmy_ok(&["token", "revoke", "leaked", "--url", &url]).await;
     // A shutdown archives the last entries.
     cluster.stop_all().await;
@@ -364,7 +364,7 @@ async fn archive_begins_again_after_loss_and_gap() {
     // Without an archive, a purge removes entries that it lacks.
     set(&cluster, &["archive_to=none"]).await;
     let in_gap = buy(&cluster, "ada").await;
-    pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &url]).await;
+    pygmy_ok(&["erase-customer", "ada", "--unshipped", "--url", &url]).await;
     pygmy_ok(&["purge", "--url", &url]).await;
     set(&cluster, &[&setting, "keep_days=33"]).await;
     await_status(&cluster, "has a gap after").await;

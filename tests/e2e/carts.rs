@@ -54,7 +54,7 @@ async fn customer_limit_is_exact_at_all_nodes() {
     assert_eq!(rush(&cluster, "first").await, [LIMIT; 4]);
     let item = cluster.http.get(&cluster.facade("/v1/items/100")).await.json();
     assert_eq!(item["available"], 100 - LIMIT * CUSTOMERS.len());
-    let erase = json!({ "customer": "bob" });
+    let erase = json!({ "customer": "bob", "unshipped": true });
     cluster.http.post(&cluster.facade("/v1/customers/erase"), &erase, None).await;
     assert_eq!(rush(&cluster, "second").await, [0, LIMIT, 0, 0]);
     cluster.verify().await;

@@ -20,6 +20,8 @@ use pygmy_storage::{
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
+use super::scheduled_backups::{NO_KEY, await_status, set};
+
 /// All planted strings begin with this.
 const PREFIX: &str = "zq7-";
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
@@ -150,7 +152,7 @@ async fn purge_removes_erased_data_from_all_files() {
     for record in RECORDS {
         post(&cluster, "/v1/reservations", &personal(record), &format!("again-{record}")).await;
     }
-    pygmy_ok(&["erase-customer", CUSTOMER, "--reference", "--metadata", "--url", &url]).await;
+    pygmy_ok(&["erase-customer", CUSTOMER, "--unshipped", "--url", &url]).await;
     cluster.verify().await;
 
     cluster.stop_all().await;
@@ -190,4 +192,22 @@ async fn purge_removes_erased_data_from_all_files() {
     cluster.await_serving().await;
     cluster.verify().await;
     outcomes.check(&cluster.http, &url).await;
+}
+
+#[tokio::test]
+async fn erasure_starts_purge_once_archive_is_reachable() {
+    let mut cluster = Cluster::start(Spec::one()).await;
+    let archive = cluster.directory().join("archive");
+    set(&cluster, &[&format!("archive_to={}", archive.display()), NO_KEY]).await;
+    post(&cluster, "/v1/orders", &personal("recent"), "recent").await;
+    pygmy_ok(&["erase-customer", CUSTOMER, "--unshipped", "--url", &cluster.facade("")]).await;
+    await_status(&cluster, "until the archive has caught up").await;
+    assert_eq!(purge(&cluster, &["--status"]).await, (Some(1), String::new()));
+    fs::create_dir(&archive).unwrap();
+    until("the store has purged its files", async || {
+        (purge(&cluster, &["--status"]).await.0 == Some(0)).then_some(())
+    })
+    .await;
+    cluster.kill_all();
+    assert_eq!(search_directory(&cluster.data("node1")), <[BTreeSet<String>; 3]>::default());
 }

@@ -253,7 +253,7 @@ async fn erase_customer(shop: &Shop) {
     for read in ["/v1/orders", "/v1/orders/2", "/v1/reservations", "/v1/backup", "pygmy orders"] {
         assert!(before.iter().any(|found| found == read), "{read}: {before:?}");
     }
-    shop.run(&["erase-customer", CUSTOMER, "--reference", "--metadata"]).await;
+    shop.run(&["erase-customer", CUSTOMER, "--unshipped"]).await;
     assert_eq!(mentions(shop).await, [""; 0]);
 }
 

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// `POST /v1/customers/erase`: the personal data to remove from orders and reservations.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// `POST /v1/customers/erase`: removes a customer's personal data from orders and reservations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -11,43 +11,67 @@ pub struct EraseCustomer {
     /// The customer, exactly as in the orders. This field is always erased.
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub customer: String,
-    /// `true`: erase the reference, too.
-    #[serde(default)]
+    /// `false`: keep the references.
+    #[serde(default = "erased")]
     pub reference: bool,
-    /// `true`: erase the metadata, too.
-    #[serde(default)]
+    /// `false`: keep the metadata.
+    #[serde(default = "erased")]
     pub metadata: bool,
     /// The `next_cursor` of the previous reply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cursor: Option<String>,
-    /// `true`: erase the reasons of cancellations and returns, too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// `false`: keep the reasons of cancellations, returns and refunds.
+    #[serde(default = "erased")]
     pub reasons: bool,
+    /// `true`: erase an order even if it is still to be shipped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unshipped: bool,
+}
+
+/// Each field is erased unless the request keeps it.
+fn erased() -> bool {
+    true
 }
 
 impl EraseCustomer {
-    /// Erases the customer alone.
+    /// Erases all personal data of a customer.
     pub fn new(customer: impl Into<String>) -> Self {
-        Self { customer: customer.into(), ..Self::default() }
+        let EraseOrder { reference, metadata, reasons, unshipped } = EraseOrder::default();
+        Self { customer: customer.into(), reference, metadata, cursor: None, reasons, unshipped }
     }
 }
 
-/// `POST /v1/orders/{id}/erase`: the personal data to remove from an order and its reservation. The
+impl Default for EraseCustomer {
+    fn default() -> Self {
+        Self::new("")
+    }
+}
+
+/// `POST /v1/orders/{id}/erase`: removes the personal data from an order and its reservation. The
 /// customer is always erased.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct EraseOrder {
-    /// `true`: erase the reference, too, and those of the shipments.
-    #[serde(default)]
+    /// `false`: keep its reference, and those of its shipments, returns and refunds.
+    #[serde(default = "erased")]
     pub reference: bool,
-    /// `true`: erase the metadata, too.
-    #[serde(default)]
+    /// `false`: keep the metadata.
+    #[serde(default = "erased")]
     pub metadata: bool,
-    /// `true`: erase the reasons of its cancellation and its returns, too.
-    #[serde(default)]
+    /// `false`: keep the reasons of its cancellation, returns and refunds.
+    #[serde(default = "erased")]
     pub reasons: bool,
+    /// `true`: erase it even if it is still to be shipped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unshipped: bool,
+}
+
+impl Default for EraseOrder {
+    fn default() -> Self {
+        Self { reference: erased(), metadata: erased(), reasons: erased(), unshipped: false }
+    }
 }
 
 /// The reply to an [`EraseCustomer`] or an [`EraseOrder`].

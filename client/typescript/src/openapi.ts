@@ -1532,6 +1532,11 @@ export interface components {
              */
             encrypt_to?: string[];
             /**
+             * @description Whether the operator has declined encryption, by setting an empty `encrypt_to`.
+             * @default false
+             */
+            encryption_declined?: boolean;
+            /**
              * Format: int64
              * @description Days for which backups and archive are kept.
              * @default 7
@@ -1562,7 +1567,7 @@ export interface components {
              */
             backup_to?: string | null;
             /**
-             * @description The age recipients, each like `age1...`.
+             * @description The age recipients, each like `age1...`. An empty list declines encryption. A target needs one of the two, in this request or an earlier one.
              * @default null
              */
             encrypt_to?: string[];
@@ -1662,7 +1667,7 @@ export interface components {
             channel_only?: boolean;
             /** @description Whether it has the scope `clerk`, for the goods of its location. */
             clerk?: boolean;
-            /** @description The location of its facts that name none. */
+            /** @description The location of its facts that name none, or `any` for no location. In a store with several locations, a token with the scope `order`, `channel` or `shop` needs one of the two. */
             location?: string | null;
             /** @description A unique name, which the audit log shows: letters, digits, `-` and `_`. */
             name: string;
@@ -1734,27 +1739,31 @@ export interface components {
             /** @description Unless it is `false`, the order gets only one edit with this `reference`. */
             unique_reference?: boolean | null;
         };
-        /** @description `POST /v1/customers/erase`: the personal data to remove from orders and reservations. */
+        /** @description `POST /v1/customers/erase`: removes a customer's personal data from orders and reservations. */
         EraseCustomer: {
             /** @description The `next_cursor` of the previous reply. */
             cursor?: string | null;
             /** @description The customer, exactly as in the orders. This field is always erased. At most 200 bytes in UTF-8. */
             customer: string;
-            /** @description `true`: erase the metadata, too. */
+            /** @description `false`: keep the metadata. */
             metadata?: boolean;
-            /** @description `true`: erase the reasons of cancellations and returns, too. */
+            /** @description `false`: keep the reasons of cancellations, returns and refunds. */
             reasons?: boolean;
-            /** @description `true`: erase the reference, too. */
+            /** @description `false`: keep the references. */
             reference?: boolean;
+            /** @description `true`: erase an order even if it is still to be shipped. */
+            unshipped?: boolean;
         };
-        /** @description `POST /v1/orders/{id}/erase`: the personal data to remove from an order and its reservation. The customer is always erased. */
+        /** @description `POST /v1/orders/{id}/erase`: removes the personal data from an order and its reservation. The customer is always erased. */
         EraseOrder: {
-            /** @description `true`: erase the metadata, too. */
+            /** @description `false`: keep the metadata. */
             metadata?: boolean;
-            /** @description `true`: erase the reasons of its cancellation and its returns, too. */
+            /** @description `false`: keep the reasons of its cancellation, returns and refunds. */
             reasons?: boolean;
-            /** @description `true`: erase the reference, too, and those of the shipments. */
+            /** @description `false`: keep its reference, and those of its shipments, returns and refunds. */
             reference?: boolean;
+            /** @description `true`: erase it even if it is still to be shipped. */
+            unshipped?: boolean;
         };
         /** @description The reply to an `EraseCustomer` or an `EraseOrder`. */
         ErasedCustomer: {

@@ -143,14 +143,14 @@ export async function modifiedOrder(business: Business): Promise<void> {
   ]);
 }
 
-/** An erasure can remove the names by which the plugin knows what it has booked. */
+/** Neither an erasure nor a corrected reference makes the plugin sell an order again. */
 export async function erasedCustomer(business: Business): Promise<void> {
   const { store, north } = business;
   await business.offer("pen", 2);
   const purchase = await Purchase.paid(north, { pen: 1 });
   await audit(business);
   const path = { id: (await business.saleOf(purchase)).id };
-  await store.request("POST", "/v1/orders/{id}/erase", { path, body: { reference: true } });
+  await store.request("POST", "/v1/orders/{id}/erase", { path, body: { unshipped: true } });
   await purchase.modify({ updateShippingAddress: { city: "Boston" } });
   await eventually(async () => assert.deepEqual(await north.unbooked(), []));
   assert.equal((await all(store.listOrders({ sku: "pen" }))).length, 1);

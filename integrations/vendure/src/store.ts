@@ -84,7 +84,8 @@ export class Store {
   /** Pygmy's order for Vendure's, if it is booked. */
   async saleOf(order: Order): Promise<Sale | undefined> {
     const found = await this.client.listOrders({ reference: this.referenceOf(order) }).next();
-    return found.done ? undefined : found.value;
+    // An erasure that has left no prefix has also hidden which changes are booked.
+    return found.done || found.value.reference?.startsWith("erased-") ? undefined : found.value;
   }
 
   /** The holds of an order or a reference in this state, the newest first. */

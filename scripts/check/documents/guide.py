@@ -86,7 +86,7 @@ def tries_it_on_one_machine():
     os.chdir("..")
     start("single", "pygmy serve --single")
     run("pygmy wait", "pygmy load config/catalog.csv", "pygmy buy 5 --customer ada")
-    run(documented("pygmy erase-customer"))
+    run("pygmy cancel 1", documented("pygmy erase-customer"))
     assert '"ada"' not in run("pygmy order 1 --json")
     stop("single")
 

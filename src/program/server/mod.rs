@@ -1,5 +1,6 @@
 //! The composition root: starts a node or a facade from its parts, and shuts it down.
 
+mod auto_purge;
 mod backups;
 mod facade_token;
 mod last_membership;
@@ -252,6 +253,7 @@ pub(crate) async fn run_node(
     let comparison = token_requirement::compare(Arc::downgrade(&node), in_file);
     supervise(&node, "the comparison of api.require_token", comparison);
     supervise(&node, "the update of the search index", node.maintain_search_index());
+    supervise(&node, "the purge after erasures", auto_purge::run(Arc::downgrade(&node)));
     let backups = backups::Backups::start(&node, &config);
 
     let (peer_stop, peer_stopping) = watch::channel(false);

@@ -5,7 +5,11 @@ use std::{sync::Arc, time::Instant};
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, REFERENCE_BYTES_MAX, WriteOutcome};
-use pygmy_http::{endpoints::paths, problem::ApiError, request_headers::idempotency_key};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+    request_headers::idempotency_key,
+};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{Command, Erase, OrderId, Outcome, PersonalFields},
@@ -33,12 +37,13 @@ const CURSOR: char = 'e';
     operation_id = "erase_customer",
     tag = "orders",
     summary = "Erases a customer's personal data from orders and reservations",
-    description = "Removes `customer`, and on request `reference`, `metadata` and `reasons`, from \
-        the customer's orders and reservations and from the stored replies to idempotency keys. \
-        Lines, amounts and times stay. One request changes about 1,000 orders at most: repeat it \
-        with `cursor` until `next_cursor` is null. A repeated request erases what is left, with \
-        any Idempotency-Key. The files of the members keep the data for months, or until \
-        `POST /v1/cluster/purge`; existing backups keep it.",
+    description = "Removes `customer`, `reference`, `metadata` and `reasons` from the customer's \
+        orders and reservations and from the stored replies to idempotency keys. An order's \
+        reference leaves a hash, by which a repeated sale is still recognized. Lines, amounts and \
+        times stay. An order that is still to be shipped gets 409, unless `unshipped` is true. One \
+        request changes about 1,000 orders at most: repeat it with `cursor` until `next_cursor` is \
+        null. A repeated request erases what is left, with any Idempotency-Key. The store then \
+        starts a purge of its files, at most one an hour; existing backups keep the data.",
     params(openapi::Write),
     request_body = api::EraseCustomer,
     responses(
@@ -65,10 +70,10 @@ pub(super) async fn erase(
         validator.finish()?;
         Ok((request, after))
     })?;
-    let api::EraseCustomer { customer, reference, metadata, reasons, .. } = request;
+    let api::EraseCustomer { customer, reference, metadata, reasons, unshipped, .. } = request;
     let fields = PersonalFields { customer: true, reference, metadata, reasons };
     let plan = move |view: &View, after| view.plan_erasure(&customer, fields, after).map(Some);
-    erase_all(&api, &headers, after, plan).await
+    erase_all(&api, &headers, after, unshipped, plan).await
 }
 
 /// `POST /v1/orders/{id}/erase`
@@ -97,17 +102,26 @@ pub(super) async fn erase_order(
     params: Params,
     body: Result<OptionalJson<api::EraseOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let fields = parse_write(|| {
+    let api::EraseOrder { reference, metadata, reasons, unshipped, .. } = parse_write(|| {
         params.finish()?;
-        let OptionalJson(api::EraseOrder { reference, metadata, reasons, .. }) = body?;
+        let OptionalJson(request) = body?;
         api.require_stock_and_money(None)?;
-        Ok(PersonalFields { customer: true, reference, metadata, reasons })
+        Ok(request)
     })?;
+    let fields = PersonalFields { customer: true, reference, metadata, reasons };
     let plan = move |view: &View, _| {
         let Some(row) = view.full_order(id)? else { return Ok(None) };
         Ok(Some((view.try_plan_order_erasure(&row, fields)?, None)))
     };
-    erase_all(&api, &headers, Some(id), plan).await
+    erase_all(&api, &headers, Some(id), unshipped, plan).await
+}
+
+fn still_to_ship(order: OrderId) -> ApiError {
+    let detail = format!(
+        "Order {order} is still to be shipped, and would lose its address. Ship or cancel it \
+         first, or insist with \"unshipped\": true (--unshipped)."
+    );
+    ApiError::new(Code::WrongState, detail)
 }
 
 /// A command, and the number of the order after which a later one must continue. `None` if the
@@ -120,6 +134,7 @@ async fn erase_all(
     api: &Api,
     headers: &HeaderMap,
     mut after: Option<OrderId>,
+    erases_unshipped: bool,
     plan: impl Fn(&View, Option<OrderId>) -> Planned + Clone + Send + 'static,
 ) -> Result<Response, ApiError> {
     // Parts are erased without a key, because each one can be repeated.
@@ -136,6 +151,9 @@ async fn erase_all(
         else {
             return Ok(found.error(failed(no_such_order(after.unwrap_or(0)))));
         };
+        if !erases_unshipped && let Some(order) = found.view.first_unshipped(&erase) {
+            return Ok(found.error(failed(still_to_ship(order))));
+        }
         erased.next_cursor = extract::cursor(CURSOR, next);
         let planned = erase.orders.len() as u64;
         if planned == 0 && erase.reservations.is_empty() && erase.keys.is_empty() {

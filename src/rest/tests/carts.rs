@@ -76,7 +76,7 @@ async fn exceeded_limit_names_its_lines() {
     let nameless = store.send(buy(1, 1)).await.problem(Code::Invalid, NOT_APPLIED);
     assert_eq!((nameless.item, &*nameless.errors[0].pointer), (Some(1), "/customer"));
     assert_eq!(store.get("/buy/1/").await.json(), json!({ "Result": "0" }));
-    ok(&store, post("/v1/customers/erase", &json!({ "customer": "ada" }))).await;
+    ok(&store, post("/v1/customers/erase", &json!({ "customer": "ada", "unshipped": true }))).await;
     ok(&store, for_ada("/v1/orders", &[(1, 1)])).await;
     assert_eq!(ok(&store, limit(1, None)).await.get("customer_limit"), None);
     ok(&store, buy(1, 1)).await;

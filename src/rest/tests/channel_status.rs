@@ -58,6 +58,23 @@ async fn faults_are_shown_and_answers_are_not() {
 }
 
 #[tokio::test]
+async fn stored_refusal_quotes_nothing_personal() {
+    let store = lamps().await;
+    let shop = token(&store, "north", "shop", Some("north")).await;
+    let lines = json!([{ "sku": "L", "quantity": 1 }]);
+    for body in [
+        json!({ "lines": lines, "reference": "ada@example.com" }),
+        json!({ "lines": lines, "metadata": { "ada@example.com": "\n" } }),
+        json!({ "lines": lines, "ada@example.com": 1 }),
+    ] {
+        let refused = store.send(shop(post("/v1/orders", &body))).await;
+        assert!(refused.text().contains("ada@"), "the client learns what is wrong: {refused:?}");
+    }
+    let rows = channels(&store, |rows| rows[0]["refusals"][2].is_object()).await.to_string();
+    assert!(!rows.contains("ada@") && rows.contains("for the shop north"), "{rows}");
+}
+
+#[tokio::test]
 async fn open_store_refuses_ended_and_unknown_tokens() {
     let store = lamps().await;
     let till = token(&store, "till", "channel", Some("town")).await;

@@ -128,9 +128,7 @@ async fn order_is_corrected_and_erased_by_number() {
     assert_eq!(ok(&store, correct()).await["customer"], "secret 2");
     ok(&store, post("/v1/orders/1/cancel", &json!({ "reason": "secret 3" }))).await;
     let before = rows(&store).await;
-    let erase = |id| {
-        post(&format!("/v1/orders/{id}/erase"), &json!({ "reference": true, "reasons": true }))
-    };
+    let erase = |id| post(&format!("/v1/orders/{id}/erase"), &json!({ "unshipped": true }));
     store.send(erase(2)).await.problem(Code::NotFound, NOT_APPLIED);
     let erased = ok(&store, erase(1)).await;
     assert_eq!(erased, json!({ "orders": 1, "reservations": 1, "next_cursor": null }));
@@ -158,7 +156,10 @@ async fn confirmation_during_erasure_keeps_no_name() {
             ok(&store, request("POST", &format!("/v1/reservations/{id}/confirm"))).await
         };
         tokio::join!(
-            ok(&store, post("/v1/customers/erase", &json!({ "customer": "ada" }))),
+            ok(
+                &store,
+                post("/v1/customers/erase", &json!({ "customer": "ada", "unshipped": true }))
+            ),
             confirm
         );
         assert_eq!(store.get(&format!("/v1/orders/{id}")).await.json().get("customer"), None);

@@ -29,7 +29,9 @@ async fn part_of_current_name_finds_orders() {
     }
     assert!(found(&store, "customer=Lovelace").await.is_empty());
     for customer in ["Ada Lovelace", "Dr. Glover"] {
-        store.send(post("/v1/customers/erase", &json!({ "customer": customer }))).await;
+        store
+            .send(post("/v1/customers/erase", &json!({ "customer": customer, "unshipped": true })))
+            .await;
     }
     assert!(found(&store, "customer_contains=love").await.is_empty());
     for text in ["", "+", "%CC%81", &"a".repeat(1000)] {

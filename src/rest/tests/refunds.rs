@@ -115,8 +115,8 @@ async fn erasure_removes_reference_of_refund() {
         post("/v1/orders/1/refund", &json!({ "refund_cents": 5, "reference": "ada-7" })).key("k")
     };
     assert_eq!(ok(&store, refund()).await["returns"][0]["reference"], "ada-7");
-    ok(&store, post("/v1/orders/1/erase", &json!({ "reference": true }))).await;
-    assert_eq!(ok(&store, refund()).await["returns"][0].get("reference"), None);
+    ok(&store, post("/v1/orders/1/erase", &json!({ "unshipped": true }))).await;
+    assert!(!ok(&store, refund()).await.to_string().contains("ada-7"));
 }
 
 #[tokio::test]

@@ -41,6 +41,7 @@ use crate::{
         Level,
         level::{
             CHANNEL_KEYS, COMMITS_BY_DEFAULT, DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS,
+            WHOLE_ERASURES,
         },
     },
     model::{
@@ -278,7 +279,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             Ok(Outcome::NumbersSkipped(()))
         }
         Command::Purge(()) => {
-            state.cluster.start_purge(state.index());
+            state.cluster.start_purge(state.index(), state.log_time_ms());
             Ok(Outcome::PurgeStarted(()))
         }
         Command::SkipTime(to_ms) => Ok(skip_time::skip(state, *to_ms)),
@@ -347,6 +348,9 @@ fn raise_level(state: &mut State, level: Level, fetched: Option<&Fetched>) -> Ou
     }
     if begins(CHANNEL_KEYS) {
         state.cluster.end_shared_keys(state.index());
+    }
+    if begins(WHOLE_ERASURES) {
+        erase::begin_whole_erasures(state);
     }
     Outcome::Level(state.level())
 }

@@ -172,6 +172,8 @@ pub const UNIQUE_FACTS: Level = COMPARED_REPETITIONS;
 pub(crate) const OWN_COLLECTIONS: Level = Level(17);
 /// The present reference of an order says which shop has it, and not the first one.
 pub(crate) const PRESENT_REFERENCE: Level = Level(17);
+/// An erased reference leaves a hash that still protects its fact, and a purge follows.
+pub(crate) const WHOLE_ERASURES: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

@@ -462,7 +462,7 @@ pub struct Erase {
 }
 
 /// An order in an [`Erase`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErasedOrder {
     /// The order's number.
     pub order: OrderId,
@@ -473,6 +473,10 @@ pub struct ErasedOrder {
     /// Whether its customer was corrected to another one. Then only the former name is erased.
     #[serde(with = "Since::<8>")]
     pub is_former: bool,
+    /// The stand-in that replaces its reference.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub stand_in: Option<String>,
 }
 
 /// See [`Command::Reserve`].

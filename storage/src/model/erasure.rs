@@ -7,7 +7,10 @@
 
 use std::sync::Arc;
 
-use super::{Amendment, Cancellation, Order, Outcome, PersonalFields, Reservation, Revision};
+use super::{
+    Amendment, Cancellation, Order, Outcome, PersonalFields, Reservation, Revision,
+    erased_reference::{is_stand_in, prefix_of, stand_in},
+};
 
 impl Order {
     /// The order without these fields. `None` if none of them has data.
@@ -41,19 +44,55 @@ impl Amendment {
         }
         self.customer.take_if(|_| fields.customer);
         self.reference.take_if(|_| fields.reference);
-        self.cancel_reference.take_if(|_| fields.reference);
         self.metadata.take_if(|_| fields.metadata);
-        for one in self.additions_mut().into_iter().flatten() {
-            one.reference.take_if(|_| fields.reference);
-        }
-        for one in &mut self.shipments {
-            one.reference.take_if(|_| fields.reference);
-        }
         for one in &mut self.returns {
             one.reason.take_if(|_| fields.reasons);
-            one.subject.reference.take_if(|_| fields.reference);
+        }
+        if fields.reference {
+            self.change_references(|reference| *reference = None);
         }
         self
+    }
+
+    /// Like [`without`](Self::without), but each reference leaves its stand-in. `own` is that of
+    /// the order.
+    ///
+    /// The changes of a shop's order keep the references with the shop's prefix. These are the
+    /// numbers by which its plugin knows what it has booked.
+    pub(crate) fn with_stand_ins(
+        self,
+        fields: PersonalFields,
+        is_former: bool,
+        own: Option<&str>,
+    ) -> Self {
+        if is_former || !fields.reference {
+            return self.without(fields, is_former);
+        }
+        let mut erased = self.without(PersonalFields { reference: false, ..fields }, false);
+        erased.erased.reference = true;
+        erased.reference = own.map(|own| Some(own.into()));
+        let shop = own.and_then(prefix_of);
+        erased.change_references(|reference| {
+            let is_of_shop = |text: &str| shop.is_some_and(|shop| text.starts_with(shop));
+            if let Some(text) = reference.as_mut().filter(|text| !is_of_shop(text)) {
+                *text = stand_in(text, None).into();
+            }
+        });
+        erased
+    }
+
+    /// Whether it has got no new data since its erasure.
+    pub(crate) fn is_erased(&self) -> bool {
+        let own = self.new_reference().filter(|reference| is_stand_in(reference));
+        self.clone().with_stand_ins(self.erased, false, own) == *self
+    }
+
+    /// Visits the references of the order's changes.
+    fn change_references(&mut self, mut visit: impl FnMut(&mut Option<Arc<str>>)) {
+        visit(&mut self.cancel_reference);
+        self.additions_mut().into_iter().flatten().for_each(|one| visit(&mut one.reference));
+        self.shipments.iter_mut().for_each(|one| visit(&mut one.reference));
+        self.returns.iter_mut().for_each(|one| visit(&mut one.subject.reference));
     }
 }
 

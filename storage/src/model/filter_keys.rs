@@ -1,6 +1,9 @@
 //! The keys by which filters and indexes find the rows with an item or a text.
 
-use super::ItemId;
+use super::{
+    ItemId,
+    erased_reference::{Hashes, StandIn},
+};
 use crate::disk::codec;
 
 /// The key of an item in the filter of a chunk's summary.
@@ -15,7 +18,8 @@ pub fn customer_key(customer: &str) -> u64 {
 
 /// The key of a client's reference in the filter of a chunk's summary.
 pub fn reference_key(reference: &str) -> u64 {
-    codec::hash64(3, reference.as_bytes())
+    StandIn::parse(reference)
+        .map_or_else(|| Hashes::for_filters(reference), |it| it.hashes.in_filters)
 }
 
 /// The key of a label in filters and indexes.
@@ -29,16 +33,15 @@ pub(crate) fn reference_keys(reference: &str) -> [u64; 2] {
     [reference_key(reference), codec::hash64(16, reference.as_bytes())]
 }
 
-/// The hash of a reference in the index. It is cryptographic, because clients choose references.
+/// The hash of a reference in the index.
 pub(crate) fn reference_hash(reference: &str) -> u64 {
-    let hash = blake3::hash(reference.as_bytes());
-    u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("it has 32 bytes"))
+    StandIn::parse(reference).map_or_else(|| Hashes::for_index(reference), |it| it.hashes.in_index)
 }
 
 /// The same for the ledger, whose summaries keep the hashes of [spellings](super::spelling) in
 /// memory. Among a million of them, one search in 4,000 reads a chunk in vain.
 pub(crate) fn spelling_hash(spelling: &str) -> u32 {
-    (reference_hash(spelling) & 0xffff_ffff) as u32
+    (Hashes::for_index(spelling) & 0xffff_ffff) as u32
 }
 
 /// The further hash that all parts of a reference share.

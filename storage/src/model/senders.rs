@@ -118,6 +118,12 @@ impl Senders {
         sender.refusals.truncate(CODES_MAX);
     }
 
+    pub(crate) fn forget_details(&mut self) {
+        for sender in self.0.values_mut() {
+            Arc::make_mut(sender).refusals.iter_mut().for_each(|run| run.detail.clear());
+        }
+    }
+
     /// Tokens come and go, so at the limit a new one replaces the one that is quiet the longest.
     fn entry(&mut self, token: &str) -> &mut Sender {
         if self.0.len() >= TOKENS_MAX && !self.0.contains_key(token) {

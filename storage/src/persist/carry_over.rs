@@ -150,7 +150,7 @@ impl CarryOver {
         if !erased.any() || !is_later || state.orders.row_of(order).is_none() {
             return;
         }
-        if later.clone().without(erased, false) == later {
+        if later.is_erased() {
             self.erasure(erased, false).orders.insert(order);
             return;
         }

@@ -46,7 +46,7 @@ impl Erase {
                 state.orders.cancelled().get(&one.order).filter(|_| self.fields.reasons);
             let mut chunks = vec![Key::Archive(cold_page_of(one.order))];
             chunks.extend(cancelled.map(|row| Key::Cancellations(row / CHUNK_ROWS)));
-            parts.with_room_for(&chunks).orders.push(*one);
+            parts.with_room_for(&chunks).orders.push(one.clone());
         }
         parts.commands
     }

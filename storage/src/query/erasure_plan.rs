@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use super::{OrderFilter, OrderListing, View};
 use crate::{
     Error, Result,
-    disk::level::REPEATED_ERASURE,
+    disk::level::{REPEATED_ERASURE, WHOLE_ERASURES},
     model::{
         Amendment, Erase, ErasedOrder, FullOrder, Hashed, KeyRecord, OrderId, PersonalFields,
         ReservationId,
+        erased_reference::{prefix_of, stand_in},
+        names_channel,
     },
     packed::Chunk,
     state::Subjects,
@@ -47,6 +49,14 @@ impl View {
         fields: PersonalFields,
     ) -> Result<Erase> {
         self.plan_repeated(std::slice::from_ref(order), false, &BTreeSet::new(), fields)
+    }
+
+    /// The first order of a planned erasure that has units to ship, or that waits for some.
+    #[doc(hidden)]
+    pub fn first_unshipped(&self, erase: &Erase) -> Option<OrderId> {
+        let is_open =
+            |id: &OrderId| self.state.amendment(*id).is_some_and(|it| !it.open.is_empty());
+        erase.orders.iter().filter(|one| !one.is_former).map(|one| one.order).find(is_open)
     }
 
     /// Like [`try_plan_order_erasure`](Self::try_plan_order_erasure), for a caller that cannot
@@ -114,7 +124,7 @@ impl View {
         };
         let is_complete = has_all_keys && erase.reservations.len() < ERASED_PER_ENTRY;
         if is_complete {
-            let erased = |row| erased_order(row, fields, is_former(row));
+            let erased = |row| self.erased_order(row, fields, is_former(row));
             erase.orders = orders.iter().filter_map(erased).collect();
         }
         Ok((erase, is_complete))
@@ -145,15 +155,40 @@ impl View {
         }
         Ok((numbers, true))
     }
-}
 
-/// `None` if the order has lost these fields already.
-fn erased_order(row: &FullOrder, fields: PersonalFields, is_former: bool) -> Option<ErasedOrder> {
-    let amendment = row.amendment.as_deref().cloned().unwrap_or_else(Amendment::default);
-    if amendment.clone().without(fields, is_former) == amendment {
-        return None;
+    /// `None` if the order has lost these fields already.
+    fn erased_order(
+        &self,
+        row: &FullOrder,
+        fields: PersonalFields,
+        is_former: bool,
+    ) -> Option<ErasedOrder> {
+        let amendment = row.amendment.as_deref().cloned().unwrap_or_else(Amendment::default);
+        let is_whole = self.state.level() >= WHOLE_ERASURES;
+        let stand_in = self.stand_in_of(row).filter(|_| is_whole && fields.reference && !is_former);
+        let after = match is_whole {
+            true => amendment.clone().with_stand_ins(fields, is_former, stand_in.as_deref()),
+            false => amendment.clone().without(fields, is_former),
+        };
+        if after == amendment {
+            return None;
+        }
+        let erased = row.record().without(fields.for_order(is_former));
+        let hash_change =
+            erased.map_or(0, |erased| erased.hash().wrapping_sub(row.record().hash()));
+        let (order, before) = (row.order.id, amendment.erased);
+        Some(ErasedOrder { order, before, hash_change, is_former, stand_in })
     }
-    let erased = row.record().without(fields.for_order(is_former));
-    let hash_change = erased.map_or(0, |erased| erased.hash().wrapping_sub(row.record().hash()));
-    Some(ErasedOrder { order: row.order.id, before: amendment.erased, hash_change, is_former })
+
+    /// The stand-in for an order's reference. Its prefix stays only if it is the name of a channel,
+    /// because any other may be personal. A channel order keeps its reference.
+    fn stand_in_of(&self, row: &FullOrder) -> Option<String> {
+        let reference = row.reference().filter(|_| !row.order.is_stock_only)?;
+        let is_named = |channel: Option<&str>| names_channel(Some(reference), channel);
+        let is_channel = |_: &&str| {
+            is_named(row.order.source.channel.as_deref())
+                || self.state.tokens().list().iter().any(|it| is_named(it.channel.as_deref()))
+        };
+        Some(stand_in(reference, prefix_of(reference).filter(is_channel)))
+    }
 }

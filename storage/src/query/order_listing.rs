@@ -7,7 +7,8 @@ use crate::{
     Result,
     model::{
         Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
-        SourceFilter, UnknownSale, customer_key, label_key, reference_key, reference_keys,
+        SourceFilter, UnknownSale, customer_key, erased_reference::stands_for, label_key,
+        reference_key, reference_keys,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
@@ -103,8 +104,11 @@ impl OrderListing {
         let OrderFilter { customer, reference, label, .. } = &self.filter;
         let is = |wanted: &Option<String>, text| wanted.is_none() || wanted.as_deref() == text;
         let is_former = self.has_former && is(customer, row.order.customer.as_deref());
+        let was_erased = || {
+            row.reference().zip(reference.as_deref()).is_some_and(|(own, it)| stands_for(own, it))
+        };
         (is(customer, row.customer()) || is_former)
-            && is(reference, row.reference())
+            && (is(reference, row.reference()) || was_erased())
             && is(label, row.label())
     }
 }

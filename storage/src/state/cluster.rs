@@ -5,6 +5,8 @@ use std::sync::Arc;
 use super::{Meta, State};
 use crate::{
     disk::Level,
+    disk::level::WHOLE_ERASURES,
+    model::purge_times::PurgeTimes,
     model::{
         Currency, ItemId, Locations, LogIndex, LogTimeMs, Policy, Registry, RegistryChange,
         Rejection, Senders, StockPolicy, TokenChange, Tokens,
@@ -27,6 +29,7 @@ pub(crate) struct Cluster {
     registry: Arc<Registry>,
     level: Level,
     purge_index: Option<LogIndex>,
+    purge_times: PurgeTimes,
     /// The log times before and after the newest skip.
     skipped: Option<(LogTimeMs, LogTimeMs)>,
     locations: Arc<Locations>,
@@ -99,6 +102,12 @@ impl State {
         self.cluster.purge_index
     }
 
+    /// Whether erased data has waited long enough for a purge.
+    #[doc(hidden)]
+    pub fn is_purge_due(&self, now_ms: LogTimeMs) -> bool {
+        self.cluster.purge_times.is_due(now_ms)
+    }
+
     /// Whether an idempotency record of a time has expired at another one.
     pub(crate) fn is_key_expired(&self, at_ms: LogTimeMs, now_ms: LogTimeMs) -> bool {
         at_ms.saturating_add(self.policy().key_retention_ms) <= self.key_time_ms(now_ms)
@@ -140,6 +149,7 @@ impl Cluster {
             registry: meta.registry.clone(),
             level: meta.level,
             purge_index: meta.purge_index,
+            purge_times: meta.purge_times,
             skipped: meta.skipped,
             locations: meta.locations.clone(),
             senders: meta.senders.clone(),
@@ -212,8 +222,19 @@ impl Cluster {
         Arc::make_mut(&mut self.registry).apply(change, index)
     }
 
-    pub(crate) fn start_purge(&mut self, index: LogIndex) {
+    pub(crate) fn start_purge(&mut self, index: LogIndex, now_ms: LogTimeMs) {
         self.purge_index = Some(index);
+        if self.level >= WHOLE_ERASURES {
+            self.purge_times.note_purge(now_ms);
+        }
+    }
+
+    pub(crate) fn note_erasure(&mut self, now_ms: LogTimeMs) {
+        self.purge_times.note_erasure(now_ms);
+    }
+
+    pub(super) fn purge_times(&self) -> PurgeTimes {
+        self.purge_times
     }
 
     /// The level is never lowered.

@@ -11,6 +11,7 @@ use crate::{
         Level, Record, Since,
         draft::{self, Late},
     },
+    model::purge_times::PurgeTimes,
     model::{
         ItemId, KeyCounters, Locations, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool,
         RecordKind, Registry, ReservationId, Senders, StateHash, StockPolicy, Tokens, UsedFields,
@@ -68,6 +69,8 @@ pub(crate) struct Meta {
     pub(crate) senders: Arc<Senders>,
     #[serde(with = "Since::<17>")]
     pub(crate) keys_shared_up_to: LogIndex,
+    #[serde(with = "Since::<17>")]
+    pub(crate) purge_times: PurgeTimes,
 }
 
 impl Meta {
@@ -132,6 +135,7 @@ impl Meta {
             locations: state.locations().clone(),
             senders: state.senders().clone(),
             keys_shared_up_to: state.cluster.keys_shared_up_to(),
+            purge_times: state.cluster.purge_times(),
         }
     }
 }
@@ -176,6 +180,8 @@ struct AddedFields {
     senders: Arc<Senders>,
     #[serde(with = "Since::<17>")]
     keys_shared_up_to: LogIndex,
+    #[serde(with = "Since::<17>")]
+    purge_times: PurgeTimes,
 }
 
 impl Meta {
@@ -202,6 +208,7 @@ impl Meta {
                 locations: self.locations,
                 senders: self.senders,
                 keys_shared_up_to: self.keys_shared_up_to,
+                purge_times: self.purge_times,
             },
         );
         record_hash(RecordKind::Fields, &fields)

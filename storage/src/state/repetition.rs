@@ -152,7 +152,10 @@ impl State {
             | OrderChange::Refund { reference, .. } => reference,
             _ => &request.reference,
         };
-        let is_named = |known: &Option<Arc<str>>| known.as_deref() == reference.as_deref();
+        let is_named = |known: &Option<Arc<str>>| match reference {
+            Some(reference) => self.is_reference(known.as_deref(), reference),
+            None => known.is_none(),
+        };
         let returns = || amendment.returns.iter().filter(|one| is_named(&one.subject.reference));
         // Only its amount tells a refund without lines from another one.
         let pays = |amounts: &RefundAmounts| {

@@ -108,7 +108,8 @@ fn corrected_customer_is_listed_and_erased_separately() {
         m.assert_consistent();
         let row = m.view().full_order(2).unwrap().unwrap();
         assert_eq!(row.order.customer, None);
-        (counts, row.customer().map(str::to_owned), row.reference().is_some())
+        let has_reference = row.reference().is_some_and(|text| !text.starts_with("erased-"));
+        (counts, row.customer().map(str::to_owned), has_reference)
     };
     assert_eq!(erase("ada"), ((3, 0), Some("bob".to_owned()), true));
     assert_eq!(erase("bob"), ((1, 1), None, false));

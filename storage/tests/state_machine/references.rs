@@ -236,7 +236,10 @@ fn searches_equal_model_in_random_histories() {
                         6 => m = m.restarted(),
                         _ => {
                             erase(&mut m, &order.to_string());
-                            model.remove(&order);
+                            // Later, the hash of an erased reference still finds its order.
+                            if m.state().level() == BEFORE {
+                                model.remove(&order);
+                            }
                         }
                     }
                     earlier = (m.view(), model.clone());

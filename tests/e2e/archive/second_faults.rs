@@ -36,7 +36,7 @@ async fn restore_takes_no_trouble_of_s3_for_damage() {
     set(&cluster, &[&format!("archive_to={}", target.display()), NO_KEY]).await;
     await_archived(&cluster, "node1", 0).await;
     let point = index(&buy_archived(&cluster, "ada").await).to_string();
-    pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &cluster.facade("")]).await;
+    pygmy_ok(&["erase-customer", "ada", "--unshipped", "--url", &cluster.facade("")]).await;
     cluster.stop_all().await;
 
     let refusals = Arc::new(AtomicU32::new(0));
@@ -70,7 +70,7 @@ async fn restore_needs_key_of_later_erasures() {
     let key = age::pq::Identity::generate();
     fs::write(&new, key.to_string().expose_secret()).unwrap();
     set(&cluster, &[&format!("encrypt_to={}", key.to_public())]).await;
-    pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &cluster.facade("")]).await;
+    pygmy_ok(&["erase-customer", "ada", "--unshipped", "--url", &cluster.facade("")]).await;
     buy_archived(&cluster, "bob").await;
     cluster.stop_all().await;
 

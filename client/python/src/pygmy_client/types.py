@@ -177,6 +177,8 @@ class ClusterSettings(TypedDict):
     """The target of scheduled backups: an absolute directory or `s3://BUCKET/FOLDER`."""
     encrypt_to: NotRequired[list[str]]
     """The age recipients that can decrypt backups and archive; empty for no encryption."""
+    encryption_declined: NotRequired[bool]
+    """Whether the operator has declined encryption, by setting an empty `encrypt_to`."""
     keep_days: NotRequired[int]
     """Days for which backups and archive are kept."""
     require_token: NotRequired[bool]
@@ -193,7 +195,7 @@ class ClusterSettingsPatch(TypedDict):
     backup_to: NotRequired[str | None]
     """The target of scheduled backups; null ends them. At most 1024 bytes in UTF-8."""
     encrypt_to: NotRequired[list[str]]
-    """The age recipients, each like `age1...`."""
+    """The age recipients, each like `age1...`. An empty list declines encryption. A target needs one of the two, in this request or an earlier one."""
     keep_days: NotRequired[int]
     """Days for which backups and archive are kept."""
     require_token: NotRequired[bool]
@@ -233,29 +235,33 @@ class CreatedToken(TypedDict):
 
 
 class EraseCustomer(TypedDict):
-    """`POST /v1/customers/erase`: the personal data to remove from orders and reservations."""
+    """`POST /v1/customers/erase`: removes a customer's personal data from orders and reservations."""
 
     cursor: NotRequired[str | None]
     """The `next_cursor` of the previous reply."""
     customer: str
     """The customer, exactly as in the orders. This field is always erased. At most 200 bytes in UTF-8."""
     metadata: NotRequired[bool]
-    """`true`: erase the metadata, too."""
+    """`false`: keep the metadata."""
     reasons: NotRequired[bool]
-    """`true`: erase the reasons of cancellations and returns, too."""
+    """`false`: keep the reasons of cancellations, returns and refunds."""
     reference: NotRequired[bool]
-    """`true`: erase the reference, too."""
+    """`false`: keep the references."""
+    unshipped: NotRequired[bool]
+    """`true`: erase an order even if it is still to be shipped."""
 
 
 class EraseOrder(TypedDict):
-    """`POST /v1/orders/{id}/erase`: the personal data to remove from an order and its reservation. The customer is always erased."""
+    """`POST /v1/orders/{id}/erase`: removes the personal data from an order and its reservation. The customer is always erased."""
 
     metadata: NotRequired[bool]
-    """`true`: erase the metadata, too."""
+    """`false`: keep the metadata."""
     reasons: NotRequired[bool]
-    """`true`: erase the reasons of its cancellation and its returns, too."""
+    """`false`: keep the reasons of its cancellation, returns and refunds."""
     reference: NotRequired[bool]
-    """`true`: erase the reference, too, and those of the shipments."""
+    """`false`: keep its reference, and those of its shipments, returns and refunds."""
+    unshipped: NotRequired[bool]
+    """`true`: erase it even if it is still to be shipped."""
 
 
 class ErasedCustomer(TypedDict):
@@ -2077,7 +2083,7 @@ class CreateToken(TypedDict):
     clerk: NotRequired[bool]
     """Whether it has the scope `clerk`, for the goods of its location."""
     location: NotRequired[str | None]
-    """The location of its facts that name none."""
+    """The location of its facts that name none, or `any` for no location. In a store with several locations, a token with the scope `order`, `channel` or `shop` needs one of the two."""
     name: str
     """A unique name, which the audit log shows: letters, digits, `-` and `_`."""
     narrow_scopes: NotRequired[list[NarrowScope]]

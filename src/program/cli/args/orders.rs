@@ -183,24 +183,11 @@ pub(in crate::cli) struct OrderBatch {
 
 // What stays cannot be found by the customer afterwards, so there is no default.
 #[derive(Debug, Args)]
-#[group(
-    id = "erased",
-    multiple = true,
-    required = true,
-    args = ["reference", "metadata", "reasons", "name_only"]
-)]
 pub(in crate::cli) struct EraseCustomer {
     /// The customer, exactly as in the orders
     pub(in crate::cli) customer: String,
-    /// Erase the references, too
-    #[arg(long)]
-    pub(in crate::cli) reference: bool,
-    /// Erase the metadata, too
-    #[arg(long)]
-    pub(in crate::cli) metadata: bool,
-    /// Erase the reasons of cancellations, returns and refunds, too
-    #[arg(long)]
-    pub(in crate::cli) reasons: bool,
+    #[command(flatten)]
+    pub(in crate::cli) erased: Erased,
     /// Keep the references, the metadata and the reasons
     #[arg(long, conflicts_with_all = ["reference", "metadata", "reasons"])]
     pub(in crate::cli) name_only: bool,
@@ -212,17 +199,30 @@ pub(in crate::cli) struct EraseCustomer {
 pub(in crate::cli) struct EraseOrder {
     /// Number of the order
     pub(in crate::cli) number: u64,
-    /// Erase the reference, too, and those of the shipments and refunds
-    #[arg(long)]
-    pub(in crate::cli) reference: bool,
-    /// Erase the metadata, too
-    #[arg(long)]
-    pub(in crate::cli) metadata: bool,
-    /// Erase the reasons of its cancellation, returns and refunds, too
-    #[arg(long)]
-    pub(in crate::cli) reasons: bool,
+    #[command(flatten)]
+    pub(in crate::cli) erased: Erased,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
+}
+
+/// What an erasure removes besides the customer.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Erased {
+    /// Erase the references, also those of shipments and refunds; --reference=false keeps them
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(in crate::cli) reference: bool,
+    /// Erase the metadata; --metadata=false keeps it
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(in crate::cli) metadata: bool,
+    /// Erase the reasons of cancellations, returns and refunds; --reasons=false keeps them
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(in crate::cli) reasons: bool,
+    /// Erase an order even if it is still to be shipped
+    #[arg(long)]
+    pub(in crate::cli) unshipped: bool,
 }
 
 #[derive(Debug, Args)]

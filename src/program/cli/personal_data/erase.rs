@@ -12,8 +12,10 @@ use crate::{
 pub(in crate::cli) async fn customer(args: EraseCustomer) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let mut erase = api::EraseCustomer::new(args.customer);
-    (erase.reference, erase.metadata) = (args.reference, args.metadata);
-    erase.reasons = args.reasons;
+    erase.reference = args.erased.reference && !args.name_only;
+    erase.metadata = args.erased.metadata && !args.name_only;
+    erase.reasons = args.erased.reasons && !args.name_only;
+    erase.unshipped = args.erased.unshipped;
     let erased = client.erase_customer(&erase).await?;
     let mut output = report(&erased, args.reading.json);
     if erased.orders + erased.reservations == 0 {
@@ -29,8 +31,10 @@ pub(in crate::cli) async fn customer(args: EraseCustomer) -> Result<CommandOutpu
 pub(in crate::cli) async fn order(args: EraseOrder) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let mut erase = api::EraseOrder::default();
-    (erase.reference, erase.metadata) = (args.reference, args.metadata);
-    erase.reasons = args.reasons;
+    erase.reference = args.erased.reference;
+    erase.metadata = args.erased.metadata;
+    erase.reasons = args.erased.reasons;
+    erase.unshipped = args.erased.unshipped;
     let erased = client.execute(request::EraseOrder::new(args.number, &erase)).await?;
     Ok(report(&erased, args.reading.json))
 }

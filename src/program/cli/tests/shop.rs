@@ -335,18 +335,17 @@ async fn customer_is_erased_in_parts() {
         )
     })
     .await;
-    let ran = pygmy(&mock.url, &["erase-customer", "ada", "--metadata"]).await;
+    let ran = pygmy(&mock.url, &["erase-customer", "ada", "--reference=false"]).await;
     assert_eq!(
         (ran.exit, ran.out.as_str()),
         (Exit::Ok, "Erased from 1005 orders and 2 reservations.")
     );
     let bodies: Vec<_> = mock.seen().iter().map(|seen| seen.body.clone()).collect();
-    let first = json!({"customer": "ada", "reference": false, "metadata": true});
+    let first = json!({"customer": "ada", "reference": false, "metadata": true, "reasons": true});
     let mut second = first.clone();
     second["cursor"] = json!("e7");
     assert_eq!(bodies, [first, second]);
-    for (more, is_valid) in
-        [("", false), (" --name-only", true), (" --name-only --metadata", false)]
+    for (more, is_valid) in [("", true), (" --name-only", true), (" --name-only --metadata", false)]
     {
         let line = format!("pygmy erase-customer ada{more}");
         assert_eq!(Cli::try_parse_from(line.split(' ')).is_ok(), is_valid, "{line}");

@@ -97,9 +97,9 @@ async fn order_changes_send_lines_and_amounts() {
         ("refund 1 4.90 --reason late", "return", json!({"refund_cents": 490, "reason": "late"})),
         ("cancel 1 --refund 2 --tax 0", "cancel", json!({"refund_cents": 200, "tax_cents": 0})),
         (
-            "erase-order 1 --reasons",
+            "erase-order 1 --metadata=false --unshipped",
             "erase",
-            json!({"reference": false, "metadata": false, "reasons": true}),
+            json!({"reference": true, "metadata": false, "reasons": true, "unshipped": true}),
         ),
     ] {
         let seen = sent(line).await;

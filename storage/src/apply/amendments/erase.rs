@@ -2,7 +2,7 @@
 
 use crate::{
     apply::checks::{customer_limits, fetched::Fetched},
-    disk::level::REPEATED_ERASURE,
+    disk::level::{REPEATED_ERASURE, WHOLE_ERASURES},
     model::{ChangeKind, Erase, ErasedOrder, Event, Outcome, PersonalFields, Reservation},
     state::{Owner, State},
 };
@@ -33,17 +33,32 @@ pub(crate) fn erase(state: &mut State, erase: &Erase, fetched: Option<&Fetched>)
     for change in fetched.map_or(&[][..], |fetched| &fetched.keys) {
         state.keys.change(state.index(), change);
     }
+    if state.level() >= WHOLE_ERASURES {
+        state.cluster.note_erasure(state.log_time_ms());
+    }
     Outcome::Erased { orders, reservations }
+}
+
+/// Completes the erasures of earlier levels: their data may still be in the files, and in the
+/// details of refusals.
+pub(crate) fn begin_whole_erasures(state: &mut State) {
+    state.cluster.senders_mut().forget_details();
+    if !state.orders.erased().is_empty() {
+        state.cluster.note_erasure(state.log_time_ms());
+    }
 }
 
 /// Returns whether the order has changed. It has not if another command was faster.
 fn erase_order(state: &mut State, one: &ErasedOrder, fields: PersonalFields) -> bool {
-    let ErasedOrder { order, before, hash_change, is_former } = *one;
+    let ErasedOrder { order, before, hash_change, is_former, .. } = *one;
     let current = state.orders.amendment_of(order);
     // Earlier versions change an order only for a further field, and then erase all of them again.
     let is_repeatable = state.level() >= REPEATED_ERASURE;
     let fields = if is_repeatable { fields } else { before.with(fields) };
-    let amendment = current.clone().without(fields, is_former);
+    let amendment = match state.level() >= WHOLE_ERASURES {
+        true => current.clone().with_stand_ins(fields, is_former, one.stand_in.as_deref()),
+        false => current.clone().without(fields, is_former),
+    };
     let is_new = if is_repeatable { amendment != current } else { fields != before };
     if state.order_status(order).is_none() || current.erased != before || !is_new {
         return false;

@@ -41,7 +41,7 @@ pub(crate) fn change_order(
     let unamended = cancelled.map_or(sale.sold.index, |cancellation| cancellation.index);
 
     let current = amendment.index.max(unamended);
-    if request.is_unique && is_booked(request, &amendment) {
+    if request.is_unique && is_booked(state, request, &amendment) {
         let is_repetition = state.repeats_change(request, sale.order.as_deref(), &amendment);
         return Err(state.used_reference(is_repetition));
     }
@@ -119,9 +119,9 @@ pub(crate) fn change_order(
 
 /// Whether an order has a change of this kind with this reference. One receipt can have several
 /// kinds. A shipment counts even if it was taken back, or a repeated file would ship again.
-fn is_booked(request: &ChangeOrder, amendment: &Amendment) -> bool {
+fn is_booked(state: &State, request: &ChangeOrder, amendment: &Amendment) -> bool {
     let is = |wanted: &Option<String>, known: &Option<Arc<str>>| {
-        wanted.is_some() && wanted.as_deref() == known.as_deref()
+        wanted.as_deref().is_some_and(|wanted| state.is_reference(known.as_deref(), wanted))
     };
     let has_refund = |wanted, has_goods: bool, cancels: bool| {
         amendment.returns.iter().any(|one| {

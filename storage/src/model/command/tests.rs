@@ -272,6 +272,7 @@ fn commands_after_sale_have_golden_bytes() {
         before: PersonalFields::default(),
         hash_change: 5,
         is_former: false,
+        stand_in: None,
     };
     let fields = PersonalFields { customer: true, ..PersonalFields::default() };
     let erase = Erase {
@@ -281,7 +282,10 @@ fn commands_after_sale_have_golden_bytes() {
         keys: Vec::new(),
         found_at: None,
     };
+    let mut with_stand_in = erase.clone();
+    with_stand_in.orders[0].stand_in = Some("e".to_owned());
     let cases = [
+        (Command::Erase(with_stand_in), "11000019010000000103000000000500010165010100000000000000"),
         (Command::AmendOrder(amend), "04000016030101014c0000"),
         (Command::ReturnUnits(returned), "040000170301070201000000000000"),
         (Command::ExtendReservation { id: 3, ttl_ms: 9 }, "040000180309"),

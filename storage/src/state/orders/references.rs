@@ -5,9 +5,10 @@ use std::{ops::Range, sync::Arc};
 use super::Orders;
 use crate::{
     Result,
+    disk::level::WHOLE_ERASURES,
     model::{
-        Amendment, Author, Command, FullOrder, Order, OrderId, ReferenceSearch, reference_hash,
-        reference_keys,
+        Amendment, Author, Command, FullOrder, Order, OrderId, ReferenceSearch,
+        erased_reference::stands_for, reference_hash, reference_keys,
     },
     packed::{CHUNK_ROWS, History, ReferenceIndex, Summary, cold_amendments::cold_page_of},
     state::State,
@@ -17,6 +18,13 @@ impl State {
     #[doc(hidden)]
     pub fn reference_index(&self) -> &Arc<ReferenceIndex> {
         &self.orders.references
+    }
+
+    /// Whether a stored reference is the wanted one, or what an erasure has left of it.
+    pub(crate) fn is_reference(&self, stored: Option<&str>, wanted: &str) -> bool {
+        stored.is_some_and(|stored| {
+            stored == wanted || self.level() >= WHOLE_ERASURES && stands_for(stored, wanted)
+        })
     }
 }
 
@@ -134,7 +142,7 @@ impl Namesakes<'_> {
             // The reference of a channel order cannot be corrected.
             let amendment = if order.is_stock_only { None } else { (self.amendment_of)(id)? };
             let corrected = amendment.as_ref().and_then(|row| row.reference.as_ref());
-            if corrected.unwrap_or(&order.reference).as_deref() == Some(same[0].0) {
+            if state.is_reference(corrected.unwrap_or(&order.reference).as_deref(), same[0].0) {
                 same.iter().for_each(|(_, at)| visit(*at, &order));
             }
         }

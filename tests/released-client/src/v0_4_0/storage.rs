@@ -369,7 +369,7 @@ traits! {
     [Clone + Debug + DeserializeOwned + Eq + Indexed + PartialEq + Send + Serialize + Sync] for
         LedgerRow, Order;
     [Clone + Copy + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for
-        StockReason, Change, ChangeAction, ChargedLine, ErasedOrder, ImportStock, KeyClaim,
+        StockReason, Change, ChangeAction, ChargedLine, ImportStock, KeyClaim,
         RefusedLine, StockChange, Currency, OrderStatus, PriceSpan, SoldLine, ReservationStatus;
     [Clone + Copy + Debug + DeserializeOwned + Eq + Ord + PartialEq + PartialOrd + Send + Serialize
         + Sync] for ChangeKind;

@@ -473,7 +473,7 @@ traits! {
         Reserve, Return, ReturnUnits, Revision, Sold, Tokens;
     [FromIterator<(String, String)>] for Metadata;
     [Clone + Copy + Debug + DeserializeOwned + Eq + PartialEq + Send + Serialize + Sync] for Change,
-        ChangeAction, ChargedLine, Currency, EntryKind, ErasedOrder, Event, ImportStock, KeyClaim,
+        ChangeAction, ChargedLine, Currency, EntryKind, Event, ImportStock, KeyClaim,
         OpenLine, OrderStatus, PriceSpan, RecordedSale, RefusedLine, ReservationStatus, SoldLine,
         StockChange, StockReason, ImportedSpan;
     [Clone + Copy + Debug + DeserializeOwned + Eq + Ord + PartialEq + PartialOrd + Send + Serialize
