@@ -4,7 +4,7 @@ use pygmy_storage::{
     disk::codec,
     model::{
         ChangeOrder, EntryKind, OrderChange, OrderCharge, PastChange, PastOrder, PastRefusal,
-        RefundAmounts,
+        RefundAmounts, Rejection,
     },
     query::Searches,
 };
@@ -46,6 +46,30 @@ fn verdict(m: &mut Machine, order: PastOrder) -> Result<u32, PastRefusal> {
     Searches::default().search(&m.view(), &mut orders).unwrap();
     let mut outcome = import(m, &orders);
     outcome.refusals.pop().map_or(Ok(outcome.created), |(_, refusal)| Err(refusal))
+}
+
+#[test]
+fn credit_note_lowers_what_its_sale_can_refund() {
+    let mut m = Machine::latest();
+    import(&mut m, &[past(1, SOLD_MS), past(2, SOLD_MS)]);
+    let returned = with(past(1, SOLD_MS), &[change(40 * DAY_MS, 2)]);
+    assert_eq!(verdict(&mut m, returned), Ok(1));
+    m.age_orders();
+
+    let mut refund = |order, cents| {
+        let (lines, refund) = (Vec::new(), RefundAmounts::new(Some(cents), None));
+        let by_hand = OrderChange::Return { lines, restock: false, refund, reason: None };
+        m.run(Command::ChangeOrder(ChangeOrder::new(order, None, by_hand)))
+    };
+    let too_high = Rejection::RefundTooHigh { refund_cents: 1000, left_cents: 500 };
+    assert_eq!(refund(1, 1000), Outcome::Rejected(too_high));
+    assert!(matches!(refund(2, 1000), Outcome::OrderChanged(_)));
+
+    let cancel = OrderChange::Cancel { refund: RefundAmounts::default(), reason: None };
+    m.run(Command::ChangeOrder(ChangeOrder::new(1, None, cancel)));
+    let journal = rows(&m.view(), 0..u64::MAX, 100);
+    let of_sale = journal.iter().filter(|row| row.1 == 1).map(|row| row.3);
+    assert_eq!(of_sale.collect::<Vec<_>>(), [1500, 500]);
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub(crate) fn cancel(
     if keeps_goods && amendment.open.is_empty() {
         return Err(WrongState::OrderShipped { order }.into());
     }
-    let left = sale.left(amendment, false);
+    let left = changing.money_left();
     let before = sale.undone(&progress, false);
     let share = match keeps_goods {
         true => sale.due_for_unshipped(

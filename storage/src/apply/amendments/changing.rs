@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::checks::line_names::find_line,
-    model::{Amendment, ItemId, LineName, OrderId, Rejection, Sale, WrongState},
+    model::{Amendment, ItemId, LineName, Money, OrderId, Rejection, Sale, WrongState},
     state::State,
 };
 
@@ -15,6 +15,8 @@ pub(crate) struct Changing<'a> {
     /// A copy. [`Changing::store`] stores it.
     pub(crate) amendment: Amendment,
     pub(crate) is_cancelled: bool,
+    /// The refunds of an imported order that are in its credit notes.
+    pub(crate) credited: Money,
     /// The client's own reference of a return or a cancellation.
     pub(crate) reference: Option<Arc<str>>,
 }
@@ -40,6 +42,11 @@ impl Changing<'_> {
     /// Stores the amendment. Must precede changes of items, which may change open orders.
     pub(crate) fn store(&mut self) {
         self.state.amend(std::mem::take(&mut self.amendment));
+    }
+
+    /// The money that can still be refunded.
+    pub(crate) fn money_left(&self) -> Money {
+        self.sale.left(&self.amendment, self.is_cancelled).minus(self.credited)
     }
 
     /// The position of a line of the order.

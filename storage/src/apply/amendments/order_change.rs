@@ -54,7 +54,8 @@ pub(crate) fn change_order(
     let is_cancelled = state.orders.cancelled().contains_key(&order);
     let sale = sale.at_level(state.level());
     let reference = request.reference.as_deref().map(Arc::from);
-    let mut changing = Changing { state, sale, amendment, is_cancelled, reference };
+    let credited = fetched.map(|fetched| fetched.credited).unwrap_or_default();
+    let mut changing = Changing { state, sale, amendment, is_cancelled, credited, reference };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
             let moved = customer.as_ref().and_then(Option::as_deref).map(|customer| {

@@ -34,10 +34,8 @@ pub(crate) fn refund(
         }
         subject.refunded.push((u32::try_from(position).expect("lines are limited"), requested));
     }
-    let (left, due) = (
-        sale.left(amendment, *is_cancelled),
-        sale.due_for_money(amendment, &subject, amounts.cents),
-    );
+    let (left, due) =
+        (changing.money_left(), sale.due_for_money(amendment, &subject, amounts.cents));
     // A higher amount is for something else, so it has the average tax of all other things.
     let cents = amounts.cents.unwrap_or(0).saturating_sub(due.cents);
     let money =
@@ -76,7 +74,7 @@ impl Changing<'_> {
             true => sale.due_for_unshipped(amendment, (&before, &after), amounts.cents)?,
             false => sale.due_for_goods(amendment, &before, &after),
         };
-        let left = sale.left(amendment, *is_cancelled);
+        let left = self.money_left();
         let refund = left.refund(amounts, due)?;
         let fee = due.at_most(left).minus(refund);
         let has_fee = refund.cents > 0 && fee.cents > 0 && sale.level >= KEPT_REFUNDS;

@@ -10,10 +10,12 @@ use crate::{
     apply::{
         catalog::stock_search,
         checks::{commit_default, fetched::Fetched},
-        past_orders::search::find,
+        past_orders::{overlap::reference_to_sale, search::find},
     },
-    disk::level::{COLD_AMENDMENTS, COMMITS_BY_DEFAULT, REFERENCE_INDEX},
-    model::{Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch},
+    disk::level::{COLD_AMENDMENTS, COMMITS_BY_DEFAULT, IMPORTED_RETURNS, REFERENCE_INDEX},
+    model::{
+        Cancellation, Command, Erase, KeyRecord, Money, Order, OrderId, Proposal, ReferenceSearch,
+    },
     state::{ChunkChange, Namesakes, State, Subjects},
 };
 
@@ -65,7 +67,26 @@ pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
     let is_needed = state.orders.cancelled().contains_key(&order)
         && state.amendment(order).is_none_or(|row| row.cancel_refund.is_none());
     let cancellations = if is_needed { cancellations(state, [order])? } else { Vec::new() };
-    Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
+    let credited = credited(state, &sale)?;
+    Ok(Some(Fetched { order: Some(sale), cancellations, credited, ..Fetched::default() }))
+}
+
+/// The sum of the credit notes that later imports have added for an imported sale.
+fn credited(state: &State, sale: &Order) -> Result<Money> {
+    let mut sum = Money::default();
+    if sale.imported.is_none() || state.level() < IMPORTED_RETURNS {
+        return Ok(sum);
+    }
+    let history = state.history();
+    let history = history.as_deref();
+    let amendment_of = &mut |order| state.read_amendment(order, history);
+    let mut all = Namesakes { state, history, first: 0, skips_imports: false, amendment_of };
+    all.find(vec![(&reference_to_sale(sale.id), 0)], &mut |_, note| {
+        if let Some(imported) = note.imported.as_ref().filter(|_| note.is_credit_note()) {
+            sum = imported.refunds.iter().fold(sum, |sum, refund| sum.plus(refund.money));
+        }
+    })?;
+    Ok(sum)
 }
 
 fn fetch_channel_order(state: &mut State, id: OrderId) -> Result<Option<Arc<Order>>> {

@@ -14,6 +14,11 @@ use crate::model::{
 /// Begins the reference of a credit note that has further refunds of a stored sale.
 pub(crate) const REFERENCE_TO_SALE: &str = "order ";
 
+/// The reference of the credit notes of a stored sale.
+pub(crate) fn reference_to_sale(sale: OrderId) -> String {
+    format!("{REFERENCE_TO_SALE}{sale}")
+}
+
 const MINUTE_MS: u64 = 60 * 1000;
 /// Time zones are multiples of this, and at most [`ZONE_MS_MAX`] from UTC.
 const ZONE_STEP_MS: u64 = 15 * MINUTE_MS;
@@ -303,7 +308,7 @@ fn credit_note(mut past: PastOrder, sale: Option<&BookedRow>) -> PastOrder {
     // The sale has the personal data, unless they were erased. They must not come back.
     past.refunds.iter_mut().for_each(|refund| refund.reason = None);
     PastOrder {
-        reference: sale.map(|sale| format!("{REFERENCE_TO_SALE}{}", sale.order)),
+        reference: sale.map(|sale| reference_to_sale(sale.order)),
         number: past.number,
         exported_index: past.exported_index,
         placed_ms: past.placed_ms,

@@ -50,7 +50,7 @@ impl Terms {
         let mut paid = sale.share_between(&before, &after);
         // An earlier goodwill lowers the refund for these units, and must not be charged again.
         if amendment.returns.iter().all(|one| one.subject.refunded.is_empty()) {
-            paid = paid.at_most(sale.left(amendment, false));
+            paid = paid.at_most(changing.money_left());
         } else {
             paid = paid.minus(reduction(changing, &before, &cancelled));
         }
