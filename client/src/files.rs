@@ -110,6 +110,8 @@ pub struct ImportFile {
     pub encoding: Option<String>,
     /// The mark before decimals: `point` or `comma`.
     pub decimal: Option<String>,
+    /// Whether the file may change titles and prices although it looks like a delivery.
+    pub own_catalog: bool,
 }
 
 impl From<ImportOptions> for ImportFile {
@@ -238,6 +240,7 @@ impl Client {
         let mut url = self.path(&["v1", "import"]);
         add_query(&mut url, "dry_run", options.dry_run.then_some(true));
         add_query(&mut url, "stock", options.set_stock.then_some("set"));
+        add_query(&mut url, "own_catalog", file_options.own_catalog.then_some(true));
         add_query(&mut url, "map", file_options.map.as_ref());
         add_query(&mut url, "encoding", file_options.encoding.as_ref());
         add_query(&mut url, "decimal", file_options.decimal.as_ref());

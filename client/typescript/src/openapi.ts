@@ -5449,6 +5449,8 @@ export interface operations {
                 dry_run?: boolean;
                 /** @description `new`: use the stock in the file for new items only; `set`: for every item. */
                 stock?: "new" | "set";
+                /** @description `true`: the file is no supplier's delivery. Without it, a table such as `SKU,Name,Price,Qty` is refused if it changes a title or a price. */
+                own_catalog?: boolean;
                 /** @description With `stock=set`: the `Pygmy-Index` of a dry run. An item that was sold or changed after it keeps its stock, and counts in `stock_kept`. */
                 unchanged_since?: number;
                 /** @description The fields of columns with names of their own, as `COLUMN=FIELD`, separated by commas. An empty field leaves the column out. Fields are `id`, `title`, `topic`, `price_cents`, `price`, `stock` and `sku`. */

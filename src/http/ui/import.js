@@ -223,7 +223,10 @@ export function importer(signal) {
         return offer(now, "Items have changed since the preview. Nothing is stored. Check again.");
       }
       const unchanged_since = setsStock() ? shown.index : null;
-      await store(prepareFile("/v1/import", file, { ...parameters(), unchanged_since }));
+      // The clerk has confirmed a preview with the warning and the changed prices.
+      const own_catalog = advises(shown, "may_be_delivery") || null;
+      const confirmed = { ...parameters(), unchanged_since, own_catalog };
+      await store(prepareFile("/v1/import", file, confirmed));
     });
 
   async function store(send) {

@@ -259,6 +259,12 @@ parameters! {
             text().enum_values(Some(["new", "set"])).default(Some(json!("new"))),
         ),
         query(
+            "own_catalog",
+            "`true`: the file is no supplier's delivery. Without it, a table such as \
+             `SKU,Name,Price,Qty` is refused if it changes a title or a price.",
+            flag(),
+        ),
+        query(
             "unchanged_since",
             "With `stock=set`: the `Pygmy-Index` of a dry run. An item that was sold or changed \
              after it keeps its stock, and counts in `stock_kept`.",

@@ -104,3 +104,46 @@ async fn preview_warns_of_delivery() {
         }
     }
 }
+
+#[tokio::test]
+async fn possible_delivery_changes_no_price_unasked() {
+    let store = Store::start().await;
+    let own = "SKU,Name,Price,Qty\nA,Lamp,40.00,12\n";
+    for _ in 0..2 {
+        assert_eq!(store.send(import("", own)).await.json()["refused"], 0);
+    }
+    let before = store.contents().await;
+    let note = "SKU,Name,Price,Qty\nB,Bowl,4.00,3\nA,Lamp,21.00,12\n";
+    let reply = store.send(import("", note)).await;
+    let problem = reply.problem(Code::Invalid, Some(WriteOutcome::NotApplied));
+    assert!(problem.detail.contains("line 3 would replace the price"), "{}", problem.detail);
+    assert_eq!(store.contents().await, before);
+
+    let report = store.send(import("own_catalog=true", note)).await.json();
+    assert!(report["created"] == 1 && report["replaced"] == 1, "{report}");
+}
+
+/// The first rows are stored before the later ones are read.
+#[tokio::test]
+async fn late_row_of_possible_delivery_is_refused() {
+    let store = Store::start().await;
+    let header = "SKU,Name,Price,Qty\n";
+    store.send(import("", &format!("{header}A,Lamp,40.00,12\n"))).await;
+    let new: Vec<_> = (0..2_500).map(|n| format!("N{n},New {n},1.00,1\n")).collect();
+    let file = format!("{header}{}A,Lamp,21.00,12\n", new.concat());
+    let report = store.send(import("", &file)).await.json();
+    assert!(report["replaced"] == 0 && report["problems"][0]["pointer"] == "price", "{report}");
+}
+
+#[tokio::test]
+async fn inventory_with_two_stocks_needs_map() {
+    let store = Store::start().await;
+    store.send(import("", "SKU,Name,Price,Stock\nA,Lamp,40.00,1\n")).await;
+    let file = "Handle,SKU,Location,Committed,Available,On hand\nlamp,A,Shop,5,7,12\n";
+    let reply = store.send(import("stock=set", file)).await;
+    let problem = reply.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
+    assert!(problem.detail.contains("map='Available=stock'"), "{}", problem.detail);
+
+    store.send(import("stock=set&map=Available%3Dstock", file)).await;
+    assert_eq!(store.get("/v1/skus/A").await.json()["available"], 7);
+}

@@ -120,6 +120,17 @@ impl Columns {
         )
     }
 
+    /// The columns that a shop's export has for the stock. Shopify's inventory has both the units
+    /// on hand, which include those of open orders, and the available ones.
+    fn stocks_of_shop(&self) -> impl Iterator<Item = &TableColumn> {
+        let is_stock = |column: &TableColumn| {
+            let mut fields = self.profile.fields.iter();
+            fields.any(|(field, names)| *field == Field::Stock && column.is(names))
+        };
+        let is_shop = self.profile.origin == Origin::Shop;
+        self.all.iter().filter(move |column| is_shop && column.is_open() && is_stock(column))
+    }
+
     /// Gives a field to the only column that may have it. Errors: the question.
     fn assign_field(&mut self, field: Field) -> Result<(), Question> {
         let is_same = |other: Field| other.column().pointer == field.column().pointer;
@@ -142,6 +153,7 @@ impl Columns {
         if field == Field::Stock {
             let may_be_count = self.sets_stock || !self.names_price();
             let mut rivals = self.with_units(Units::Counted);
+            rivals.extend(self.stocks_of_shop().filter(|_| self.sets_stock));
             rivals.retain(|it| may_be_count && !candidates.contains(it));
             is_clear &= rivals.is_empty();
             candidates.extend(rivals);

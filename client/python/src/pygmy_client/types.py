@@ -1643,6 +1643,7 @@ ExportParametersQuery = TypedDict(
 class ImportItemsParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     stock: NotRequired[Literal['new', 'set']]
+    own_catalog: NotRequired[bool]
     unchanged_since: NotRequired[int]
     map: NotRequired[str]
     """At most 4096 bytes in UTF-8."""

@@ -417,7 +417,7 @@ pub(in crate::cli) struct Import {
     /// Check the file and show what would change, without changing anything
     #[arg(long)]
     pub(in crate::cli) dry_run: bool,
-    /// Import a file that looks like a delivery without the question at a terminal
+    /// Let a file that looks like a delivery change titles and prices, without a question
     #[arg(long)]
     pub(in crate::cli) yes: bool,
     /// Take the stock from the file for new items only, or set it for all items

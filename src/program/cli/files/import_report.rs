@@ -143,5 +143,6 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
 pub(super) fn with_flags(message: &str) -> String {
     let message = message.replace(" encoding=", " --encoding ");
     let message = message.replace(" decimal to point or comma", " --decimal to point or comma");
+    let message = message.replace(" own_catalog=true", " --yes");
     message.replace(" map='", " --map '").replace(" stock=set", " --stock set")
 }

@@ -51,12 +51,14 @@ const INPUT_AHEAD_BYTES: u64 = 8 << 20;
 /// whose reply is not read, and a program such as `less` reads only what it shows.
 const OUTPUT_AHEAD_BYTES: u32 = 64 << 20;
 
-pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> {
+pub(super) async fn import(mut args: Import) -> Result<CommandOutput, CommandError> {
     if can_ask(&args)
         && let Some(question) = question(&send(&args, true).await?)
-        && !is_confirmed(&question).await
     {
-        return Err(no("the file was not imported; nothing was changed".to_owned()));
+        args.yes = is_confirmed(&question).await;
+        if !args.yes {
+            return Err(no("the file was not imported; nothing was changed".to_owned()));
+        }
     }
     let result = send(&args, args.dry_run).await?;
     let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
@@ -91,6 +93,7 @@ async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError
     })?;
     let mut options = ImportFile::from(options);
     options.length = length;
+    options.own_catalog = args.yes;
     let FileForm { map, encoding, decimal } = &args.form;
     options.map = (!map.is_empty()).then(|| map.join(","));
     (options.encoding, options.decimal) = (encoding.clone(), decimal.clone());

@@ -12,6 +12,7 @@
 mod changes;
 mod codes;
 mod counts;
+mod deliveries;
 mod existing;
 mod late_fields;
 mod parameters;
@@ -82,6 +83,8 @@ struct EntryRows {
     bytes: usize,
     /// Whether the numbers of the rows are those of another shop.
     has_foreign_numbers: bool,
+    /// Whether the titles and prices of the rows may be those of a supplier: see [`deliveries`].
+    may_be_delivery: bool,
     /// The rows that must be fitted to [`existing`] items, with their places.
     inferred: Vec<(usize, ItemValues)>,
     /// The rows before the state had an effect on them. They give the entry its fingerprint,

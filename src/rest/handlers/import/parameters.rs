@@ -36,6 +36,8 @@ pub(super) struct Options {
     pub(super) dry_run: bool,
     /// Items that have changed after this index keep their stock.
     pub(super) unchanged_since: Option<LogIndex>,
+    /// Whether the client has said that the file is no supplier's delivery.
+    pub(super) is_own_catalog: bool,
     pub(super) late: LateFields,
 }
 
@@ -53,6 +55,7 @@ pub(super) fn options(
     if unchanged_since.is_some() && (dry_run || stock != ImportStock::Set) {
         params.refuse("unchanged_since", "needs stock=set, and cannot be combined with dry_run");
     }
+    let is_own_catalog = params.choice("own_catalog", &["false", "true"]) == "true";
     let (map, encoding, decimal) = (map(&mut params), encoding(&mut params), decimal(&mut params));
     params.finish()?;
     let given = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -73,7 +76,14 @@ pub(super) fn options(
     }
     let plain = pygmy_table::Options::new(is_json, bytes_max, IMPORT_ROW_BYTES_MAX);
     let table = pygmy_table::Options { encoding, decimal, map, ..plain };
-    Ok(Options { table, stock, dry_run, unchanged_since, late: LateFields::default() })
+    Ok(Options {
+        table,
+        stock,
+        dry_run,
+        unchanged_since,
+        is_own_catalog,
+        late: LateFields::default(),
+    })
 }
 
 /// `map`: the fields of columns with other names.

@@ -48,6 +48,7 @@ pub(super) async fn read(
         bytes_left: bytes_max,
         bytes_max,
         sets_stock: options.stock == ImportStock::Set,
+        guards_catalog: !options.is_own_catalog && !options.dry_run,
         late: options.late.clone(),
         count: 0,
         problems: Problems::default(),
@@ -85,6 +86,7 @@ pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
         stock: ImportStock::OnlyNew,
         dry_run: false,
         unchanged_since: None,
+        is_own_catalog: false,
         late: LateFields::default(),
     };
     options.late.level = Some(Level::LATEST);
@@ -110,6 +112,8 @@ struct Parser<'a> {
     bytes_max: u64,
     /// Whether the rows replace the stock of existing items.
     sets_stock: bool,
+    /// Whether a file that may be a delivery must leave titles and prices alone.
+    guards_catalog: bool,
     late: LateFields,
     /// The number of rows so far.
     count: u64,
@@ -189,7 +193,7 @@ impl Parser<'_> {
                 false => Ok(values),
             });
             match parsed {
-                Ok(values) => self.add(line, values, file.has_foreign_numbers()),
+                Ok(values) => self.add(line, values, file),
                 Err(problem) => self.problems.add(|| problem),
             }
             if self.is_group_complete() {
@@ -200,7 +204,7 @@ impl Parser<'_> {
     }
 
     /// Adds a row to the last entry, or to a new one if that is full.
-    fn add(&mut self, line: u64, mut values: ItemValues, has_foreign_number: bool) {
+    fn add(&mut self, line: u64, mut values: ItemValues, file: &Reader) {
         self.late.remove(&mut values.optional);
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone());
@@ -223,7 +227,10 @@ impl Parser<'_> {
             entry.inferred.extend(inferred.map(|values| (entry.rows.len(), values)));
             entry.rows.push(row);
             entry.lines.push(line);
-            entry.has_foreign_numbers = has_foreign_number;
+            entry.has_foreign_numbers = file.has_foreign_numbers();
+            if entry.rows.len() == 1 {
+                entry.may_be_delivery = self.guards_catalog && file.header().may_be_delivery;
+            }
         }
     }
 

@@ -31,6 +31,7 @@ use super::{
     changes::{Changes, Difference, added_codes, differences, item_of},
     codes::Codes,
     counts::Count,
+    deliveries,
     existing::{DISTINCT_NUMBER_MIN, ExistingItems},
     repeats::{Occurrence, Repeats},
 };
@@ -141,6 +142,7 @@ impl Writer<'_> {
         recheck(self.api, self.credentials)?;
         let needs_state = |entry: &EntryRows| {
             entry.has_foreign_numbers
+                || entry.may_be_delivery
                 || !entry.inferred.is_empty()
                 || entry.rows.iter().any(|row| row.codes.is_some())
         };
@@ -169,6 +171,13 @@ impl Writer<'_> {
             if let Some(view) = view.filter(|_| entry.has_foreign_numbers) {
                 entry.in_file.get_or_insert_with(|| entry.rows.clone());
                 refuse_other_items(view, entry, progress);
+            }
+            if let Some(view) = view.filter(|_| entry.may_be_delivery) {
+                if self.next_entry == 0 {
+                    deliveries::check_file(view, entry)?;
+                }
+                entry.in_file.get_or_insert_with(|| entry.rows.clone());
+                deliveries::check_rows(view, entry, &mut progress.problems);
             }
             for (row, line) in entry.rows.iter().zip(&entry.lines) {
                 view.into_iter().for_each(|view| progress.codes.check(view, *line, row));
