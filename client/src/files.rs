@@ -163,7 +163,7 @@ pub struct ExportFile {
     pub from: Option<String>,
     /// Those before this time or date.
     pub to: Option<String>,
-    /// The time zone of dates, like `Europe/Berlin`. By default UTC.
+    /// The time zone of dates, like `Europe/Berlin`. By default that of the store.
     pub time_zone: Option<String>,
     /// For a table for spreadsheets: the mark before decimals, `point` or `comma`.
     pub spreadsheet_decimal: Option<String>,

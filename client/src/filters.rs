@@ -100,7 +100,7 @@ pub struct OrderFilter {
     pub fulfillment: Option<String>,
     /// Only orders whose customer contains each word of this text, whatever its case and accents.
     pub customer_contains: Option<String>,
-    /// The time zone of dates, such as `Europe/Berlin`. `None` means UTC.
+    /// The time zone of dates, such as `Europe/Berlin`. `None` means that of the store.
     pub time_zone: Option<String>,
     /// Only those of an actor or a channel.
     pub source: SourceFilter,

@@ -33,7 +33,7 @@ parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("statement", help="CSV with the columns reference,amount_cents")
 parser.add_argument("--from", dest="start", required=True, help="the first day")
 parser.add_argument("--to", dest="end", required=True, help="the day after the last one")
-parser.add_argument("--time-zone", default="UTC")
+parser.add_argument("--time-zone", default="", help="by default that of the store")
 given = parser.parse_args()
 try:
     paid = read_statement(given.statement)

@@ -39,6 +39,8 @@ def map_body(context, body):
     if not isinstance(body, dict):
         return body
     body = copy.deepcopy(body)
+    if isinstance(body.get("time_zone"), str):
+        body["time_zone"] = "Europe/Berlin"
     for line in lines_of(body):
         if type(line.get("item")) is int and 0 <= line["item"] < 2**64:
             line["item"] = 1 + line["item"] % 9

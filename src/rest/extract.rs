@@ -205,13 +205,16 @@ fn not_utf8(parts: &Parts) -> ApiError {
 pub(super) struct Params {
     remaining: BTreeMap<String, String>,
     errors: Vec<FieldError>,
+    /// The default of the parameter `time_zone`.
+    pub(super) store_zone: TimeZone,
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for Params {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
-        let mut params = Self { remaining: BTreeMap::new(), errors: Vec::new() };
+        let mut params =
+            Self { remaining: BTreeMap::new(), errors: Vec::new(), store_zone: TimeZone::UTC };
         let all = form_urlencoded::parse(parts.uri.query().unwrap_or("").as_bytes());
         for (name, value) in all.filter(|(name, _)| !is_tracking(name)) {
             if params.remaining.insert(name.clone().into_owned(), value.into_owned()).is_some() {
@@ -315,7 +318,7 @@ impl Params {
 
     /// `time_zone`: the name of the zone in which dates begin.
     pub(super) fn time_zone(&mut self) -> TimeZone {
-        let Some(name) = self.form_field("time_zone") else { return TimeZone::UTC };
+        let Some(name) = self.form_field("time_zone") else { return self.store_zone.clone() };
         TimeZone::get(&name).unwrap_or_else(|_| {
             self.refuse("time_zone", format!("{name:?} is not a time zone like Europe/Berlin"));
             TimeZone::UTC

@@ -37,6 +37,7 @@ mod settings;
 mod shelf_filter;
 #[cfg(test)]
 mod tests;
+pub mod time_zone;
 pub mod timestamp;
 mod unique;
 mod unrouted;

@@ -64,4 +64,5 @@ mod shipping;
 mod shops;
 mod spreadsheets;
 mod stock_sheets;
+mod time_zone;
 mod unavailable;

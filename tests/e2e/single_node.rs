@@ -7,8 +7,10 @@ use std::{
 
 use pygmy_harness::{
     cluster::CATALOG,
-    process::{pygmy, pygmy_ok},
+    preload::Preload,
+    process::{Process, pygmy, pygmy_ok, pygmy_with},
     single::Single,
+    until,
 };
 use serde_json::Value;
 
@@ -88,4 +90,47 @@ async fn counted_file_keeps_sales_since_its_saving() {
     assert_eq!(available().await, 7);
     assert!(run(&format!("{copy} --happened-at now")).await.status.success());
     assert_eq!(available().await, 10);
+}
+
+#[tokio::test]
+async fn new_store_takes_zone_of_its_machine() {
+    let node = Single::prepare();
+    let mut environment = Preload::default();
+    environment.set_variable("TZ", "Asia/Tokyo");
+    let (listen, data) = (node.url.trim_start_matches("http://"), node.data.to_str().unwrap());
+    let serve = ["serve", "--single", "--listen", listen, "--data", data];
+    let _process = Process::start_with(serve, &node.log, &environment);
+    let run = async |line: &[&str]| pygmy_ok(&[line, &["--url", &node.url]].concat()).await;
+    run(&["wait"]).await;
+    until("the store has a zone", async || {
+        run(&["policy", "show"]).await.contains("Asia/Tokyo").then_some(())
+    })
+    .await;
+
+    run(&["load", CATALOG]).await;
+    let sale = ["buy", "5", "--already-sold", "--json", "--happened-at", "2027-01-01 00:30"];
+    let order: Value = serde_json::from_str(&run(&sale).await).unwrap();
+    assert_eq!(order["happened_at"], "2026-12-31T15:30:00.000Z");
+    let report = run(&["sales", "--by", "day", "--from", "2027-01-01"]).await;
+    assert!(report.contains("Asia/Tokyo") && report.contains("2027-01-01"), "{report}");
+}
+
+#[tokio::test]
+async fn month_is_not_exported_in_a_zone_that_nobody_has_named() {
+    let node = Single::prepare();
+    let _process = node.start().await;
+    let mut in_berlin = Preload::default();
+    in_berlin.set_variable("TZ", "Europe/Berlin");
+    let export = async |flags: &[&str]| {
+        let line = ["export", "--what", "journal", "--url", &node.url, "--from"];
+        pygmy_with(&[&line, flags].concat(), &in_berlin).await
+    };
+
+    let refused = export(&["2026-12-01"]).await;
+    assert_eq!(refused.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("time_zone=Europe/Berlin"));
+    assert!(export(&["2026-12-01", "--time-zone", "UTC"]).await.status.success());
+    assert!(export(&["2026-12-01T00:00:00+01:00"]).await.status.success());
+    pygmy_ok(&["policy", "set", "time_zone=Europe/Berlin", "--url", &node.url]).await;
+    assert!(export(&["2026-12-01"]).await.status.success());
 }

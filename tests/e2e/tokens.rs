@@ -38,6 +38,7 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
          GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
+         GET /v1/policy/time-zone, \
          GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
          GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, \
          GET /v1/transfers, GET /v1/channels",
@@ -70,13 +71,14 @@ const ROUTES: [(&str, &str); 5] = [
          DELETE /v1/cluster/join-tokens/{name}, PUT /v1/locations/{name}, \
          DELETE /v1/locations/{name}, \
          POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
+         PUT /v1/policy/time-zone, \
          PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
     ),
 ];
 
 const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /v1/items, \
     GET /v1/items/{id}, GET /v1/items/{id}/prices, GET /v1/topics, GET /v1/policy/currency, \
-    GET /v1/policy/money, GET /v1/policy/stock, GET /v1/locations";
+    GET /v1/policy/money, GET /v1/policy/stock, GET /v1/policy/time-zone, GET /v1/locations";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
 const NARROW: [(&str, [&str; 2]); 6] = [

@@ -35,6 +35,7 @@ mod reservations;
 mod sales;
 mod stock;
 mod stock_sheets;
+mod time_zone;
 mod tokens;
 
 use serde::{Deserialize, Serialize};
@@ -93,6 +94,7 @@ pub use reservations::{
 pub use sales::{SalesReport, SalesRow};
 pub use stock::{ChangeStockBody, LedgerDetailsPage, LedgerRowDetails, StockPolicy};
 pub use stock_sheets::{StockReport, StockReportLine, StockSheet, StockSheetLine};
+pub use time_zone::StoreTimeZone;
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 pub use closed::{

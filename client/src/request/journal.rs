@@ -34,7 +34,7 @@ pub struct JournalFilter {
     pub from: Option<String>,
     /// Rows before this time or date.
     pub to: Option<String>,
-    /// The time zone of dates, like `Europe/Berlin`. By default UTC.
+    /// The time zone of dates, like `Europe/Berlin`. By default that of the store.
     pub time_zone: Option<String>,
     /// The most rows or days of the page.
     pub limit: Option<usize>,

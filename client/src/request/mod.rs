@@ -46,7 +46,10 @@ pub use self::{
         ReturnWithoutOrder,
     },
     past_orders::ImportOrders,
-    policy::{GetCurrency, GetPolicy, GetStockPolicy, PutStockPolicy, SetCurrency, SetPolicy},
+    policy::{
+        GetCurrency, GetPolicy, GetStockPolicy, GetTimeZone, PutStockPolicy, SetCurrency,
+        SetPolicy, SetTimeZone,
+    },
     reservations::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },

@@ -1,10 +1,10 @@
-//! Requests for the policy, the currency and the stock policy.
+//! Requests for the policy, the currency, the time zone and the stock policy.
 
 use reqwest::Method;
 
 use super::{Parts, Request};
 use crate::{
-    api::{MoneyPolicy, Policy, StockPolicy},
+    api::{MoneyPolicy, Policy, StockPolicy, StoreTimeZone},
     send::Reply,
 };
 
@@ -15,6 +15,14 @@ requests! {
     /// Sets or removes the currency of the store. Other decimals are refused while it has items.
     SetCurrency<'a>(wanted: &'a MoneyPolicy) -> MoneyPolicy {
         Parts::new(Method::PUT, &["policy", "money"]).body(wanted)
+    }
+
+    /// Reads the time zone of the store.
+    GetTimeZone() -> StoreTimeZone { Parts::new(Method::GET, &["policy", "time-zone"]) }
+
+    /// Sets or removes the time zone of the store.
+    SetTimeZone<'a>(wanted: &'a StoreTimeZone) -> StoreTimeZone {
+        Parts::new(Method::PUT, &["policy", "time-zone"]).body(wanted)
     }
 
     /// Reads when sold units leave the shelf.

@@ -854,6 +854,24 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/policy/time-zone": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Returns the time zone in which the days of the store begin */
+        get: operations["get_time_zone"];
+        /** Sets or removes the time zone in which the days of the store begin */
+        put: operations["put_time_zone"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/reservations": {
         parameters: {
             query?: never;
@@ -4410,6 +4428,11 @@ export interface components {
             /** @description An ISO 4217 code such as `EUR`; null for none. */
             currency: string | null;
         };
+        /** @description `GET` and `PUT /v1/policy/time-zone`: the zone in which the days of the store begin. */
+        StoreTimeZone: {
+            /** @description A name such as `Europe/Berlin`; null if the store has none, and its days begin in UTC. */
+            time_zone: string | null;
+        };
         /** @description A token without its secret. */
         Token: {
             /** @description The channel of the reservations and orders that it makes. */
@@ -4694,6 +4717,7 @@ export type StockReportLine = components['schemas']['StockReportLine'];
 export type StockSheet = components['schemas']['StockSheet'];
 export type StockSheetLine = components['schemas']['StockSheetLine'];
 export type StoreCurrency = components['schemas']['StoreCurrency'];
+export type StoreTimeZone = components['schemas']['StoreTimeZone'];
 export type Token = components['schemas']['Token'];
 export type Tokens = components['schemas']['Tokens'];
 export type Topic = components['schemas']['Topic'];
@@ -5383,7 +5407,7 @@ export interface operations {
                 to?: string;
                 /** @description For `differences`: the reference of the count. */
                 reference?: string;
-                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description `exchange`: exact, to be imported again. `spreadsheet`: CSV with a byte order mark, amounts in place of cents, and `'` before texts that a spreadsheet would change. */
                 for?: "exchange" | "spreadsheet";
@@ -5868,7 +5892,7 @@ export interface operations {
                 from?: string;
                 /** @description Only rows before this time. A date means its first moment. */
                 to?: string;
-                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description Only what the token with this name has written. */
                 actor?: string;
@@ -5911,7 +5935,7 @@ export interface operations {
                 from?: string;
                 /** @description Only rows before this time. A date means its first moment. */
                 to?: string;
-                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description Only what the token with this name has written. */
                 actor?: string;
@@ -6095,7 +6119,7 @@ export interface operations {
                 from?: string;
                 /** @description Only orders placed before this time. A date means its first moment. */
                 to?: string;
-                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description `id`: the oldest orders first; `-id`: the newest first. */
                 sort?: "id" | "-id";
@@ -6686,6 +6710,57 @@ export interface operations {
             };
         };
     };
+    get_time_zone: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The current time zone */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StoreTimeZone"];
+                };
+            };
+        };
+    };
+    put_time_zone: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StoreTimeZone"];
+            };
+        };
+        responses: {
+            /** @description The current time zone */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StoreTimeZone"];
+                };
+            };
+        };
+    };
     list_reservations: {
         parameters: {
             query?: {
@@ -6975,7 +7050,7 @@ export interface operations {
                 from?: string;
                 /** @description Only rows before this time. A date means its first moment. */
                 to?: string;
-                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: that of the store. */
                 time_zone?: string;
                 /** @description Only what the token with this name has written. */
                 actor?: string;

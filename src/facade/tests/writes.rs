@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 55] = [
+pub(super) const ALL: [Write; 56] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -134,6 +134,7 @@ pub(super) const ALL: [Write; 55] = [
     |net, _| request("PUT", "/v1/policy", &send(net, "GET", "/v1/policy", &Value::Null)),
     |_, _| request("PUT", "/v1/policy/currency", &json!({ "currency": "EUR" })),
     |_, _| request("PUT", "/v1/policy/money", &json!({ "currency": "EUR" })),
+    |_, _| request("PUT", "/v1/policy/time-zone", &json!({ "time_zone": "Europe/Berlin" })),
     |_, _| request("PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": true })),
     |net, _| {
         send(net, "POST", "/v1/cluster/maintenance", &json!({ "on": false }));

@@ -188,6 +188,9 @@ table! {
     POLICY_MONEY = "/v1/policy/money":
         read(&[Read, Catalog], ANY, NO, &[]),
         write("PUT", &[Admin], NO, WithKey, &[]);
+    POLICY_TIME_ZONE = "/v1/policy/time-zone":
+        read(&[Read, Catalog], ANY, NO, &[]),
+        write("PUT", &[Admin], NO, WithKey, &[]);
     POLICY_STOCK = "/v1/policy/stock":
         read(&[Read, Catalog], ANY, NO, &[]),
         write("PUT", &[Admin], NO, WithKey, &[]);

@@ -1,12 +1,25 @@
-// Dates such as "2026-12-18" and months such as "2026-12", in the browser's time zone.
+// Dates such as "2026-12-18" and months such as "2026-12", and the time zone in which they begin.
+
+import { get } from "./api.js";
 
 const DAY_MS = 86_400_000;
 
 const pad = (value, digits) => String(value).padStart(digits, "0");
 
-export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+let storeZone = null;
 
-/** The first moment of a date, or of the date that is some days later. */
+/** The zone of the store, or that of the browser if the store has none. */
+export const timeZone = () => storeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+/** Returns whether the zone has changed. After a failure, the next page asks again. */
+export async function loadTimeZone(signal) {
+  const before = timeZone();
+  const reply = await get("/v1/policy/time-zone", {}, signal).catch(() => null);
+  if (reply) storeZone = reply.time_zone;
+  return timeZone() !== before;
+}
+
+/** The first moment of a date in the browser's zone, or of the date that is some days later. */
 export function startOf(date, daysLater = 0) {
   const start = new Date(`${date}T00:00`);
   start.setDate(start.getDate() + daysLater);

@@ -1,5 +1,6 @@
 // The page for imports and exports.
 
+import { timeZone } from "./calendar.js";
 import { field, h, heading } from "./dom.js";
 import { exporter } from "./export.js";
 import { importer } from "./import.js";
@@ -16,7 +17,7 @@ export function page({ query, signal }) {
   const day = field("Stock at the start of (optional)", "to", { type: "date" });
   function stock() {
     const to = day.control.value;
-    const time_zone = to && Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const time_zone = to && timeZone();
     const parameters = { what: "stock", location: source.values().location, to, time_zone };
     return hasLocations() || to ? [parameters] : [];
   }

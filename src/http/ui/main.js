@@ -1,5 +1,6 @@
 // The route table. The address after `#` selects a module, whose `page` returns the contents.
 
+import { loadTimeZone } from "./calendar.js";
 import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
 import { loadLocations } from "./locations.js";
@@ -75,8 +76,9 @@ async function show() {
     ? module.page({ id, query: new URLSearchParams(query), memory, signal })
     : heading("No page", isClosed(path) ? closed : failure);
   document.querySelector("#page").replaceChildren(h("div.stack", contents));
-  // No page waits for the locations, because it must also appear while the nodes are down.
-  if (!needsToken) loadLocations(signal).then((areNew) => areNew && show());
+  if (needsToken) return;
+  // No page waits for these, because it must also appear while the nodes are down.
+  for (const load of [loadLocations, loadTimeZone]) load(signal).then((isNew) => isNew && show());
 }
 
 async function navigate() {

@@ -1,7 +1,7 @@
 // The list of orders with its filters, and the orders that are ready to ship.
 
 import { hasShipments } from "./api.js";
-import { startOf } from "./calendar.js";
+import { addDays, timeZone } from "./calendar.js";
 import {
   empty,
   field,
@@ -49,8 +49,9 @@ function parametersOf({ state, label, from, to, pickup_location, unknown_sku }) 
     label: label.trim(),
     pickup_location,
     unknown_sku,
-    from: from && startOf(from).toISOString(),
-    to: to && startOf(to, 1).toISOString(),
+    from,
+    to: to && addDays(to, 1),
+    time_zone: (from || to) && timeZone(),
   };
 }
 

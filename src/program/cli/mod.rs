@@ -260,7 +260,9 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         .map_err(|error| CommandError { message: flags.apply(&error.message), ..error })
 }
 
-async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
+async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
+    prepare::local_time::check_dates(&command).await?;
+    prepare::local_time::resolve_flag(&mut command).await?;
     match command {
         Command::Up(args) => local::up(args).await,
         Command::Down(args) => local::down(args).await,

@@ -11,6 +11,7 @@ mod reload;
 pub(crate) mod restart;
 pub(crate) mod service_manager;
 pub(crate) mod supervise;
+pub(crate) mod time_zone;
 mod token_requirement;
 
 use std::{
@@ -252,6 +253,8 @@ pub(crate) async fn run_node(
     }
     let comparison = token_requirement::compare(Arc::downgrade(&node), in_file);
     supervise(&node, "the comparison of api.require_token", comparison);
+    // Not supervised, because it ends once the store has a zone.
+    drop(spawn(time_zone::adopt(Arc::downgrade(&node))));
     supervise(&node, "the update of the search index", node.maintain_search_index());
     supervise(&node, "the purge after erasures", auto_purge::run(Arc::downgrade(&node)));
     let backups = backups::Backups::start(&node, &config);

@@ -158,7 +158,8 @@ impl FromRequestParts<Api> for Located {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
-        let params = Params::from_request_parts(parts, api).await?;
+        let mut params = Params::from_request_parts(parts, api).await?;
+        params.store_zone = crate::time_zone::of_store(&api.node.read_views().registry());
         for field in ["location", "pickup_location", "refill_from"] {
             let is_name = |name: &&str| (field, *name) != ("refill_from", ANY_LOCATION);
             let Some(name) = params.peek(field).filter(is_name) else { continue };

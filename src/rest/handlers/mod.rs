@@ -45,6 +45,7 @@ mod returns;
 mod sales;
 mod stock;
 mod stock_sheets;
+mod time_zone;
 mod tokens;
 mod ui;
 
@@ -118,6 +119,7 @@ handlers! {
     sales: get;
     stock: change, change_of_sku, dismiss_withheld, ledger, get_policy, put_policy;
     stock_sheets: receive, count, transfer, set_safety;
+    time_zone: get, put;
     tokens: identity, list, create, revoke;
     ui: page, file;
 }

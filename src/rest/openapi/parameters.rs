@@ -394,7 +394,8 @@ const KINDS: &str = "^(item|order|reservation|policy)(,(item|order|reservation|p
 const TAGS: &str = r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
 const FROM: &str = "Only orders placed at this time or later. A date means its first moment.";
 const TO: &str = "Only orders placed before this time. A date means its first moment.";
-const TIME_ZONE: &str = "The time zone of dates, such as `Europe/Berlin`. Default: UTC.";
+const TIME_ZONE: &str =
+    "The time zone of dates, such as `Europe/Berlin`. Default: that of the store.";
 const HEADER_FORM: &str = "Alternative to the query parameter, which has precedence.";
 
 fn query(name: &str, description: &str, schema: impl Into<Object>) -> Parameter {

@@ -24,11 +24,11 @@ pub fn program() -> PathBuf {
     })
 }
 
-/// A command without input, and without the `PYGMY_*` variables of this process, which would change
-/// the test.
+/// A command without input, and without the time zone and the `PYGMY_*` variables of this process,
+/// which would change the test.
 pub fn command(program: &Path) -> Command {
     let mut command = Command::new(program);
-    command.stdin(Stdio::null());
+    command.stdin(Stdio::null()).env("TZ", "UTC");
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("PYGMY_") {
             command.env_remove(name);

@@ -1396,6 +1396,13 @@ class StoreCurrency(TypedDict):
     """An ISO 4217 code such as `EUR`; null for none."""
 
 
+class StoreTimeZone(TypedDict):
+    """`GET` and `PUT /v1/policy/time-zone`: the zone in which the days of the store begin."""
+
+    time_zone: str | None
+    """A name such as `Europe/Berlin`; null if the store has none, and its days begin in UTC."""
+
+
 class Token(TypedDict):
     """A token without its secret."""
 
@@ -1807,6 +1814,12 @@ class GetMoneyParametersQuery(TypedDict):
 
 
 class GetStockPolicyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetTimeZoneParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]

@@ -447,7 +447,7 @@ pub(in crate::cli) struct Export {
     /// Only those before this time; for the stock, the units at this time
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
-    /// Time zone of dates, for example Europe/Berlin [default: UTC]
+    /// Time zone of dates, for example Europe/Berlin [default: that of the store]
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
     #[command(flatten)]

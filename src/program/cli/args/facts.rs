@@ -1,7 +1,7 @@
 //! The flags that facts share: reference, time, location, channel and actor.
 
 use clap::Args;
-use jiff::{Timestamp, fmt::temporal::Pieces, tz::TimeZone};
+use jiff::{Timestamp, fmt::temporal::Pieces};
 
 use crate::client::SourceFilter;
 
@@ -15,7 +15,7 @@ pub(in crate::cli) struct Fact {
     #[arg(default_missing_value = "true", requires = "reference")]
     unique_reference: Option<bool>,
     #[command(flatten)]
-    time: FactTime,
+    pub(in crate::cli) time: FactTime,
     #[command(flatten)]
     place: FactPlace,
 }
@@ -32,7 +32,7 @@ impl Fact {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct FactTime {
     /// When it has happened: 2026-12-18T09:30:00+01:00, or '2026-12-18 09:30' in the time zone of
-    /// this machine [default: now; for a counted file, when it was saved]
+    /// the store [default: now; for a counted file, when it was saved]
     #[arg(long, value_name = "TIME", value_parser = parse_happened_at)]
     pub(in crate::cli) happened_at: Option<String>,
 }
@@ -93,39 +93,19 @@ impl From<Author> for SourceFilter {
     }
 }
 
-/// Parses a time, and formats it in UTC.
+/// Parses a time. One with an offset is formatted in UTC, and any other stays without an offset
+/// until the store has named its zone. A date alone is refused, because the hour decides whether a
+/// count has seen a sale.
 pub(in crate::cli) fn parse_happened_at(text: &str) -> Result<String, &'static str> {
-    parse_in(text, &TimeZone::system()).map(|time| time.to_string())
-}
-
-/// A date alone is refused, because the hour decides whether a count has seen a sale.
-fn parse_in(text: &str, zone: &TimeZone) -> Result<Timestamp, &'static str> {
     if text == "now" {
-        return Ok(Timestamp::now());
+        return Ok(Timestamp::now().to_string());
     }
-    text.parse().or_else(|_| {
-        let local = Pieces::parse(text)
-            .ok()
-            .filter(|pieces| pieces.offset().is_none() && pieces.time_zone_annotation().is_none())
-            .and_then(|pieces| Some(pieces.date().to_datetime(pieces.time()?)))
-            .ok_or("write a date with a time, like '2026-12-18 09:30' or 2026-12-18T08:30:00Z")?;
-        let time = zone.to_ambiguous_timestamp(local).unambiguous();
-        time.map_err(|_| "the clocks change at this time; add its offset, like +01:00")
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_unambiguous_time_is_accepted() {
-        let zone = TimeZone::get("Europe/Berlin").unwrap();
-        for text in ["2026-12-18 09:30", "2026-12-18T09:30:00", "2026-12-18T03:30:00-05:00"] {
-            assert_eq!(parse_in(text, &zone).unwrap().to_string(), "2026-12-18T08:30:00Z");
-        }
-        for text in ["2026-12-18", "09:30", "2026-10-25 02:30", "2026-03-29 02:30", ""] {
-            assert!(parse_in(text, &zone).is_err(), "{text}");
-        }
+    if let Ok(time) = text.parse::<Timestamp>() {
+        return Ok(time.to_string());
     }
+    Pieces::parse(text)
+        .ok()
+        .filter(|pieces| pieces.offset().is_none() && pieces.time_zone_annotation().is_none())
+        .and_then(|pieces| Some(pieces.date().to_datetime(pieces.time()?).to_string()))
+        .ok_or("write a date with a time, like '2026-12-18 09:30' or 2026-12-18T08:30:00Z")
 }

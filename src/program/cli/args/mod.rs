@@ -55,7 +55,6 @@ pub(super) use self::{
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
-    values::parse_time,
 };
 use crate::client::is_key;
 

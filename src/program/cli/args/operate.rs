@@ -80,7 +80,7 @@ pub(in crate::cli) enum PolicyCommand {
   pygmy policy set price_history=50
   pygmy policy set restock_interval_s=30 restock_quantity=20
   pygmy policy set restock_interval_s=never
-  pygmy policy set currency=EUR
+  pygmy policy set currency=EUR time_zone=Europe/Berlin
   pygmy policy set currency=JPY currency_decimals=0
   pygmy policy set commit_until_shipped=false
 Exits with 1 if the policy was changed at the same time; then this command changed nothing.")]
@@ -96,12 +96,12 @@ pub(in crate::cli) struct SetPolicy {
     pub(in crate::cli) reading: Reading,
 }
 
-/// Parses a setting of the policy: a number, `never`, a switch, or a currency code or `none`.
+/// Parses a setting of the policy: a number, `never`, a switch, a currency, a zone or `none`.
 fn parse_policy(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or("write it like price_history=50")?;
     let value = match (name, value) {
-        ("currency", "none") | (_, "never") => Value::Null,
-        ("currency", code) => code.into(),
+        ("currency" | "time_zone", "none") | (_, "never") => Value::Null,
+        ("currency" | "time_zone", text) => text.into(),
         ("commit_until_shipped", word) => {
             word.parse::<bool>().map_err(|_| format!("{word:?} is not true or false"))?.into()
         }

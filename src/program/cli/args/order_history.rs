@@ -20,9 +20,9 @@ pub(in crate::cli) struct ImportOrders {
     /// Order of day and month in dates such as 1/12/2010 [default: as the dates of the file show]
     #[arg(long, value_parser = DateOrder::NAMES)]
     pub(in crate::cli) dates: Option<String>,
-    /// Zone of times without an offset, for example Europe/Berlin
-    #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = parse_zone)]
-    pub(in crate::cli) time_zone: TimeZone,
+    /// Zone of times without an offset, for example Europe/Berlin [default: that of the store]
+    #[arg(long, value_name = "ZONE", value_parser = parse_zone)]
+    pub(in crate::cli) time_zone: Option<TimeZone>,
     /// Import an order although a similar one has its number at another time, as at a till that
     /// counts from 1 each day
     #[arg(long)]

@@ -256,7 +256,7 @@ pub(in crate::cli) struct BookRows {
     /// Only rows before this time
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
-    /// Time zone of dates, for example Europe/Berlin [default: UTC]
+    /// Time zone of dates, for example Europe/Berlin [default: that of the store]
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
     #[command(flatten)]
@@ -396,7 +396,7 @@ pub(in crate::cli) struct Orders {
     /// Only orders placed before this time
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
-    /// Time zone of the dates in --from and --to, for example Europe/Berlin [default: UTC]
+    /// Time zone of the dates in --from and --to [default: that of the store]
     #[arg(long, value_name = "ZONE")]
     pub(in crate::cli) time_zone: Option<String>,
     /// Show the newest orders first

@@ -39,7 +39,7 @@ pub(super) fn parse_local_time(text: &str) -> Result<String, String> {
 }
 
 /// Parses a time or a date, and formats it for the REST interface.
-pub(in crate::cli) fn parse_time(text: &str) -> Result<String, String> {
+fn parse_time(text: &str) -> Result<String, String> {
     match timestamp::parse(text) {
         Some(time) => Ok(time.to_string()),
         None => Err("write it like 2025-01-31T09:30:00Z or 2025-01-31".into()),

@@ -4,41 +4,53 @@ use pygmy_table::{amount, usual_decimals};
 use serde_json::{Value, json};
 
 use crate::{
-    api::{FeatureLevel, MoneyPolicy, Policy, StockPolicy},
+    api::{FeatureLevel, MoneyPolicy, Policy, StockPolicy, StoreTimeZone},
     cli::{
         CommandError, CommandOutput, Exit,
         args::{RaiseLevel, Reading, SetPolicy, Writing},
-        prepare::pending_write::PendingWrite,
+        prepare::{local_time::zone_name, pending_write::PendingWrite},
         text::{amounts::currency, show},
     },
     client::{
         Client, PolicyInForce, Precondition,
-        request::{GetStockPolicy, PutStockPolicy, SetCurrency},
+        request::{GetStockPolicy, PutStockPolicy, SetCurrency, SetTimeZone},
     },
 };
 
 const CURRENCY: &str = "currency";
 const DECIMALS: &str = "currency_decimals";
+const TIME_ZONE: &str = "time_zone";
 const COMMITS: &str = "commit_until_shipped";
 const OPEN_ORDERS: &str = "open_order_limit";
 
 pub(in crate::cli) async fn show(args: Reading) -> Result<CommandOutput, CommandError> {
     let client = args.remote.client()?;
     let policy = client.policy().await?;
-    Ok(format_policy(&policy, currency(&client).await?, stock_policy(&client).await?, args.json))
+    let (currency, stock) = (currency(&client).await?, stock_policy(&client).await?);
+    Ok(format_policy(&policy, currency, stock, zone_name(&client).await?, args.json))
 }
 
-/// Changes the named settings. The currency and the stock policy have requests of their own.
+/// Changes the named settings. Currency, time zone and stock policy have requests of their own.
 pub(in crate::cli) async fn set(args: SetPolicy) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let (of_currency, settings): (Vec<_>, Vec<_>) =
         args.settings.into_iter().partition(|(name, _)| name == CURRENCY || name == DECIMALS);
     let (of_stock, settings): (Vec<_>, Vec<_>) =
         settings.into_iter().partition(|(name, _)| name == COMMITS || name == OPEN_ORDERS);
+    let (of_zone, settings): (Vec<_>, Vec<_>) =
+        settings.into_iter().partition(|(name, _)| name == TIME_ZONE);
     let mut currency = currency(&client).await?;
     change_currency(&mut currency, &of_currency)?;
     let mut stock = stock_policy(&client).await?;
     let wanted_stock = change_stock_policy(stock.clone(), &of_stock)?;
+    // First, because only the store can refuse the name of a zone.
+    let zone = match of_zone.last() {
+        Some((_, name)) => {
+            let wanted = StoreTimeZone::new(name.as_str().map(str::to_owned));
+            client.execute(SetTimeZone::new(&wanted)).await?.time_zone
+        }
+        None => zone_name(&client).await?,
+    };
     let now = match settings.is_empty() {
         true => client.policy().await?,
         false => set_policy(&client, settings).await?,
@@ -53,7 +65,7 @@ pub(in crate::cli) async fn set(args: SetPolicy) -> Result<CommandOutput, Comman
     if !of_stock.is_empty() {
         stock = Some(client.execute(PutStockPolicy::new(&wanted_stock)).await?);
     }
-    Ok(format_policy(&now, currency, stock, args.reading.json))
+    Ok(format_policy(&now, currency, stock, zone, args.reading.json))
 }
 
 /// The stock policy. A store of an earlier version has none.
@@ -158,6 +170,7 @@ fn format_policy(
     now: &PolicyInForce,
     currency: MoneyPolicy,
     stock: Option<StockPolicy>,
+    time_zone: Option<String>,
     json: bool,
 ) -> CommandOutput {
     let MoneyPolicy { currency, decimals, .. } = currency;
@@ -166,7 +179,7 @@ fn format_policy(
     let stock = stock.filter(|stock| {
         !json || !stock.commit_until_shipped || stock.open_order_limit != Some(default_limit)
     });
-    if json && currency.is_none() && stock.is_none() {
+    if json && currency.is_none() && stock.is_none() && time_zone.is_none() {
         return CommandOutput::json(&now.policy, Exit::Ok);
     }
     let mut fields = fields(&now.policy);
@@ -175,6 +188,9 @@ fn format_policy(
     }
     if let Some(decimals) = decimals {
         fields.insert(DECIMALS.into(), decimals.into());
+    }
+    if let Some(name) = time_zone {
+        fields.insert(TIME_ZONE.into(), name.into());
     }
     if let Some(stock) = stock {
         fields.insert(COMMITS.into(), stock.commit_until_shipped.into());

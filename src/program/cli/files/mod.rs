@@ -24,7 +24,7 @@ use tokio::sync::{Semaphore, mpsc};
 use self::import_report::{notes, question, summary, with_flags};
 use super::{
     CommandError, CommandOutput, Exit,
-    args::{Export, FileForm, Import, parse_time},
+    args::{Export, FileForm, Import},
     no,
     prepare::{
         pending_write::PendingWrite,
@@ -257,9 +257,7 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
     }
     let client = args.remote.client()?;
     let Output { stream, file } = Output::open(args.output.as_deref())?;
-    let has_zone = args.time_zone.is_some();
-    let time = |text: String| if has_zone { text } else { parse_time(&text).unwrap_or(text) };
-    (options.from, options.to) = (args.from.map(time), args.to.map(time));
+    (options.from, options.to) = (args.from, args.to);
     (options.format, options.time_zone) = (format, args.time_zone);
     options.spreadsheet_decimal = is_for_spreadsheet.then_some(args.decimal);
     let result = write(client.export_file(&options).await?, stream).await;

@@ -7,7 +7,7 @@ pub(super) mod sales;
 
 use super::{
     CommandError, CommandOutput, Exit,
-    args::{Buy, ItemName, Orders, Page, ReadNumber, parse_time},
+    args::{Buy, ItemName, Orders, Page, ReadNumber},
     prepare::{charges, pending_write::PendingWrite},
     text::show::{self, more},
 };
@@ -56,17 +56,12 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
         Some(ItemName::Sku(sku)) => (None, Some(sku)),
         None => (None, args.sku),
     };
-    // Servers of the first release take no dates.
-    let time = |text: String| match args.time_zone {
-        Some(_) => text,
-        None => parse_time(&text).unwrap_or(text),
-    };
     let query = OrderQuery {
         item,
         customer: args.customer,
         status: args.status,
-        from: args.from.map(time),
-        to: args.to.map(time),
+        from: args.from,
+        to: args.to,
         limit: Some(limit.into()),
         cursor,
     };

@@ -6,6 +6,7 @@ use crate::{
     cli::{
         CommandError, CommandOutput, Exit,
         args::Sales,
+        prepare::local_time,
         text::show::{self, cell},
     },
     client::request::GetSales,
@@ -38,7 +39,11 @@ const COLUMNS: [&str; 17] = [
 pub(in crate::cli) async fn sales(args: Sales) -> Result<CommandOutput, CommandError> {
     let by: Vec<_> = args.by.iter().map(String::as_str).collect();
     let client = args.reading.remote.client()?;
-    let date = format!("date ({})", args.rows.time_zone.as_deref().unwrap_or("UTC"));
+    let zone = match &args.rows.time_zone {
+        None if by.contains(&"day") && !args.reading.json => local_time::zone_name(&client).await?,
+        named => named.clone(),
+    };
+    let date = format!("date ({})", zone.as_deref().unwrap_or("UTC"));
     let mut report = client.execute(GetSales::new(&args.rows.into(), &by)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&report, Exit::Ok));

@@ -31,6 +31,7 @@ const GET_CURRENCY: &str = "GET /v1/policy/currency";
 const GET_MONEY: &str = "GET /v1/policy/money";
 
 const GET_STOCK_POLICY: &str = "GET /v1/policy/stock";
+const GET_TIME_ZONE: &str = "GET /v1/policy/time-zone";
 const GET_LOCATIONS: &str = "GET /v1/locations";
 
 /// A mock that answers the reads of currency, stock policy and locations itself, as a store of a
@@ -43,7 +44,7 @@ struct Mock {
 impl Mock {
     async fn start(answer: impl Fn(&MockRequest) -> MockReply + Send + Sync + 'static) -> Self {
         let store = mock::Mock::start(move |seen| match seen.line.as_str() {
-            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY | GET_LOCATIONS => {
+            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY | GET_TIME_ZONE | GET_LOCATIONS => {
                 MockReply::problem(404, "not_found", None, false)
             }
             _ => answer(seen),
@@ -65,7 +66,7 @@ impl Mock {
             .seen()
             .into_iter()
             .filter(|seen| {
-                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY, GET_LOCATIONS]
+                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY, GET_TIME_ZONE, GET_LOCATIONS]
                     .contains(&seen.line.as_str())
             })
             .collect()

@@ -23,7 +23,7 @@ use self::report::{Column, Report, notes, summary};
 use super::sorter::{Record, Sorted, Sorter};
 use crate::{
     api::{BATCH_ORDERS_MAX, MoneyPolicy, PastOrder, PastOrders, RowProblem},
-    cli::{CommandError, CommandOutput, Exit, args::ImportOrders, files, no},
+    cli::{CommandError, CommandOutput, Exit, args::ImportOrders, files, no, prepare::local_time},
     client::request::{self, GetCurrency},
 };
 
@@ -32,9 +32,12 @@ const REQUEST_BYTES: usize = 240 << 10;
 /// The most bytes of the rows with one number.
 const ORDER_BYTES_MAX: usize = 2 << 20;
 
-pub(in crate::cli) async fn import(args: ImportOrders) -> Result<CommandOutput, CommandError> {
+pub(in crate::cli) async fn import(mut args: ImportOrders) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let money = client.execute(GetCurrency::new()).await?;
+    if args.time_zone.is_none() {
+        args.time_zone = local_time::zone(&client).await?;
+    }
     let nothing = PastOrders::default();
     let probe = client.execute(request::ImportOrders::new(&nothing).dry_run(true)).await?;
     let numbers = match (probe.sums.is_some(), args.numbers_repeat) {
@@ -105,7 +108,7 @@ fn options(
         decimal: args.form.decimal.as_deref().and_then(DecimalMark::parse),
         dates: args.dates.as_deref().and_then(DateOrder::parse),
         numbers,
-        time_zone: args.time_zone.clone(),
+        time_zone: args.time_zone.clone().unwrap_or(jiff::tz::TimeZone::UTC),
         currency: money.currency,
         currency_decimals: money.decimals.unwrap_or(DECIMALS_DEFAULT),
     })

@@ -14,7 +14,7 @@ use crate::{
         CommandError, CommandOutput, Exit,
         args::OrderBatch,
         files,
-        prepare::pending_write::PendingWrite,
+        prepare::{local_time, pending_write::PendingWrite},
         text::{amounts, show},
     },
     client::{
@@ -35,8 +35,10 @@ pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutpu
     (flags.already_sold, flags.handed_over) = (args.report.already_sold, args.report.handed_over);
     (flags.unique_reference, flags.channel) = (args.report.unique_reference, args.sales.channel);
     flags.location = args.place.location;
-    let orders = file::parse(&bytes, decimals, &flags)
+    let mut orders = file::parse(&bytes, decimals, &flags)
         .map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
+    let times = orders.iter_mut().filter_map(|order| order.happened_at.as_mut());
+    local_time::resolve(&write.client, Vec::from_iter(times)).await?;
     let parts =
         if args.atomic { vec![NewOrderBatchBody::new(true, orders)] } else { split(orders) };
     let reply = match &parts[..] {
