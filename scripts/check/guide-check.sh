@@ -2,7 +2,7 @@
 # Executes the commands of docs/operating/: scripts/check/documents/guide.py. Takes about a minute.
 #
 # Each machine is a network namespace. A bridge connects them, and reaches no other addresses.
-# Needs python3, ip, age, and root or user namespaces. PYGMY_BIN names another binary and skips
+# Needs python3, ip, age, jq, and root or user namespaces. PYGMY_BIN names another binary and skips
 # the build.
 
 set -euo pipefail

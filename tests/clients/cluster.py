@@ -56,13 +56,15 @@ class Store:
     def start_nodes(self):
         """Starts the nodes that do not run, and waits until each one has caught up."""
         for name in set(NODES) - set(self.processes):
-            self.start(name, "serve", "--config", self.directory / f"{name}.toml")
+            named = ("--set", f"api.allowed_hosts={name}.test")
+            self.start(name, "serve", "--config", self.directory / f"{name}.toml", *named)
         for url in self.urls.values():
             self.call("GET", "/v1/policy", url=url)
 
     def start_restored(self, backup):
+        """Gives the lost numbers again, which is the worst case for a client."""
         data, address = self.directory / "data", free_address()
-        pygmy("restore", "--single", "--data", data, backup)
+        pygmy("restore", "--single", "--data", data, "--skip-orders", 0, backup)
         self.start("single", "serve", "--single", "--data", data, "--listen", address)
         self.url = f"http://{address}"
         self.call("GET", "/v1/policy")

@@ -46,9 +46,10 @@ async fn delivery_is_imported_only_after_consent() {
         (PROMPT, "", "", 4, 1000),
         (PROMPT, "y", "", 4, 400),
         (PROMPT, "", "--yes", 5, 500),
-        (PROMPT, "", "</dev/null", 6, 600),
-        ("", "", "", 7, 700),
-        ("exec", "", "", 8, 800),
+        (PROMPT, "", "</dev/null", 6, 500),
+        ("", "y", "", 7, 500),
+        ("exec", "y", "", 8, 500),
+        ("", "", "--yes", 9, 900),
     ] {
         write(price);
         let import = format!("import {path} --url {url} {rest}");

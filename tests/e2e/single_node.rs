@@ -116,7 +116,7 @@ async fn new_store_takes_zone_of_its_machine() {
 }
 
 #[tokio::test]
-async fn month_is_not_exported_in_a_zone_that_nobody_has_named() {
+async fn export_by_dates_needs_a_zone() {
     let node = Single::prepare();
     let _process = node.start().await;
     let mut in_berlin = Preload::default();

@@ -3,9 +3,9 @@
 use std::{fs, time::Duration};
 
 use pygmy_harness::{
-    cluster::{Cluster, Spec},
+    cluster::{CATALOG, Cluster, Spec},
     preload::Preload,
-    process::{pygmy_with, successful},
+    process::{pygmy_ok, pygmy_with, successful},
     until,
 };
 use serde_json::json;
@@ -46,7 +46,12 @@ async fn cluster_forms_and_fails_over_with_slow_dns() {
 
 #[tokio::test]
 async fn commands_wait_for_slow_dns() {
-    let cluster = Cluster::start(Spec::one()).await;
+    let spec = Spec::one().with_facade_settings("allowed_hosts = [\"shop.test\"]");
+    let mut cluster = Cluster::prepare(spec);
+    cluster.use_host_names(Duration::ZERO);
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
     let named = |url: String, name: &str| url.replace("127.0.0.1", name);
     let facade = named(cluster.facade(""), "shop.test");
     let both = format!("{},{facade}", named(cluster.node("node1", ""), "node1.test"));

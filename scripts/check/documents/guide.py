@@ -182,6 +182,21 @@ def upgrades():
     run("pygmy cluster raise-level", "pygmy items --below-zero")
     run("pygmy location set main --withhold-found true")
     sells()
+    finds_what_the_new_defaults_concern()
+
+
+def finds_what_the_new_defaults_concern() -> None:
+    delivery = "pygmy stock 2 --delta 1 --reference ERP --unique-reference=false"
+    run(delivery, delivery)
+    assert json.loads(run(documented("group_by(")))["reference"] == "ERP"
+    run("pygmy policy set commit_until_shipped=false", "pygmy policy set time_zone=Europe/Berlin")
+    orders.append("with-address")
+    sale = json.loads(run("pygmy buy 1 --reference with-address --metadata street=High --json"))
+    run("pygmy policy set commit_until_shipped=true")
+    unerased = documented("select(.customer == null")
+    assert run(unerased).split() == [str(sale["id"])]
+    run(f"pygmy erase-order {sale['id']} --reference=false")
+    assert not run(unerased)
 
 
 def backs_up_and_drills():

@@ -145,5 +145,5 @@ async fn inventory_with_two_stocks_needs_map() {
     assert!(problem.detail.contains("map='Available=stock'"), "{}", problem.detail);
 
     store.send(import("stock=set&map=Available%3Dstock", file)).await;
-    assert_eq!(store.get("/v1/skus/A").await.json()["available"], 7);
+    assert_eq!(store.get("/v1/items?sku=A").await.json()["items"][0]["available"], 7);
 }

@@ -112,8 +112,10 @@ fn config(data: &Path, listen: SocketAddr, name: &str) -> anyhow::Result<NodeCon
     let sources = Sources { file: None, env, flags: Vec::new() }
         .with_flag("--listen", "api.listen", listen.to_string())
         .with_flag("--data", "node.data_dir", data.display().to_string());
-    let config = NodeConfig::load_single(&sources)?;
+    let mut config = NodeConfig::load_single(&sources)?;
     ensure!(config.api == simple.api && config.node.data_dir == simple.node.data_dir);
+    // The upgrade step of a book store.
+    (config.api.legacy_get_buy, config.api.legacy_restock) = (true, true);
     let member: &MemberConfig = config.member();
     ensure!(member.name == name && member.roles == [Role::Catalog, Role::Order]);
     ensure!(config.cluster.members.len() <= MEMBERS_MAX);

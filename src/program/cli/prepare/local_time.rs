@@ -33,7 +33,7 @@ pub(in crate::cli) async fn zone(client: &Client) -> Result<Option<TimeZone>, Co
     })
 }
 
-/// Refuses a report of the books by dates if nobody has named their zone, because the user may then
+/// Refuses a report of the books by dates if their zone is not named, because the user may then
 /// mean the zone of this machine, while the store would take UTC.
 pub(in crate::cli) async fn check_dates(command: &Command) -> Result<(), CommandError> {
     let (bounds, named_zone, remote) = match command {

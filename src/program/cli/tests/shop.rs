@@ -198,7 +198,7 @@ async fn orders_are_placed_and_found_with_new_fields() {
     (placed["shipping_cents"], placed["reference"]) = (json!(490), json!("web-17"));
     let found = json!({"orders": [placed], "next_cursor": null});
     let mock = Mock::start(move |seen| match seen.line.as_str() {
-        "GET /v1/orders?from=2025-01-31T00%3A00%3A00Z&limit=100&reference=web-17&sort=-id" => {
+        "GET /v1/orders?from=2025-01-31&limit=100&reference=web-17&sort=-id" => {
             MockReply::json(200, found.clone())
         }
         "POST /v1/orders" | "POST /v1/reservations/3/confirm" => {

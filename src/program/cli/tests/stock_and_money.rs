@@ -28,6 +28,7 @@ fn reply(seen: &MockRequest) -> Value {
     let (_, target) = seen.line.split_once(' ').expect("a method and a target");
     match target.split('?').next().expect("a path") {
         "/v1/policy/money" => json!({"currency": null}),
+        "/v1/policy/time-zone" => json!({"time_zone": null}),
         "/v1/policy/stock" if seen.line.starts_with("PUT") => seen.body.clone(),
         "/v1/policy/stock" => json!({"commit_until_shipped": false, "open_order_limit": 50}),
         "/v1/policy" => json!({

@@ -99,6 +99,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
             "reservation_ttl_max_s": 86_400,
         }),
         "put_currency" | "put_money" => json!({ "currency": "EUR" }),
+        "put_time_zone" => json!({ "time_zone": "Europe/Berlin" }),
         "patch_cluster_settings" => json!({ "keep_days": 7 }),
         "set_maintenance" => json!({ "on": false }),
         "create_token" => json!({ "name": "example", "scopes": ["read"] }),
