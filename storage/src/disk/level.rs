@@ -126,8 +126,8 @@ pub(crate) const KEPT_BACKORDERS: Level = Level(16);
 
 /// The refund for goods has no share of the tax on the shipping.
 pub(crate) const SHIPPING_TAX: Level = Level(17);
-/// A later return of an imported order puts its units into the stock, and refunds nothing that its
-/// credit notes have refunded.
+/// A later return of an imported order puts its units into the stock, and takes back nothing that
+/// its credit notes have.
 pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 /// An item that is created without a stock loses the units that were sold of its SKU before.
 #[doc(hidden)]

@@ -7,6 +7,7 @@ mod catalog;
 mod changes;
 mod charges;
 mod command;
+pub(crate) mod credited;
 mod currency;
 mod discrepancies;
 pub(crate) mod erased_reference;

@@ -3,8 +3,8 @@
 use pygmy_storage::{
     disk::codec,
     model::{
-        ChangeOrder, EntryKind, OrderChange, OrderCharge, PastChange, PastOrder, PastRefusal,
-        RefundAmounts, Rejection,
+        ChangeOrder, EntryKind, LineName, OrderChange, OrderCharge, PastChange, PastOrder,
+        PastRefusal, RefundAmounts, Rejection,
     },
     query::Searches,
 };
@@ -70,6 +70,29 @@ fn credit_note_lowers_what_its_sale_can_refund() {
     let journal = rows(&m.view(), 0..u64::MAX, 100);
     let of_sale = journal.iter().filter(|row| row.1 == 1).map(|row| row.3);
     assert_eq!(of_sale.collect::<Vec<_>>(), [1500, 500]);
+}
+
+/// Each sale has 3 units. Of the first one 2 were returned, and the second one was cancelled.
+#[test]
+fn credit_note_lowers_what_its_sale_can_return() {
+    let mut m = Machine::latest();
+    import(&mut m, &[past(1, SOLD_MS), past(2, SOLD_MS)]);
+    for (number, units) in [(1, 2), (2, 0)] {
+        let later = with(past(number, SOLD_MS), &[change(40 * DAY_MS, units)]);
+        assert_eq!(verdict(&mut m, later), Ok(1));
+    }
+
+    let mut take_back = |order, units| {
+        let (lines, refund) = (vec![(LineName::Position(0), units)], RefundAmounts::default());
+        let goods = OrderChange::Return { lines, restock: true, refund, reason: None };
+        m.run(Command::ChangeOrder(ChangeOrder::new(order, None, goods)))
+    };
+    let left = |outcome| match outcome {
+        Outcome::Rejected(Rejection::LineNotReturnable { left, .. }) => left,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!([left(take_back(1, 2)), left(take_back(2, 1))], [1, 0]);
+    assert!(matches!(take_back(1, 1), Outcome::OrderChanged(_)));
 }
 
 #[test]

@@ -4,7 +4,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::checks::line_names::find_line,
-    model::{Amendment, ItemId, LineName, Money, OrderId, Rejection, Sale, WrongState},
+    model::{
+        Amendment, ItemId, LineName, Money, OrderId, Rejection, Sale, WrongState,
+        credited::Credited,
+    },
     state::State,
 };
 
@@ -15,8 +18,8 @@ pub(crate) struct Changing<'a> {
     /// A copy. [`Changing::store`] stores it.
     pub(crate) amendment: Amendment,
     pub(crate) is_cancelled: bool,
-    /// The refunds of an imported order that are in its credit notes.
-    pub(crate) credited: Money,
+    /// What the credit notes of an imported order have taken back.
+    pub(crate) credited: Credited,
     /// The client's own reference of a return or a cancellation.
     pub(crate) reference: Option<Arc<str>>,
 }
@@ -46,7 +49,7 @@ impl Changing<'_> {
 
     /// The money that can still be refunded.
     pub(crate) fn money_left(&self) -> Money {
-        self.sale.left(&self.amendment, self.is_cancelled).minus(self.credited)
+        self.sale.left(&self.amendment, self.is_cancelled).minus(self.credited.money)
     }
 
     /// The position of a line of the order.

@@ -54,7 +54,7 @@ pub(crate) fn change_order(
     let is_cancelled = state.orders.cancelled().contains_key(&order);
     let sale = sale.at_level(state.level());
     let reference = request.reference.as_deref().map(Arc::from);
-    let credited = fetched.map(|fetched| fetched.credited).unwrap_or_default();
+    let credited = fetched.map(|fetched| fetched.credited.clone()).unwrap_or_default();
     let mut changing = Changing { state, sale, amendment, is_cancelled, credited, reference };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {

@@ -91,7 +91,7 @@ fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Retur
 /// Takes the units from the order. Returns the items after that, and the numbers of those that
 /// cannot get them.
 fn move_units(
-    Changing { state, sale, amendment, is_cancelled, .. }: &mut Changing<'_>,
+    Changing { state, sale, amendment, is_cancelled, credited, .. }: &mut Changing<'_>,
     lines: &[Returned],
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
@@ -113,7 +113,7 @@ fn move_units(
             false if *is_cancelled && sale.is_tracked(at) => 0,
             false => sale.sold.lines[at].quantity.saturating_sub(line.cancelled),
         };
-        let left = sent.saturating_sub(line.returned);
+        let left = sent.saturating_sub(line.returned).saturating_sub(credited.units(at));
         // An order without shipments can give up units that wait. They cannot be damaged.
         let delivered = if sale.ships(at) { left } else { left.saturating_sub(line.waiting) };
         let given_up = units.saturating_sub(delivered);

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use crate::{
-    model::{Cancellation, Known, Money, Order, ReferenceSearch, Rejection, StockSearch},
+    model::{
+        Cancellation, Known, Order, ReferenceSearch, Rejection, StockSearch, credited::Credited,
+    },
     state::ChunkChange,
 };
 
@@ -14,8 +16,8 @@ pub(crate) struct Fetched {
     pub(crate) order: Option<Arc<Order>>,
     /// The cancellations of the orders that it names, as they are stored.
     pub(crate) cancellations: Vec<Arc<Cancellation>>,
-    /// What later imports have refunded of that order.
-    pub(crate) credited: Money,
+    /// What later imports have taken back of that order.
+    pub(crate) credited: Credited,
     /// For each order that it imports.
     pub(crate) imported: Vec<Known>,
     /// The idempotency records that it erases data from.

@@ -14,7 +14,8 @@ use crate::{
     },
     disk::level::{COLD_AMENDMENTS, COMMITS_BY_DEFAULT, IMPORTED_RETURNS, REFERENCE_INDEX},
     model::{
-        Cancellation, Command, Erase, KeyRecord, Money, Order, OrderId, Proposal, ReferenceSearch,
+        Cancellation, Command, Erase, KeyRecord, Order, OrderId, Proposal, ReferenceSearch,
+        credited::Credited,
     },
     state::{ChunkChange, Namesakes, State, Subjects},
 };
@@ -72,8 +73,8 @@ pub(crate) fn fetch(state: &mut State, proposal: &Proposal) -> Result<Option<Fet
 }
 
 /// The sum of the credit notes that later imports have added for an imported sale.
-fn credited(state: &State, sale: &Order) -> Result<Money> {
-    let mut sum = Money::default();
+fn credited(state: &State, sale: &Order) -> Result<Credited> {
+    let mut sum = Credited::default();
     if sale.imported.is_none() || state.level() < IMPORTED_RETURNS {
         return Ok(sum);
     }
@@ -81,11 +82,7 @@ fn credited(state: &State, sale: &Order) -> Result<Money> {
     let history = history.as_deref();
     let amendment_of = &mut |order| state.read_amendment(order, history);
     let mut all = Namesakes { state, history, first: 0, skips_imports: false, amendment_of };
-    all.find(vec![(&reference_to_sale(sale.id), 0)], &mut |_, note| {
-        if let Some(imported) = note.imported.as_ref().filter(|_| note.is_credit_note()) {
-            sum = imported.refunds.iter().fold(sum, |sum, refund| sum.plus(refund.money));
-        }
-    })?;
+    all.find(vec![(&reference_to_sale(sale.id), 0)], &mut |_, note| sum.add(sale, note))?;
     Ok(sum)
 }
 
