@@ -148,6 +148,30 @@ async fn each_fact_is_compared_from_its_level() {
 }
 
 #[tokio::test]
+async fn other_amount_or_condition_is_no_repetition() {
+    for (path, field, other) in [
+        ("returns", "refund_cents", json!(2)),
+        ("returns", "restock", json!(false)),
+        ("orders/1/return", "refund_cents", json!(2)),
+        ("orders/1/return", "restock", json!(false)),
+        ("orders/1/cancel", "refund_cents", json!(2)),
+        ("orders/1/refund", "refund_cents", json!(2)),
+    ] {
+        let store = Store::start().await;
+        ok(&store, buy(1, 5)).await;
+        let mut body = unique(of(1, json!({ "refund_cents": 1 })));
+        if path.contains("return") {
+            body["restock"] = json!(true);
+        }
+        let path = format!("/v1/{path}");
+        ok(&store, post(&path, &body)).await;
+        assert_eq!(code(&store, post(&path, &body)).await, TAKEN, "{path}");
+        body[field] = other;
+        assert_eq!(code(&store, post(&path, &body)).await, REUSED, "{path} {field}");
+    }
+}
+
+#[tokio::test]
 async fn second_parcel_needs_its_own_reference() {
     let store = clothes().await;
     let ship = |body| post("/v1/orders/1/ship", &unique(body));

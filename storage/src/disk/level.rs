@@ -137,6 +137,9 @@ pub(crate) const CHANNEL_KEYS: Level = Level(17);
 /// A channel order without `created_ms` is told from another one by its goods, and a report that
 /// is ignored says so.
 pub(crate) const REUSED_REFERENCES: Level = Level(17);
+/// A return or a refund with another amount, or with damaged in place of restocked units, is no
+/// repetition.
+pub(crate) const COMPARED_REFUNDS: Level = Level(17);
 /// Sold units stay on hand until they are shipped, unless the office has decided otherwise.
 pub(crate) const COMMITS_BY_DEFAULT: Level = Level(17);
 

@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::State;
 use crate::{
-    disk::level::COMPARED_REPETITIONS,
+    disk::level::{COMPARED_REFUNDS, COMPARED_REPETITIONS},
     model::{
         Amendment, Author, CLOCK_SKEW_MS, ChangeOrder, Command, FullOrder, ItemId, LineName,
         LogTimeMs, Order, OrderChange, OrderLine, PlaceOrderLine, RefundAmounts, Rejection, Return,
@@ -116,7 +116,13 @@ impl State {
         let usual = author.location.as_deref().filter(|_| !has_times);
         let named = command.location().and_then(|own| own.as_deref().or(usual));
         let unnamed = sold.remove(&Goods::Unnamed).unwrap_or(0);
+        let credits = command.new_order().and_then(|new| new.credit.as_deref());
+        let credits = credits.zip(order.credit.as_deref());
+        let is_same_credit = credits.is_none_or(|(new, old)| {
+            (new.restock, new.refund.cents) == (old.restock, old.refund.cents)
+        });
         sold.iter().all(|(goods, units)| wanted.remove(goods) == Some(*units))
+            && (is_same_credit || self.level() < COMPARED_REFUNDS)
             && wanted.values().sum::<u128>() <= unnamed
             && named.zip(order.source.location.as_deref()).is_none_or(|(new, old)| new == old)
             && command.happened_ms().is_none_or(|ms| may_have_time(order, ms))
@@ -157,10 +163,10 @@ impl State {
             None => known.is_none(),
         };
         let returns = || amendment.returns.iter().filter(|one| is_named(&one.subject.reference));
-        // Only its amount tells a refund without lines from another one.
-        let pays = |amounts: &RefundAmounts| {
-            returns().any(|one| amounts.cents.is_none_or(|cents| cents == one.refund_cents))
+        let pays = |one: &Return, amounts: &RefundAmounts| {
+            amounts.cents.is_none_or(|cents| cents == one.refund_cents)
         };
+        let compares_only_units = self.level() < COMPARED_REFUNDS;
         match &request.change {
             OrderChange::Ship { lines, .. } | OrderChange::RecordShipment { lines, .. } => {
                 let wanted = booked.named(lines);
@@ -174,19 +180,25 @@ impl State {
             | OrderChange::Refund { lines, refund, .. }
                 if lines.is_empty() =>
             {
-                pays(refund)
+                returns().any(|one| pays(one, refund))
             }
-            OrderChange::Return { lines, .. } => {
+            OrderChange::Return { lines, restock, refund, .. } => {
                 let wanted = booked.named(lines);
-                returns().any(|one| booked.returned(one) == wanted)
+                returns().filter(|one| booked.returned(one) == wanted).any(|one| {
+                    compares_only_units || one.restocked == *restock && pays(one, refund)
+                })
             }
-            OrderChange::Refund { lines, .. } => {
+            OrderChange::Refund { lines, refund, .. } => {
                 let wanted = booked.named(lines);
-                returns().any(|one| booked.at_positions(&one.subject.refunded) == wanted)
+                returns()
+                    .filter(|one| booked.at_positions(&one.subject.refunded) == wanted)
+                    .any(|one| compares_only_units || pays(one, refund))
             }
-            OrderChange::CancelUnits { lines, .. } => {
+            OrderChange::CancelUnits { lines, refund, .. } => {
                 let wanted = booked.named(lines);
-                returns().any(|one| booked.at_positions(&one.subject.cancelled) == wanted)
+                returns()
+                    .filter(|one| booked.at_positions(&one.subject.cancelled) == wanted)
+                    .any(|one| compares_only_units || pays(one, refund))
             }
             OrderChange::Edit(edit) => {
                 // Both halves of an edit have the same log index.
