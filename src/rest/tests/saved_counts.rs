@@ -63,6 +63,33 @@ async fn copy_of_last_count_is_refused() {
     assert_eq!(book(&store, &stated, "S1,10\nS2,1").await, ["S1 booked 3 10", "S2 booked 0 1"]);
 }
 
+#[tokio::test]
+async fn corrected_copy_needs_time_of_its_count() {
+    let store = shelf().await;
+    let saved = after_last_change(&store, 3).await;
+    book(&store, &count("first", saved), "S1,10\nS2,11").await;
+    store.send(till("main", 3)).await;
+    let (corrected, rows) = (count("second", after_last_change(&store, 1).await), "S1,10\nS2,1");
+    let refusal = refused(&store, file(&corrected, rows), Code::WrongState).await;
+
+    let (_, time) = refusal.split_once("--happened-at ").unwrap();
+    let stated = format!("{corrected}&happened_at={}", time.split_once(". ").unwrap().0);
+    assert_eq!(book(&store, &stated, rows).await, ["S1 booked 0 7", "S2 booked -10 1"]);
+}
+
+#[tokio::test]
+async fn new_count_may_find_an_old_number() {
+    let store = shelf().await;
+    let item = json!({ "sku": "V", "title": "Vase", "topic": "T", "price_cents": 1, "stock": 8 });
+    store.send(post("/v1/items", &item)).await;
+    let saved = after_last_change(&store, 3).await;
+    book(&store, &count("first", saved), "S1,10\nS2,1\nV,8").await;
+    book(&store, "/v1/deliveries?reference=DN-1", "S1,1\nS2,1\nV,1").await;
+    let again = count("second", after_last_change(&store, 1).await);
+    let lines = book(&store, &again, "S1,10\nS2,2\nV,9").await;
+    assert!(lines.contains(&"S1 booked -1 10".to_owned()), "{lines:?}");
+}
+
 /// The file of another shop is imported with the sum of its locations, and is then counted.
 #[tokio::test]
 async fn older_file_divides_first_stock() {

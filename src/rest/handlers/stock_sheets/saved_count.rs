@@ -18,9 +18,10 @@ use pygmy_storage::{
 };
 
 use super::resolved::{LineKey, Resolved, ShelfKey, set_times};
+use crate::render;
 
 /// The rows of an item's ledger that are read at a time.
-const PAGE_ROWS: usize = 100;
+const PAGE_ROWS: usize = 20;
 
 /// A line of the count.
 struct Line {
@@ -36,11 +37,13 @@ pub(super) fn complete(
     sheet: &mut Resolved,
 ) -> Result<std::result::Result<(), ApiError>> {
     let lines = unbooked_lines(view, sheet)?;
-    if let Some(earlier) = repeated_count(view, &lines)? {
+    if let Some(LastCount { reference, counted_ms, .. }) = copied_count(view, &lines)? {
         let detail = format!(
-            "This file has the numbers of the last count, {earlier:?}, so it may be a copy that \
-             would undo the sales since. Nothing was changed. If you have counted again, give the \
-             time of that count: --happened-at now, or “Counted at” on the pages."
+            "This file repeats numbers of the last count, {reference:?}, although goods have \
+             moved, so it may be a copy that would undo the sales since. Nothing was changed. If \
+             it corrects that count, add --happened-at {}. If you have counted again, add \
+             --happened-at now. On the pages, fill in “Counted at”.",
+            render::time(counted_ms)
         );
         return Ok(Err(ApiError::new(Code::WrongState, detail)));
     }
@@ -52,8 +55,6 @@ pub(super) fn complete(
             sheet.request.lines.remove(&line.key);
             times.remove(&line.key);
             sheet.steps.doubted.insert(line.shelf.clone(), line.units);
-        } else if let Some(created_ms) = opening_ms(view, line)? {
-            times.insert(line.key.clone(), created_ms);
         }
     }
     if sheet.steps.part.is_some() && !sheet.steps.doubted.is_empty() {
@@ -80,14 +81,14 @@ fn unbooked_lines(view: &View, sheet: &Resolved) -> Result<Vec<Line>> {
         let counted_ms = request.times.get(key).copied().or(request.fact.happened_ms)?;
         Some(Line { key: key.clone(), shelf, units, counted_ms })
     });
-    Ok(lines.filter(|line| !booked.contains_key(&line.shelf)).collect())
+    Ok(lines.filter(|line| !booked.contains(&line.shelf)).collect())
 }
 
-/// The units that a count has found on each shelf.
-fn counted_under(view: &View, reference: &str) -> Result<BTreeMap<ShelfKey, u64>> {
-    let mut found = BTreeMap::new();
+/// The shelves of a count.
+fn counted_under(view: &View, reference: &str) -> Result<BTreeSet<ShelfKey>> {
+    let mut found = BTreeSet::new();
     view.paper_rows((StockReason::Count, reference), &mut |row| {
-        found.extend(row.counted.map(|units| (shelf_of(row), units)));
+        found.extend(row.counted.map(|_| shelf_of(row)));
     })?;
     Ok(found)
 }
@@ -96,50 +97,63 @@ fn shelf_of(row: &LedgerRow) -> ShelfKey {
     (row.item, Arc::clone(row.source.location.as_ref().unwrap_or(&MAIN)))
 }
 
-/// The reference of the last count, if the lines only repeat it and would change a shelf.
-fn repeated_count(view: &View, lines: &[Line]) -> Result<Option<Arc<str>>> {
-    let changes_shelf = |line: &&Line| {
+/// The count that the lines seem to copy.
+///
+/// Only the shelves that have moved since their last count can tell. A copy has their old numbers,
+/// also if a typo was corrected in it, while a new count mostly has the numbers of the books.
+fn copied_count(view: &View, lines: &[Line]) -> Result<Option<LastCount>> {
+    let (mut differing, mut agreeing) = (Vec::new(), Vec::new());
+    for line in lines {
         let (item, location) = &line.shelf;
         let shelf = view.item(*item).and_then(|item| item.shelf_at(location));
-        shelf.is_some_and(|it| it.counted_ms < line.counted_ms && it.on_hand() != line.units)
-    };
-    let Some(line) = lines.iter().find(changes_shelf) else { return Ok(None) };
-    let Some(LastCount { reference: Some(reference) }) = last_count(view, &line.shelf)? else {
+        match shelf.filter(|shelf| (1..line.counted_ms).contains(&shelf.counted_ms)) {
+            Some(shelf) if shelf.on_hand() == line.units => agreeing.push(line),
+            Some(_) => differing.push(line),
+            None => {}
+        }
+    }
+    let mut copied = Vec::new();
+    for line in differing {
+        copied.extend(last_count(view, &line.shelf)?.filter(|last| last.units == line.units));
+    }
+    if copied.is_empty() {
         return Ok(None);
-    };
-    let earlier = counted_under(view, &reference)?;
-    let is_repeated = lines.iter().all(|line| earlier.get(&line.shelf) == Some(&line.units));
-    Ok(is_repeated.then_some(reference))
+    }
+    let mut recounted = 0;
+    for line in agreeing {
+        let last = last_count(view, &line.shelf)?;
+        recounted += usize::from(last.is_some_and(|last| last.units != line.units));
+        if recounted > copied.len() {
+            return Ok(None);
+        }
+    }
+    Ok(copied.pop())
 }
 
 struct LastCount {
-    reference: Option<Arc<str>>,
+    reference: Arc<str>,
+    units: u64,
+    counted_ms: LogTimeMs,
 }
 
-/// `None` if the shelf has had no count since the first stock of its item.
-fn last_count(view: &View, (item, location): &ShelfKey) -> Result<Option<LastCount>> {
-    let mut cursor = None;
+/// `None` if the shelf was never counted, or last without a reference, and so not by a file.
+fn last_count(view: &View, shelf: &ShelfKey) -> Result<Option<LastCount>> {
+    let (of_item, mut cursor) = ((shelf.0, &SourceFilter::default()), None);
+    let counted_ms = view.item(shelf.0).and_then(|item| item.counted_at(&shelf.1)).unwrap_or(0);
     loop {
-        let of_item = (*item, &SourceFilter::default());
         let page = view.ledger_rows_without_sales(of_item, cursor, PAGE_ROWS)?;
-        let last = page.rows.into_iter().find(|row| {
-            row.counted.is_some() && row.source.location.as_ref().unwrap_or(&MAIN) == location
-        });
-        if last.is_some() || page.next.is_none() {
-            return Ok(last.map(|row| LastCount { reference: row.movement.reference }));
+        for row in page.rows {
+            let location = row.source.location.as_ref().unwrap_or(&MAIN);
+            if let Some(units) = row.counted.filter(|_| *location == shelf.1) {
+                let reference = row.movement.reference;
+                return Ok(reference.map(|reference| LastCount { reference, units, counted_ms }));
+            }
+        }
+        if page.next.is_none() {
+            return Ok(None);
         }
         cursor = page.next;
     }
-}
-
-/// The time of an item's first stock, if the file is older. A store begins with the import of a
-/// file, and a count of that file then divides the units among the locations. So the count must
-/// not lose against that import.
-fn opening_ms(view: &View, line: &Line) -> Result<Option<LogTimeMs>> {
-    let (item, _) = line.shelf;
-    let counted_ms = view.item(item).and_then(|item| item.counted_at(&MAIN));
-    let Some(counted_ms) = counted_ms.filter(|ms| *ms > line.counted_ms) else { return Ok(None) };
-    Ok(last_count(view, &(item, Arc::clone(&MAIN)))?.is_none().then_some(counted_ms))
 }
 
 /// What was booked without a time of its own.
