@@ -153,6 +153,7 @@ async fn purge_removes_erased_data_from_all_files() {
         post(&cluster, "/v1/reservations", &personal(record), &format!("again-{record}")).await;
     }
     pygmy_ok(&["erase-customer", CUSTOMER, "--unshipped", "--url", &url]).await;
+    assert_eq!(purge(&cluster, &["--status"]).await, (Some(1), String::new()));
     cluster.verify().await;
 
     cluster.stop_all().await;

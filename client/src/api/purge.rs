@@ -18,8 +18,12 @@ pub struct Purge {
 pub struct PurgeStatus {
     /// The log index of the newest purge; null if none was started.
     pub index: Option<u64>,
-    /// Whether every member has finished that purge. False if none was started.
+    /// Whether every member has finished that purge, and no later erasure waits. False if none was
+    /// started.
     pub done: bool,
+    /// Whether data was erased after its start, and waits for the next purge.
+    #[serde(default)]
+    pub erasure_waits: bool,
     /// All members, by id.
     pub members: Vec<MemberPurge>,
 }

@@ -3768,8 +3768,10 @@ export interface components {
         };
         /** @description The reply to `GET /v1/cluster/purge`. */
         PurgeStatus: {
-            /** @description Whether every member has finished that purge. False if none was started. */
+            /** @description Whether every member has finished that purge, and no later erasure waits. False if none was started. */
             done: boolean;
+            /** @description Whether data was erased after its start, and waits for the next purge. */
+            erasure_waits?: boolean;
             /**
              * Format: int64
              * @description The log index of the newest purge; null if none was started.

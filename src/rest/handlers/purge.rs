@@ -72,7 +72,9 @@ pub(super) async fn get(
     let index = reply.view.state.purge_index();
     let mut status = api::PurgeStatus::default();
     status.index = index;
-    status.done = index.is_some() && members.iter().all(|member| member.finished >= index);
+    status.erasure_waits = reply.view.state.has_waiting_erasure();
+    let is_finished = index.is_some() && members.iter().all(|member| member.finished >= index);
+    status.done = is_finished && !status.erasure_waits;
     status.members = members.into_iter().map(member).collect();
     Ok(reply.json(&status))
 }

@@ -27,6 +27,10 @@ impl PurgeTimes {
         *self = Self { erased_ms: None, purged_ms: Some(now_ms) };
     }
 
+    pub(crate) fn has_waiting_erasure(self) -> bool {
+        self.erased_ms.is_some()
+    }
+
     /// A time far in the future counts as past, so that a wrong clock prevents no purge.
     pub(crate) fn is_due(self, now_ms: LogTimeMs) -> bool {
         self.erased_ms.is_some_and(|ms| ms.abs_diff(now_ms) >= SETTLE_MS)

@@ -102,6 +102,12 @@ impl State {
         self.cluster.purge_index
     }
 
+    /// Whether data was erased after the start of the newest purge.
+    #[doc(hidden)]
+    pub fn has_waiting_erasure(&self) -> bool {
+        self.cluster.purge_times.has_waiting_erasure()
+    }
+
     /// Whether erased data has waited long enough for a purge.
     #[doc(hidden)]
     pub fn is_purge_due(&self, now_ms: LogTimeMs) -> bool {

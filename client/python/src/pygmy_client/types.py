@@ -1075,7 +1075,9 @@ class PurgeStatus(TypedDict):
     """The reply to `GET /v1/cluster/purge`."""
 
     done: bool
-    """Whether every member has finished that purge. False if none was started."""
+    """Whether every member has finished that purge, and no later erasure waits. False if none was started."""
+    erasure_waits: NotRequired[bool]
+    """Whether data was erased after its start, and waits for the next purge."""
     index: NotRequired[int | None]
     """The log index of the newest purge; null if none was started."""
     members: list[MemberPurge]

@@ -17,6 +17,8 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const ERASURE_WAITS: &str = "Erased data is still in the members' files. The store starts the next \
+                             purge within an hour; to start it now, run `pygmy purge`.";
 
 pub(in crate::cli) async fn purge(args: Purge) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
@@ -29,6 +31,7 @@ pub(in crate::cli) async fn purge(args: Purge) -> Result<CommandOutput, CommandE
         (wait(&client, index, Duration::from_secs(args.member_timeout)).await?, Some(index))
     };
     let (text, note) = match index {
+        _ if args.status && status.erasure_waits => (String::new(), Some(ERASURE_WAITS.into())),
         Some(index) => summary(&status, index),
         None => (String::new(), Some("No purge was started; start one with `pygmy purge`.".into())),
     };
