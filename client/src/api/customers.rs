@@ -23,7 +23,7 @@ pub struct EraseCustomer {
     /// `false`: keep the reasons of cancellations, returns and refunds.
     #[serde(default = "erased")]
     pub reasons: bool,
-    /// `true`: erase an order even if it is still to be shipped.
+    /// `true`: also erase an order that is still to be shipped, or a held reservation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unshipped: bool,
 }

@@ -1769,7 +1769,7 @@ export interface components {
             reasons?: boolean;
             /** @description `false`: keep the references. */
             reference?: boolean;
-            /** @description `true`: erase an order even if it is still to be shipped. */
+            /** @description `true`: also erase an order that is still to be shipped, or a held reservation. */
             unshipped?: boolean;
         };
         /** @description `POST /v1/orders/{id}/erase`: removes the personal data from an order and its reservation. The customer is always erased. */

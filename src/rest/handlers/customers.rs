@@ -40,10 +40,11 @@ const CURSOR: char = 'e';
     description = "Removes `customer`, `reference`, `metadata` and `reasons` from the customer's \
         orders and reservations and from the stored replies to idempotency keys. An order's \
         reference leaves a hash, by which a repeated sale is still recognized. Lines, amounts and \
-        times stay. An order that is still to be shipped gets 409, unless `unshipped` is true. One \
-        request changes about 1,000 orders at most: repeat it with `cursor` until `next_cursor` is \
-        null. A repeated request erases what is left, with any Idempotency-Key. The store then \
-        starts a purge of its files, at most one an hour; existing backups keep the data.",
+        times stay. An order that is still to be shipped, or a reservation that is still held, \
+        gets 409, unless `unshipped` is true. One request changes about 1,000 orders at most: \
+        repeat it with `cursor` until `next_cursor` is null. A repeated request erases what is \
+        left, with any Idempotency-Key. The store then starts a purge of its files, at most one an \
+        hour; existing backups keep the data.",
     params(openapi::Write),
     request_body = api::EraseCustomer,
     responses(
@@ -116,12 +117,17 @@ pub(super) async fn erase_order(
     erase_all(&api, &headers, Some(id), unshipped, plan).await
 }
 
-fn still_to_ship(order: OrderId) -> ApiError {
-    let detail = format!(
-        "Order {order} is still to be shipped, and would lose its address. Ship or cancel it \
-         first, or insist with \"unshipped\": true (--unshipped)."
-    );
-    ApiError::new(Code::WrongState, detail)
+/// Refuses an erasure that would leave a parcel without its address.
+fn check_finished(view: &View, erase: &Erase) -> Result<(), ApiError> {
+    let cause = if let Some(order) = view.first_unshipped(erase) {
+        format!("Order {order} is still to be shipped. Erase it after its shipment or cancellation")
+    } else if let Some(id) = view.first_held(erase) {
+        format!("Reservation {id} is still held, and may become an order. Erase it after its end")
+    } else {
+        return Ok(());
+    };
+    let detail = format!("{cause}, or insist with \"unshipped\": true (--unshipped).");
+    Err(ApiError::new(Code::WrongState, detail))
 }
 
 /// A command, and the number of the order after which a later one must continue. `None` if the
@@ -151,8 +157,8 @@ async fn erase_all(
         else {
             return Ok(found.error(failed(no_such_order(after.unwrap_or(0)))));
         };
-        if !erases_unshipped && let Some(order) = found.view.first_unshipped(&erase) {
-            return Ok(found.error(failed(still_to_ship(order))));
+        if !erases_unshipped && let Err(refusal) = check_finished(&found.view, &erase) {
+            return Ok(found.error(failed(refusal)));
         }
         erased.next_cursor = extract::cursor(CURSOR, next);
         let planned = erase.orders.len() as u64;

@@ -9,7 +9,7 @@ use super::{
     facts::token,
     shipping::{ids, ok},
 };
-use crate::fixtures::store::{Store, TestRequest, get, post};
+use crate::fixtures::store::{Store, TestRequest, get, post, put, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
@@ -76,6 +76,41 @@ async fn unshipped_order_refuses_erasure() {
     assert_eq!(store.position(), before);
     ok(&store, post("/v1/orders/1/ship", &json!({}))).await;
     assert_eq!(ok(&store, erase(&ada)).await["orders"], 1);
+}
+
+#[tokio::test]
+async fn held_reservation_refuses_erasure() {
+    let store = clothes().await;
+    ok(&store, post("/v1/reservations", &sale("ada"))).await;
+    let ada = json!({ "customer": "ada" });
+    store.send(erase(&ada)).await.problem(Code::WrongState, NOT_APPLIED);
+    ok(&store, request("DELETE", "/v1/reservations/1")).await;
+    assert_eq!(ok(&store, erase(&ada)).await["reservations"], 1);
+}
+
+#[tokio::test]
+async fn hold_of_erased_order_brings_no_name_back() {
+    let (store, path) = (clothes().await, "/v1/channel-orders/north:7");
+    let shipped = json!([{ "sku": "M", "quantity": 1, "shipped": 1 }]);
+    ok(&store, put(path, &json!({ "revision": 1, "customer": "ada", "lines": shipped }))).await;
+    ok(&store, erase(&json!({ "customer": "ada" }))).await;
+    let more = json!({ "customer": "ada", "lines": some("M", 2) });
+    ok(&store, put(&format!("{path}/hold"), &more)).await;
+    let held = ok(&store, get("/v1/reservations/1")).await;
+    assert_eq!((&held["status"], held.get("customer")), (&json!("held"), None));
+}
+
+#[tokio::test]
+async fn status_of_purge_shows_later_erasure() {
+    let store = Store::start().await;
+    let waits = async || ok(&store, get("/v1/cluster/purge")).await["erasure_waits"].take();
+    for customer in ["ada", "bob"] {
+        ok(&store, post("/v1/orders", &sale(customer))).await;
+        ok(&store, erase(&json!({ "customer": customer, "unshipped": true }))).await;
+        assert_eq!(waits().await, true);
+        ok(&store, post("/v1/cluster/purge", &json!({}))).await;
+        assert_eq!(waits().await, false);
+    }
 }
 
 #[tokio::test]

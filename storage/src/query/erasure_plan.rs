@@ -8,7 +8,7 @@ use crate::{
     disk::level::{REPEATED_ERASURE, WHOLE_ERASURES},
     model::{
         Amendment, Erase, ErasedOrder, FullOrder, Hashed, KeyRecord, OrderId, PersonalFields,
-        ReservationId,
+        ReservationId, ReservationStatus,
         erased_reference::{prefix_of, stand_in},
         names_channel,
     },
@@ -57,6 +57,13 @@ impl View {
         let is_open =
             |id: &OrderId| self.state.amendment(*id).is_some_and(|it| !it.open.is_empty());
         erase.orders.iter().filter(|one| !one.is_former).map(|one| one.order).find(is_open)
+    }
+
+    /// The first reservation of a planned erasure that may still become an order.
+    #[doc(hidden)]
+    pub fn first_held(&self, erase: &Erase) -> Option<ReservationId> {
+        let status = |id| self.state.holds.all().get(id).map(|row| row.status);
+        erase.reservations.iter().find(|id| status(*id) == Some(ReservationStatus::Held)).copied()
     }
 
     /// Like [`try_plan_order_erasure`](Self::try_plan_order_erasure), for a caller that cannot

@@ -248,7 +248,7 @@ class EraseCustomer(TypedDict):
     reference: NotRequired[bool]
     """`false`: keep the references."""
     unshipped: NotRequired[bool]
-    """`true`: erase an order even if it is still to be shipped."""
+    """`true`: also erase an order that is still to be shipped, or a held reservation."""
 
 
 class EraseOrder(TypedDict):

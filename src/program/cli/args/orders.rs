@@ -220,7 +220,7 @@ pub(in crate::cli) struct Erased {
     #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub(in crate::cli) reasons: bool,
-    /// Erase an order even if it is still to be shipped
+    /// Also erase an order that is still to be shipped, or a reservation that is still held
     #[arg(long)]
     pub(in crate::cli) unshipped: bool,
 }

@@ -9,6 +9,7 @@ use crate::{
         cart::replace,
         reservations::{check_ttl, expiry, release, reserve_as},
     },
+    disk::level::WHOLE_ERASURES,
     model::{
         Author, ChannelOrder, Outcome, Pickup, PlaceOrderLine, RefusedLine, Rejection, Reservation,
         Reserve, tracked_units,
@@ -60,7 +61,8 @@ fn reserve(
         }
     }
     let (places, lines): (Vec<_>, Vec<_>) = lacking.into_iter().unzip();
-    let customer = request.customer.as_deref().map(Arc::from).or_else(|| match &known.order {
+    let named = request.customer.as_deref().filter(|_| !has_erased_customer(state, known));
+    let customer = named.map(Arc::from).or_else(|| match &known.order {
         Some(order) => {
             state.amendment(order.id)?.customer.as_ref().unwrap_or(&order.customer).clone()
         }
@@ -89,6 +91,12 @@ fn reserve(
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))
+}
+
+/// The shop may still have the name, and a hold must not bring it back.
+fn has_erased_customer(state: &State, known: &Known<'_>) -> bool {
+    let erased = known.order.as_ref().and_then(|order| state.orders.erased().get(&order.id));
+    state.level() >= WHOLE_ERASURES && erased.is_some_and(|fields| fields.customer)
 }
 
 /// Without a customer no count has the sold units, so the order itself must stay within the limits.
