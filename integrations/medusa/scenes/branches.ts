@@ -68,6 +68,7 @@ export async function branches(business: Business): Promise<void> {
   });
 
   await unshippedSales(business, branch);
+  await earlyPickup(business, branch);
   await west.restart({ location: "main" });
   assert.match(await west.run("dry-run"), /warning: Pygmy gets the sum of these locations/);
 }
@@ -99,4 +100,21 @@ async function unshippedSales(business: Business, branch: Place): Promise<void> 
   const move = [[west.ids.location, 4], [branch.location, 1]];
   const update = move.map(([location_id, stocked_quantity]) => ({ location_id, stocked_quantity }));
   await assert.rejects(west.post(`${levels}/batch`, { update }), /book their transfer in Pygmy/);
+}
+
+/** A customer orders goods for pickup before the shop has heard that the branch has any. */
+async function earlyPickup(business: Business, branch: Place): Promise<void> {
+  const { west, store } = business;
+  await west.offer("scarf", 5);
+  await west.idle();
+  west.wire.before = west.wire.after = (request) => !request.startsWith("GET /v1/changes");
+  const lines = [{ sku: "scarf", quantity: 2 }];
+  await store.bookTransfer({ from: "main", to: "high-street", reference: "scarves", lines });
+  const cart = await Cart.paid(west, { scarf: 2 }, branch);
+  await west.idle();
+  west.wire.mend();
+  await eventually(async () => {
+    assert.deepEqual(await west.levels("scarf"), { West: [3, 0], Branch: [2, 2] });
+  });
+  await cart.pack({ scarf: 2 });
 }

@@ -5,6 +5,7 @@ import type { IInventoryService } from "@medusajs/framework/types";
 import { isRefused, PygmyError } from "pygmy-client";
 
 import { createItems } from "./catalog.js";
+import { refreshLevels } from "./levels.js";
 import { linkedItems } from "./links.js";
 import { isShared, type Pickup } from "./places.js";
 import { shelvesOf } from "./shared/locations.js";
@@ -107,13 +108,17 @@ export async function reportReservation(id: string, isLast = false): Promise<voi
 
 /** Medusa reserves at the first location that has the units, even for a pickup at another one. */
 export async function reserveAt({ id: location_id }: Pickup, order: string): Promise<void> {
-  const elsewhere = await sql<{ id: string }>(
-    `SELECT DISTINCT r.id FROM order_item d
+  const elsewhere = await sql<{ id: string; item: string }>(
+    `SELECT DISTINCT r.id, item.id AS item FROM order_item d
      JOIN reservation_item r ON r.line_item_id = d.item_id AND r.deleted_at IS NULL
      JOIN pygmy.item ON item.id = r.inventory_item_id
      WHERE d.order_id = ? AND d.deleted_at IS NULL AND r.location_id <> ?`,
     order, location_id,
   );
+  if (elsewhere.length === 0) return;
+  // Medusa moves a reservation only to an existing level, and the feed may not have brought that
+  // yet. Once the sale is reported, its units would look like another shop's, and create no level.
+  await refreshLevels(elsewhere.map(({ item }) => item));
   const inventory = container.resolve<IInventoryService>("inventory");
   for (const { id } of elsewhere) {
     await inventory.updateReservationItems({ id, location_id }).catch((error: unknown) => {
