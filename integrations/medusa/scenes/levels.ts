@@ -96,3 +96,19 @@ export async function roomWithoutChannel(business: Business): Promise<void> {
   await west.sql(`INSERT INTO pygmy.due (kind, key) VALUES ('order', '${cart.order}')`);
   await expect(6);
 }
+
+/** The outbox is busy, as during an import, so Pygmy lacks the item when its customer pays. */
+export async function brandNewProduct(business: Business): Promise<void> {
+  const { west } = business;
+  let resume: ((passes: boolean) => void) | undefined;
+  west.wire.before = (request) => {
+    if (resume || request !== "POST /v1/items") return true;
+    return new Promise((resolve) => (resume = resolve));
+  };
+  await west.offer("ladle", 3);
+  business.arrive("ladle", 3);
+  await eventually(() => assert(resume));
+  await Cart.paid(west, { ladle: 2 });
+  resume?.(true);
+  west.wire.mend();
+}

@@ -34,6 +34,7 @@ const SCENES = {
   "month: SKUs that other items have": month.confusedSkus,
   "month: a clerk's reservation, and one that Medusa leaves behind": month.clerksReservation,
   "month: an emptied cart": month.emptiedCart,
+  "a product that is bought before Pygmy has it": levels.brandNewProduct,
   "a deleted level": levels.deletedLevel,
   "a room without a sales channel, which then gets one": levels.roomWithoutChannel,
   "a save that is broken off and repeated, and a stale page": levels.repeatedSave,

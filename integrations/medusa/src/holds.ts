@@ -6,6 +6,7 @@ import { isRefused, type Item, PygmyError } from "pygmy-client";
 
 import { shareable } from "./catalog.js";
 import { isConnected } from "./connection.js";
+import { refreshLevels } from "./levels.js";
 import { linkedItems } from "./links.js";
 import { type Pickup, pickupOf } from "./places.js";
 import { nameSale, reportOrder } from "./reports.js";
@@ -126,9 +127,11 @@ async function hold(reference: string, wanted: Wanted[], pickup?: Pickup): Promi
     return sendHold(client, reference, { ...terms, lines });
   };
   const { reservation } = await send().catch(async (error: unknown) => {
-    // Pygmy may have corrected a SKU a moment ago.
+    // Pygmy may have corrected a SKU a moment ago, or a new item may still wait in the outbox.
     if (!isRefused(error, "not_found")) throw error;
-    return send(await linkedItems(wanted.map(({ id }) => id)));
+    const ids = wanted.map(({ id }) => id);
+    await refreshLevels(ids);
+    return send(await linkedItems(ids));
   });
   return reservation?.expires_at ?? null;
 }
