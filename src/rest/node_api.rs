@@ -242,8 +242,6 @@ impl Api {
         deadline: Instant,
     ) -> Result<Option<u64>, ApiError> {
         check_divergence(&self.node)?;
-        // Taken before the view, which can only be newer: the reported staleness is an upper bound.
-        let staleness = matches!(freshness, Freshness::Stale(_)).then(|| self.node.staleness());
         match freshness {
             Freshness::AtIndex(index) => self.await_index(index, deadline).await?,
             Freshness::Linearizable | Freshness::Stale(_) => self
@@ -252,8 +250,11 @@ impl Api {
                 .await
                 .map_err(|error| read_error(&error, freshness))?,
         }
-        let staleness = staleness.and_then(|before| before.or_else(|| self.node.staleness()));
-        Ok(staleness.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)))
+        let Freshness::Stale(bound) = freshness else { return Ok(None) };
+        // Taken before the view, which can only be newer: the reported age is an upper bound. The
+        // state has just met the requested bound, so a pause since then must not exceed it.
+        let age = [self.node.staleness(), bound].into_iter().flatten().min();
+        Ok(age.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)))
     }
 
     /// Waits until the state includes an index which the client names.
