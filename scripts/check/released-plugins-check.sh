@@ -13,11 +13,26 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh
 readonly TARGET="${CARGO_TARGET_DIR:-target}"
+readonly RELEASED_PLUGINS_COMMIT=fdaf3da
 # shellcheck source=scripts/lib/released-plugins.sh
 source scripts/lib/released-plugins.sh
+
+# Changes only the scenes, and nothing that it has changed before. The plugins stay as released.
+correct_scenes() {
+    # The office takes two upgrade steps of the changelog: it insists on the erasure of an unshipped
+    # order, and gives a new token a location.
+    in_release sed -i 's/body: { reference: true }/body: { unshipped: true } as object/' \
+        integrations/vendure/scenes/office.ts
+    in_release sed -i 's/"east-2", shop: true }/"east-2", shop: true, location: "any" }/' \
+        integrations/vendure/scenes/adoption.ts
+    # The released plugin for Medusa sells a new product only after its outbox has created the item.
+    in_release sed -i 's/^  await west.offer([^;]*);$/& await west.idle();/' \
+        integrations/medusa/scenes/{branches,levels,month}.ts
+}
 
 [[ ${1:-medusa} =~ ^(medusa|vendure)$ ]] || die "usage: $0 [medusa | vendure] [PATTERN]"
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
 PYGMY_BIN=$(realpath "${PYGMY_BIN:-$TARGET/debug/pygmy}")
 export PYGMY_BIN
+correct_scenes
 for plugin in ${1:-vendure medusa}; do in_release "scripts/check/$plugin-check.sh" "${@:2}"; done

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs PostgreSQL, a Vendure shop, a Medusa shop, the till in PHP and a secured cluster, and lets
-# them sell one stock: integrations/medusa/scenes/shops.ts. The shops begin with the last released
-# plugins, and Prometheus watches the till.
+# them sell one stock: integrations/medusa/scenes/shops.ts. The shops begin with the plugins of
+# 0.6.0, and Prometheus watches the till.
 #
 # Needs what scripts/check/medusa-check.sh needs, and prometheus, which it takes from Debian if it
 # is missing. Both shops are installed below target/, and all data is in a temporary directory. The
@@ -14,6 +14,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source scripts/lib/common.sh
 # shellcheck source=scripts/lib/medusa-scenes.sh
 source scripts/lib/medusa-scenes.sh
+readonly RELEASED_PLUGINS_COMMIT=bcdcb34
 # shellcheck source=scripts/lib/released-plugins.sh
 source scripts/lib/released-plugins.sh
 
