@@ -12,7 +12,7 @@ use pygmy_storage::{
     },
     model::{
         AbsentFields, Command, CreateItem, Item, ItemFlags, Locations, MAIN, NewCodes, PatchItem,
-        Precondition, PutItem, PutItemsRow, Shelf,
+        Precondition, PutItem, PutItemsRow, Shelf, Withholding,
     },
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
@@ -113,12 +113,12 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details
 }
 
-fn withholding_count(
-    (location, ms, units, has_earlier): (&Arc<str>, u64, u64, bool),
-) -> api::WithholdingCount {
+fn withholding_count(withholding: Withholding<'_>) -> api::WithholdingCount {
     let mut count = api::WithholdingCount::default();
-    (count.location, count.happened_at) = (location.to_string(), time(ms));
-    (count.units, count.with_earlier) = (units, has_earlier);
+    count.location = withholding.location.to_string();
+    count.happened_at = time(withholding.at_ms);
+    count.units = withholding.units;
+    count.with_earlier = withholding.has_earlier;
     count
 }
 

@@ -67,8 +67,8 @@ impl<'a> Doubled<'a> {
         let Some(found @ 1..) = difference else { return };
         let doubts = self.after.state.locations().doubts(location, self.new_goods);
         let is_own = |at, ms| at == location && Some(ms) == item.counted_at(location);
-        let own = item.withholding_counts().find(|(at, ms, ..)| is_own(*at, *ms));
-        let debt = own.map_or(0, |(_, _, units, _)| units);
+        let own = item.withholding_counts().find(|count| is_own(count.location, count.at_ms));
+        let debt = own.map_or(0, |count| count.units);
         if debt > 0 {
             self.withheld.0.extend([name(item)]);
             self.withheld.1.insert(Arc::clone(location));

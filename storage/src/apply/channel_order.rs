@@ -7,8 +7,8 @@ mod difference;
 mod hold;
 mod movements;
 mod pickup;
+mod placement;
 mod reuse;
-mod route;
 pub(super) mod unknown;
 
 use std::sync::Arc;
@@ -48,9 +48,22 @@ struct Known<'a> {
     aside: Option<Arc<Reservation>>,
 }
 
+/// The content of a report.
+#[derive(Clone, Copy)]
+struct Reported<'a> {
+    revision: u64,
+    /// The hash by which a repetition of this revision is told from another report.
+    fingerprint: u64,
+    /// The units of each SKU, sorted by the SKU.
+    lines: &'a [(&'a str, ReportedUnits)],
+    /// Whether its shipped units have left before the store began to keep this order.
+    is_baseline: bool,
+}
+
 pub(super) fn call(
     state: &mut State,
-    (request, author): (&ChannelOrder, &Author),
+    request: &ChannelOrder,
+    author: &Author,
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     let order = fetched.and_then(|fetched| fetched.channel_order.clone());
@@ -59,8 +72,8 @@ pub(super) fn call(
     {
         unknown::catch_up(state, order, &request.call);
     }
-    let hold = find_hold(state, (&request.reference, author), order.as_deref(), fetched)?;
-    let aside = aside::find(state, (request, author), hold.is_some())?;
+    let hold = find_hold(state, &request.reference, author, order.as_deref(), fetched)?;
+    let aside = aside::find(state, request, author, hold.is_some())?;
     // An expiry can have changed the units that the hold has on the shelf.
     let hold = hold.and_then(|hold| match request.reservation {
         Some(_) => still_held(state, hold.id),
@@ -83,13 +96,17 @@ pub(super) fn call(
     match &request.call {
         ChannelCall::Hold { .. } if other_hold.is_some() => Err(Rejection::ReferenceReused(())),
         ChannelCall::Hold { lines, ttl_ms } => {
-            hold::hold(state, (request, author), &known, (lines, *ttl_ms))
+            hold::hold(state, request, author, &known, lines, *ttl_ms)
         }
         ChannelCall::Report { revision, lines, is_baseline } => {
             let lines = lines.iter().filter(|(_, units)| **units != ReportedUnits::default());
             let lines: Vec<_> = lines.map(|(sku, units)| (sku.as_str(), *units)).collect();
             let is_baseline = *is_baseline && known.order.is_none();
-            report(state, request, known, (*revision, &lines, is_baseline))
+            // Without times, so that an upgraded adapter can send an old revision again.
+            let fingerprint = codec::hash64(0, &codec::encode(&(&lines, &request.gone)));
+            let reported =
+                Reported { revision: *revision, fingerprint, lines: &lines, is_baseline };
+            report(state, request, known, reported)
         }
     }
 }
@@ -98,7 +115,8 @@ pub(super) fn call(
 /// would sell its orders again. So the reference of another channel is refused.
 fn find_hold(
     state: &mut State,
-    (reference, author): (&str, &Author),
+    reference: &str,
+    author: &Author,
     order: Option<&Order>,
     fetched: Option<&Fetched>,
 ) -> Result<Option<Arc<Reservation>>, Rejection> {
@@ -123,11 +141,9 @@ fn report(
     state: &mut State,
     request: &ChannelOrder,
     known: Known<'_>,
-    (revision, lines, is_baseline): (u64, &[(&str, ReportedUnits)], bool),
+    reported: Reported<'_>,
 ) -> Result<Outcome, Rejection> {
-    let last = known.report;
-    // Without times, so that an upgraded adapter can send an old revision again.
-    let fingerprint = codec::hash64(0, &codec::encode(&(lines, &request.gone)));
+    let (last, Reported { revision, fingerprint, .. }) = (known.report, reported);
     if let Some(order) = known.order.as_ref().filter(|_| revision <= last.revision) {
         let is_repeated = revision == last.revision;
         if is_repeated && fingerprint != last.fingerprint {
@@ -145,8 +161,7 @@ fn report(
     // Each report repeats the old lines, so a line may have any age.
     let newest = request.dated.values().filter_map(|lines| lines.keys().last()?.happened_ms).max();
     facts::check_time(state, newest, u64::MAX)?;
-    let (order, has_unknown) =
-        book(state, request, known, (revision, fingerprint), (lines, is_baseline))?;
+    let (order, has_unknown) = book(state, request, known, reported)?;
     if has_unknown || !last.unknown.is_empty() {
         unknown::keep(state, order, request);
     }
@@ -158,9 +173,9 @@ fn book(
     state: &mut State,
     request: &ChannelOrder,
     known: Known<'_>,
-    (revision, fingerprint): (u64, u64),
-    (lines, is_baseline): (&[(&str, ReportedUnits)], bool),
+    reported: Reported<'_>,
 ) -> Result<(OrderId, bool), Rejection> {
+    let Reported { revision, fingerprint, lines, is_baseline } = reported;
     let (last, created_ms) = (known.report, known.created_ms);
     let pickup = known.place_of_order(state, request)?;
     if pickup.is_some() && request.location.is_none() {
@@ -169,7 +184,7 @@ fn book(
     let Known { order, hold, aside, .. } = known;
     let held = hold.as_ref().map_or(&[][..], |hold| &hold.lines);
     let Difference { report, moves } =
-        Difference::of(state, (last, held), (lines, request), is_baseline)?;
+        Difference::of(state, last, held, lines, request, is_baseline)?;
     let amendment = order.as_ref().and_then(|order| state.amendment(order.id));
     if amendment.is_none_or(|row| row.open.is_empty()) && moves.iter().any(|one| one.opens()) {
         check_open_orders(state)?;
@@ -184,17 +199,17 @@ fn book(
         }
         None => {
             let earlier = hold.as_deref().or(aside.as_deref());
-            (begin(state, request, (earlier, pickup.clone())), QueuePlace::default())
+            (begin(state, request, earlier, pickup.clone()), QueuePlace::default())
         }
     };
     let (at, reference) = (state.source().spot(), order.reference.clone());
     let mut taking =
         Taking { holds: [aside.clone(), hold], is_recorded: true, place, at, reference };
-    movements::expect_shelves(state, &moves, (&taking.at, pickup.is_some()));
+    movements::expect_shelves(state, &moves, &taking.at, pickup.is_some());
     if state.amendment(order.id).is_some_and(|row| row.pickup_location != pickup) {
         stock::move_order(state, order.id, pickup.as_ref());
     }
-    taking.free_elsewhere(state, (order.id, pickup.as_ref()), movements::added(&moves));
+    taking.free_elsewhere(state, order.id, pickup.as_ref(), movements::added(&moves));
     let mut amendment = match is_new {
         true => Amendment::of_sale(&order).expect("it commits its units"),
         false => state.orders.amendment_of(order.id),
@@ -223,7 +238,8 @@ fn book(
 fn begin(
     state: &mut State,
     request: &ChannelOrder,
-    (hold, pickup_location): (Option<&Reservation>, Option<Arc<str>>),
+    hold: Option<&Reservation>,
+    pickup_location: Option<Arc<str>>,
 ) -> Arc<Order> {
     let order = Order {
         id: state.next_order_number(),

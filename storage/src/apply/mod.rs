@@ -204,7 +204,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::ChangeStockOfSku { sku, change } => {
             with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
-        Command::ChannelOrder(request) => channel_order::call(state, (request, author), fetched),
+        Command::ChannelOrder(request) => channel_order::call(state, request, author, fetched),
         Command::DismissWithheld(which) => existing(state, which.item)
             .and_then(|item| stock::dismiss_withheld(state, item, which).map(Outcome::Item)),
         Command::SetCountPart(part) => count_parts::set(state, part),
@@ -217,8 +217,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             order_change::change_order(state, change, fetched, Sale::default)
         }
         Command::CancelOrder(cancel) => {
-            let changed = (cancel.into(), cancel.into());
-            change_as_before(state, changed, fetched).map(|_| {
+            change_as_before(state, cancel.into(), cancel.into(), fetched).map(|_| {
                 let rows = state.orders.cancellations();
                 let newest = rows.get(rows.next() - 1);
                 Outcome::Cancelled(Arc::clone(newest.expect("it was just added")))
@@ -226,14 +225,14 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         }
         Command::AmendOrder(amend) => {
             let sale = Sale { metadata: amend.sold.clone(), ..Sale::default() };
-            change_as_before(state, (amend.into(), sale), fetched)
+            change_as_before(state, amend.into(), sale, fetched)
         }
         Command::ReturnUnits(request) => {
             let sale = Sale { sold: request.sold.clone(), ..Sale::default() };
-            change_as_before(state, (request.into(), sale), fetched)
+            change_as_before(state, request.into(), sale, fetched)
         }
         Command::ChangeReservationIf { id, version, change } => {
-            change_reservation(state, (*id, *version), change, fetched)
+            change_reservation(state, *id, *version, change, fetched)
         }
         Command::Reserve(request) => reservations::reserve(state, request),
         Command::ReplaceLines(request) => cart::replace_lines(state, request),
@@ -300,7 +299,8 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
 /// outcomes that it always had.
 fn change_as_before(
     state: &mut State,
-    (change, sale): (ChangeOrder, Sale),
+    change: ChangeOrder,
+    sale: Sale,
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
     match order_change::change_order(state, &change, fetched, || sale) {
@@ -315,7 +315,8 @@ fn change_as_before(
 /// Changes a reservation if it has a version.
 fn change_reservation(
     state: &mut State,
-    (id, version): (ReservationId, LogIndex),
+    id: ReservationId,
+    version: LogIndex,
     change: &ReservationChange,
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {

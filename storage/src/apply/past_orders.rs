@@ -117,7 +117,7 @@ fn missing(
         (Some(known), _) if differs(past, whole, known) => Err(PastRefusal::Differs(known.id)),
         (Some(_), _) => Ok(Missing::Nothing),
         (None, Some(rows)) if !rows.is_empty() => {
-            overlap::missing(past, whole, (rows, &known.channels), shifts)
+            overlap::missing(past, whole, rows, &known.channels, shifts)
         }
         (None, _) => Ok(Missing::All),
     }

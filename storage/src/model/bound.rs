@@ -18,23 +18,24 @@ pub struct Pickup {
     pub location: Arc<str>,
     /// Whether the customer holds them already, so that they never wait.
     pub is_in_hand: bool,
-    pub(crate) claim: Option<Arc<Claim>>,
+    pub(crate) earmark: Option<Arc<Earmark>>,
 }
 
-/// The hold of a channel order that counts on the units of a bound reservation.
+/// Says that a till's hold counts on the units of a bound reservation, so that nothing else gives
+/// them away during the payment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Claim {
+pub(crate) struct Earmark {
     pub(crate) reference: Arc<str>,
     /// The log time at which that hold ends.
     pub(crate) ends_ms: u64,
-    /// These two tell it from another order with that reference.
+    /// These two tell the order of that hold from another one with that reference.
     pub(crate) channel: Option<Arc<str>>,
     pub(crate) created_ms: Option<u64>,
 }
 
 impl Pickup {
     pub(crate) fn at(location: &Arc<str>) -> Self {
-        Self { location: Arc::clone(location), is_in_hand: false, claim: None }
+        Self { location: Arc::clone(location), is_in_hand: false, earmark: None }
     }
 }
 
@@ -53,6 +54,27 @@ impl Queue {
     pub(crate) fn pool(item: ItemId) -> Self {
         Self { item, location: None }
     }
+}
+
+/// Units of an order that have not left: those on the shelf, and those that it waits for.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Unshipped {
+    pub(crate) allocated: u64,
+    pub(crate) waiting: u64,
+}
+
+impl Unshipped {
+    pub(crate) fn total(self) -> u64 {
+        self.allocated + self.waiting
+    }
+}
+
+/// What [`Bound::share`] has done to the orders of a shelf.
+pub(crate) struct Shared {
+    /// The units for which they now wait.
+    pub(crate) lost: u64,
+    /// The units for which they no longer wait.
+    pub(crate) served: u64,
 }
 
 /// The units that reservations give up, at their end or to a sale.
@@ -126,20 +148,19 @@ impl Bound {
         units - taken
     }
 
-    pub(crate) fn close(&mut self, (allocated, waiting): (u64, u64)) {
-        self.allocated -= allocated;
-        self.waiting -= waiting;
+    pub(crate) fn close(&mut self, units: Unshipped) {
+        self.allocated -= units.allocated;
+        self.waiting -= units.waiting;
     }
 
     /// Shares the units of a shelf as the pool does: reservations lose missing units before orders,
-    /// and orders get further units before reservations. Returns the units that orders lose, and
-    /// those that they get.
-    pub(crate) fn share(&mut self, on_hand: u64) -> (u64, u64) {
+    /// and orders get further units before reservations.
+    pub(crate) fn share(&mut self, on_hand: u64) -> Shared {
         let lost = self.allocated.saturating_sub(on_hand.saturating_sub(self.in_hand));
         let served = self.waiting.min(self.unsold(on_hand).saturating_sub(self.held));
         self.allocated = self.allocated + served - lost;
         self.waiting = self.waiting + lost - served;
         self.held = self.reserved.min(self.unsold(on_hand));
-        (lost, served)
+        Shared { lost, served }
     }
 }

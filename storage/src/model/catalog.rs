@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Discrepancies, ExpectedLine, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, ShelfSums,
-    Shelves, clamped,
+    Shelves, Unshipped, Withholding, clamped,
 };
 use crate::disk::Since;
 
@@ -167,7 +167,7 @@ impl Item {
         self.unbooked.saturating_add(self.of_shelves(|all| all.unbooked))
     }
 
-    /// Those that a count has settled, and whose origin is unknown.
+    /// The units that counts have found, and that another shelf may still have in its books.
     #[doc(hidden)]
     pub fn withheld(&self) -> u64 {
         self.discrepancies.as_ref().map_or(0, |known| known.withheld())
@@ -176,16 +176,14 @@ impl Item {
     /// The counts that withhold units. The item can withhold further ones, whose count is
     /// forgotten.
     #[doc(hidden)]
-    pub fn withholding_counts(
-        &self,
-    ) -> impl Iterator<Item = super::discrepancies::Withholding<'_>> {
+    pub fn withholding_counts(&self) -> impl Iterator<Item = Withholding<'_>> {
         self.discrepancies.iter().flat_map(|known| known.withholding_counts())
     }
 
-    /// The units of both kinds that the pool may still have in its books, and the bound ones that
-    /// their shelves lack.
+    /// The units that the pool has in its books, and may lack: unbooked and withheld ones, and the
+    /// bound ones that their shelves lack.
     #[inline]
-    pub(crate) fn doubted(&self) -> u64 {
+    pub(crate) fn uncertain(&self) -> u64 {
         let Some(known) = &self.discrepancies else { return self.of_shelves(|all| all.lacking) };
         self.of_shelves(|all| all.unbooked + all.lacking).saturating_add(known.withheld())
     }
@@ -193,7 +191,7 @@ impl Item {
     /// The units in the pool that are not offered, although no customer waits because of them.
     #[doc(hidden)]
     pub fn unoffered(&self) -> u64 {
-        self.kept().saturating_add(self.doubted())
+        self.kept().saturating_add(self.uncertain())
     }
 
     /// The units that have left the pool at their sale, and are still on its shelves.
@@ -228,7 +226,7 @@ impl Item {
 
     /// Units sold or reserved beyond the stock.
     pub fn backordered(&self) -> u64 {
-        let claimed = self.owed.saturating_add(self.reserved).saturating_add(self.doubted());
+        let claimed = self.owed.saturating_add(self.reserved).saturating_add(self.uncertain());
         claimed.saturating_sub(self.stock)
     }
 
@@ -324,7 +322,7 @@ impl Item {
     /// latter.
     pub(crate) fn sell(&mut self, units: u64, terms: SaleTerms) -> u64 {
         let takeable = if terms.spares_reserved { self.free() } else { self.stock };
-        let in_stock = (units - terms.withheld).min(takeable);
+        let in_stock = (units - terms.missing).min(takeable);
         let owed = units - in_stock;
         self.stock -= in_stock;
         self.owed += owed;
@@ -350,9 +348,9 @@ impl Item {
     }
 
     /// Ends the allocation and the wait of units in an open line.
-    pub(crate) fn close(&mut self, allocated: u64, waiting: u64) {
-        self.allocated -= allocated;
-        self.waiting -= waiting;
+    pub(crate) fn close(&mut self, units: Unshipped) {
+        self.allocated -= units.allocated;
+        self.waiting -= units.waiting;
     }
 
     /// Takes allocated units back into the stock. They are owed again.
@@ -482,7 +480,7 @@ pub(crate) struct SaleTerms {
     /// Whether a back-order leaves reserved units on the shelf. A confirmation takes them.
     pub(crate) spares_reserved: bool,
     /// The units that a reservation does not have on the shelf. Those in stock belong to others.
-    pub(crate) withheld: u64,
+    pub(crate) missing: u64,
 }
 
 impl SaleTerms {

@@ -126,7 +126,8 @@ impl LedgerRow {
     pub(crate) fn new(
         item: ItemId,
         reason: StockReason,
-        (index, at_ms): (LogIndex, LogTimeMs),
+        index: LogIndex,
+        at_ms: LogTimeMs,
     ) -> Self {
         let (reference, order, source, counted, shelf, other_location) = Default::default();
         Self {

@@ -43,7 +43,7 @@ impl Item {
 
     /// `free` in the formulas. Negative if promises lack units.
     pub(crate) fn unpromised(&self) -> i128 {
-        let claimed = [self.reserved, self.owed, self.doubted()].map(i128::from);
+        let claimed = [self.reserved, self.owed, self.uncertain()].map(i128::from);
         i128::from(self.stock) - claimed.iter().sum::<i128>()
     }
 

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Claim, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, Pickup, Queue,
+    Currency, Earmark, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, Pickup, Queue,
     ReservationId, Source,
 };
 use crate::disk::Since;
@@ -89,8 +89,8 @@ impl Reservation {
     }
 
     /// The hold that counts on its units at this log time.
-    pub(crate) fn claim_at(&self, now_ms: LogTimeMs) -> Option<&Claim> {
-        self.pickup.as_ref()?.claim.as_deref().filter(|claim| claim.ends_ms > now_ms)
+    pub(crate) fn earmark_at(&self, now_ms: LogTimeMs) -> Option<&Earmark> {
+        self.pickup.as_ref()?.earmark.as_deref().filter(|earmark| earmark.ends_ms > now_ms)
     }
 
     pub(crate) fn is_in_hand(&self) -> bool {

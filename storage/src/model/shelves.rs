@@ -25,11 +25,14 @@ pub struct Shelf {
     pub safety: u32,
     /// The time of its last count; 0 without one.
     pub counted_ms: LogTimeMs,
-    /// The units on which that count and the books have agreed, less the earlier sales that were
-    /// reported since. It ends at 255, so that it takes no further memory.
+    /// The units that both its last count and the books had, less the sales from before that count
+    /// which were reported since. A late sale of more units has taken the shelf below zero. It
+    /// ends at 255, so that it takes no further memory.
     #[serde(with = "Since::<16>")]
     pub(crate) agreed: Option<u8>,
-    /// What that count says about the units that late reports let it find.
+    /// The `new_goods` of its last count. If the count agreed with 3 lamps in the books, and an
+    /// earlier sale of 1 is then reported, the count has found 1. This decides whether that lamp is
+    /// withheld.
     #[serde(with = "Since::<16>")]
     pub(crate) new_goods: Option<bool>,
     /// `None` without bound promises.

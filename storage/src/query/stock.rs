@@ -98,7 +98,7 @@ impl View {
         state.begin_entry(self.index() + 1, now_ms);
         let happened_ms = command.happened_ms().map(|ms| ms.min(state.log_time_ms()));
         let search = command.stock_fact().and_then(|fact| fact.search.as_deref());
-        let booked = location_of(&state, (&command, author), None).and_then(|location| {
+        let booked = location_of(&state, &command, author, None).and_then(|location| {
             state.set_source(Source { happened_ms, location, ..Source::default() });
             book_stock::many(&mut state, request, search)
         });

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Effects, Findings, State, Table, text_map::TextMap};
 use crate::model::{
-    ChangeKind, Claim, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
+    ChangeKind, Earmark, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
 };
 
 /// The newest reservations are searched one by one. Under load most of them end before they would
@@ -32,10 +32,10 @@ fn listed_reference(row: &Reservation) -> Option<&Arc<str>> {
     row.reference.as_ref().filter(|_| row.is_stock_only && row.ended.is_none())
 }
 
-/// The entry of a reservation in [`Holds::by_claim`].
-fn listed_claim(row: &Reservation) -> Option<&Arc<str>> {
-    let claim = row.pickup.as_ref()?.claim.as_ref()?;
-    row.ended.is_none().then_some(&claim.reference)
+/// The entry of a reservation in [`Holds::by_earmark`].
+fn listed_earmark(row: &Reservation) -> Option<&Arc<str>> {
+    let earmark = row.pickup.as_ref()?.earmark.as_ref()?;
+    row.ended.is_none().then_some(&earmark.reference)
 }
 
 /// Reservations are numbered in log order, and each one is in `expiries` or in `ended`.
@@ -55,8 +55,8 @@ pub(crate) struct Holds {
     holding: ByQueue,
     /// Derived: the held reservations of channel orders, by their reference.
     by_reference: TextMap,
-    /// Derived: the held reservations that channel orders have claimed, by the same reference.
-    by_claim: TextMap,
+    /// Derived: the held reservations that channel orders have earmarked, by the same reference.
+    by_earmark: TextMap,
     /// The queues whose reserved units the current entry has yet to share again.
     unshared: Vec<Queue>,
 }
@@ -109,17 +109,17 @@ impl Holds {
         self.by_reference.get(reference).copied()
     }
 
-    /// The reservation that a channel order has claimed last. That claim may have ended.
-    pub(crate) fn claimed_by(&self, reference: &str) -> Option<ReservationId> {
-        if self.by_claim.is_empty() { None } else { self.by_claim.get(reference).copied() }
+    /// The reservation that a channel order has earmarked last. That earmark may have ended.
+    pub(crate) fn earmarked_by(&self, reference: &str) -> Option<ReservationId> {
+        if self.by_earmark.is_empty() { None } else { self.by_earmark.get(reference).copied() }
     }
 
-    /// Replaces the claim on a bound reservation. No reply shows a claim, so this is no change for
-    /// the feed. A reference must have one claim at most.
-    pub(crate) fn set_claim(&mut self, id: ReservationId, claim: Option<Arc<Claim>>) {
+    /// Replaces the earmark on a bound reservation. No reply shows an earmark, so this is no change for
+    /// the feed. A reference must have one earmark at most.
+    pub(crate) fn set_earmark(&mut self, id: ReservationId, earmark: Option<Arc<Earmark>>) {
         let Some(mut row) = self.all.get(&id).map(|row| Reservation::clone(row)) else { return };
-        if let Some(pickup) = row.pickup.as_mut().filter(|pickup| pickup.claim != claim) {
-            pickup.claim = claim;
+        if let Some(pickup) = row.pickup.as_mut().filter(|pickup| pickup.earmark != earmark) {
+            pickup.earmark = earmark;
             self.put(&Arc::new(row));
         }
     }
@@ -199,8 +199,8 @@ impl Holds {
         if let Some(reference) = listed_reference(row) {
             self.by_reference.insert(reference, row.id);
         }
-        if let Some(reference) = listed_claim(row) {
-            self.by_claim.insert(reference, row.id);
+        if let Some(reference) = listed_earmark(row) {
+            self.by_earmark.insert(reference, row.id);
         }
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),
@@ -226,8 +226,8 @@ impl Holds {
         if let Some(reference) = listed_reference(row) {
             self.by_reference.remove(reference);
         }
-        if let Some(reference) = listed_claim(row) {
-            self.by_claim.remove(reference);
+        if let Some(reference) = listed_earmark(row) {
+            self.by_earmark.remove(reference);
         }
         match row.ended {
             None => self.expiries.remove(&(row.expires_ms, row.id)),
@@ -263,8 +263,8 @@ impl Holds {
         findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
         });
-        let by_reference = (&derived.by_reference, &derived.by_claim);
-        findings.expect(by_reference == (&self.by_reference, &self.by_claim), || {
+        let by_reference = (&derived.by_reference, &derived.by_earmark);
+        findings.expect(by_reference == (&self.by_reference, &self.by_earmark), || {
             "the list of references does not match the reservations".to_owned()
         });
         findings.expect(derived.ended.iter().eq(&self.ended), || {

@@ -9,7 +9,7 @@ use crate::{
     disk::level::JOURNAL,
     model::{
         Amendment, Cancellation, Event, LineName, Money, OpenLine, RefundAmounts, RefundSubject,
-        Rejection, Return, StockReason, WrongState,
+        Rejection, Return, StockReason, Unshipped, WrongState,
     },
 };
 
@@ -126,18 +126,18 @@ fn free(
     let at = at.at(at.location.as_ref().or(amendment.pickup_location.as_ref()));
     let mut restocked = Restocked::of_sale(amendment, sale, at);
     for &(at, units) in units.iter().filter(|(_, units)| *units > 0) {
-        let (mut waiting, mut allocated) = (0, 0);
+        let mut closed = Unshipped::default();
         if let Some(open) = amendment.open_line(at) {
-            waiting = open.waiting.min(units);
-            allocated = open.allocated.min(units - waiting);
-            open.waiting -= waiting;
-            open.allocated -= allocated;
+            closed.waiting = open.waiting.min(units);
+            closed.allocated = open.allocated.min(units - closed.waiting);
+            open.waiting -= closed.waiting;
+            open.allocated -= closed.allocated;
         }
         if sale.is_tracked(at)
             && let Some(back) =
-                restocked.item(state, (sale.sold.lines[at].item, sale.index_of(at)), units)?
+                restocked.item(state, sale.sold.lines[at].item, sale.index_of(at), units)?
         {
-            back.restock(state, units, (allocated, waiting))?;
+            back.restock(state, units, closed)?;
         }
     }
     amendment.open.retain(OpenLine::is_open);

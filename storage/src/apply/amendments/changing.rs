@@ -56,7 +56,7 @@ impl Changing<'_> {
     fn find_line(&self, place: u32, name: &LineName) -> Result<usize, Rejection> {
         let lines = self.sale.order.as_ref().map_or(&[][..], |order| &order.lines);
         let items = self.sale.sold.lines.iter().map(|line| line.item);
-        find_line(self.state, items, lines, (place, name))
+        find_line(self.state, items, lines, place, name)
     }
 
     /// The units of a request, each with its place there and the position of its line.

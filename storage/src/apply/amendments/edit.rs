@@ -14,7 +14,7 @@ use crate::{
         checks::customer_limits::Buyer,
         sales::{
             added_units::{Taking, end_of_queue},
-            orders::{Plan, check_open_orders, check_text_bytes, plan},
+            orders::{Plan, WantedLines, check_open_orders, check_text_bytes, plan},
             reservations::{check_ordinary, still_held},
         },
     },
@@ -51,7 +51,7 @@ pub(crate) fn edit(changing: &mut Changing<'_>, request: &EditOrder) -> Result<E
     let state = &mut *changing.state;
     let Plan { lines, total_cents, charged, counts, .. } = plan;
     let addition = Addition { total_cents, charged, reference, ..free_addition(state, lines) };
-    add(state, &order, addition, (hold, request.is_recorded));
+    add(state, &order, addition, hold, request.is_recorded);
     counts.store(state, Owner::order(id));
     Ok(Event::UnitsAdded)
 }
@@ -74,7 +74,8 @@ pub(super) fn add(
     state: &mut State,
     order: &Order,
     addition: Addition,
-    (hold, is_recorded): (Option<Arc<Reservation>>, bool),
+    hold: Option<Arc<Reservation>>,
+    is_recorded: bool,
 ) {
     let first = u32::try_from(order.lines.len()).expect("lines are limited");
     let lines =
@@ -82,7 +83,7 @@ pub(super) fn add(
     let (place, at) = (end_of_queue(state), addition.source.spot());
     let mut taking = Taking { holds: [hold, None], is_recorded, place, at, reference: None };
     let pickup = amendment_to_change(state, order.id).pickup_location;
-    taking.free_elsewhere(state, (order.id, pickup.as_ref()), lines.clone());
+    taking.free_elsewhere(state, order.id, pickup.as_ref(), lines.clone());
     let mut amendment = amendment_to_change(state, order.id);
     (amendment.commits, amendment.channel) = (order.commits, order.source.channel.clone());
     taking.sell(state, &mut amendment, lines);
@@ -156,7 +157,8 @@ fn plan_addition(
         // A row of the ledger has a signed number.
         free.saturating_add(own).min(i64::MAX.unsigned_abs())
     };
-    let mut plan = plan(state, (&request.add, true), None, buyer, sellable)?;
+    let mut plan =
+        plan(state, WantedLines { lines: &request.add, stay_apart: true }, None, buyer, sellable)?;
     let charged = Terms::of(changing, request, order)?.charge(state, &plan, request)?;
     let is_plain = charged == at_catalog_prices(&plan.lines, plan.total_cents);
     plan.charged = (!is_plain).then_some(charged);

@@ -50,7 +50,7 @@ pub(super) fn record_shipment(
     // Nothing is refused from here on.
     let state = &mut *changing.state;
     let addition = Addition { is_late_parcel: true, ..edit::free_addition(state, lines) };
-    edit::add(state, &order, addition, (None, true));
+    edit::add(state, &order, addition, None, true);
     state.push_change(ChangeKind::Order, order.id, Event::UnitsAdded);
     changing.amendment = state.orders.amendment_of(order.id);
     (changing.sale, changing.is_cancelled) = (Sale::with(record, &changing.amendment), false);

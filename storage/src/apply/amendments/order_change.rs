@@ -65,7 +65,7 @@ pub(crate) fn change_order(
             let place =
                 request.pickup_location.as_ref().map(|to| changing.plan_move(to.as_deref()));
             let place = place.transpose()?.flatten();
-            let mut event = changing.patch([label, customer, reference], metadata.as_ref())?;
+            let mut event = changing.patch(label, customer, reference, metadata.as_ref())?;
             if let Some(to) = place {
                 stock::move_order(changing.state, order, to.as_ref());
                 event = Some(Event::Edited);
@@ -94,9 +94,8 @@ pub(crate) fn change_order(
             Some(cancel::cancel_units(&mut changing, lines, *refund, reason.as_deref())?)
         }
         OrderChange::Refund { lines, has_shipping, reference, refund, reason } => {
-            let (named, texts) =
-                ((&lines[..], *has_shipping), [reference, reason].map(Option::as_deref));
-            Some(refund::refund(&mut changing, named, *refund, texts)?)
+            let (reference, reason) = (reference.as_deref(), reason.as_deref());
+            Some(refund::refund(&mut changing, lines, *has_shipping, *refund, reference, reason)?)
         }
         OrderChange::Unship { shipment } => Some(late_parcel::take_back(&mut changing, *shipment)?),
         OrderChange::Edit(request) => Some(edit::edit(&mut changing, request)?),
@@ -166,7 +165,9 @@ impl Changing<'_> {
     /// Changes label, customer, reference and metadata. `None` if they have these values already.
     fn patch(
         &mut self,
-        [label, customer, reference]: [&Option<Option<String>>; 3],
+        label: &Option<Option<String>>,
+        customer: &Option<Option<String>>,
+        reference: &Option<Option<String>>,
         metadata: Option<&Option<MetadataPatch>>,
     ) -> Result<Option<Event>, Rejection> {
         let (before, sold) = (self.amendment.clone(), self.sale.order.as_deref());

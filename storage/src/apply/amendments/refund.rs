@@ -14,9 +14,11 @@ use crate::{
 /// Pays back units or the shipping.
 pub(crate) fn refund(
     changing: &mut Changing<'_>,
-    (named, has_shipping): (&[(LineName, u64)], bool),
+    named: &[(LineName, u64)],
+    has_shipping: bool,
     amounts: RefundAmounts,
-    [reference, reason]: [Option<&str>; 2],
+    reference: Option<&str>,
+    reason: Option<&str>,
 ) -> Result<Event, Rejection> {
     let lines = changing.find_lines(named, Purpose::Refund)?;
     changing.check_refunds(lines.len())?;

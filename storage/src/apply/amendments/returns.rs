@@ -9,13 +9,13 @@ use crate::{
     disk::level::{IMPORTED_RETURNS, JOURNAL},
     model::{
         Event, Item, ItemId, LineName, OpenLine, Order, RefundAmounts, RefundRow, Rejection,
-        Return, StockReason,
+        Return, StockReason, Unshipped,
     },
     state::State,
 };
 
 /// The returned units of an order line.
-struct Returned {
+struct ReturnedLine {
     /// The first place in the request that names it.
     place: u32,
     /// `None` if the order does not have the item.
@@ -71,8 +71,11 @@ pub(crate) fn take_back(
 }
 
 /// The units of each line that a request names.
-fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Returned>, Rejection> {
-    let mut merged: Vec<Returned> = Vec::with_capacity(named.len());
+fn merge(
+    changing: &Changing<'_>,
+    named: &[(LineName, u64)],
+) -> Result<Vec<ReturnedLine>, Rejection> {
+    let mut merged: Vec<ReturnedLine> = Vec::with_capacity(named.len());
     for (place, position, units) in changing.spread(named, Purpose::Return) {
         let (position, item) = match (position, &named[place as usize].0) {
             (Ok(position), _) => (Some(position), changing.sale.sold.lines[position].item),
@@ -82,7 +85,7 @@ fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Retur
         };
         match merged.iter_mut().find(|line| (line.position, line.item) == (position, item)) {
             Some(line) => line.units = line.units.checked_add(units).ok_or(Rejection::Overflow)?,
-            None => merged.push(Returned { place, position, item, units }),
+            None => merged.push(ReturnedLine { place, position, item, units }),
         }
     }
     Ok(merged)
@@ -92,13 +95,13 @@ fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Retur
 /// cannot get them.
 fn move_units(
     Changing { state, sale, amendment, is_cancelled, credited, .. }: &mut Changing<'_>,
-    lines: &[Returned],
+    lines: &[ReturnedLine],
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
     let (order, progress) = (amendment.order, sale.progress(amendment));
     let (mut restocked, mut missing) =
         (Restocked::of_sale(amendment, sale, state.source().spot()), Vec::new());
-    for &Returned { place, position, item: id, units } in lines {
+    for &ReturnedLine { place, position, item: id, units } in lines {
         let refuse = |left| Rejection::LineNotReturnable {
             line: place,
             order,
@@ -121,7 +124,7 @@ fn move_units(
             return Err(refuse(if units > left { left } else { delivered }));
         }
         let item = if sale.is_tracked(at) {
-            restocked.item(state, (id, sale.index_of(at)), units)?
+            restocked.item(state, id, sale.index_of(at), units)?
         } else {
             None
         };
@@ -131,7 +134,7 @@ fn move_units(
         };
 
         match restock {
-            true => back.restock(state, units, (0, given_up))?,
+            true => back.restock(state, units, Unshipped { allocated: 0, waiting: given_up })?,
             false => back.write_off(units).map_err(refuse)?,
         }
         if let Some(open) = amendment.open_line(at) {
@@ -150,7 +153,7 @@ type Arrivals = Vec<(ItemId, Movement)>;
 fn plan_arrivals(
     state: &State,
     order: &Order,
-    lines: &[Returned],
+    lines: &[ReturnedLine],
 ) -> Result<(Arrivals, Vec<ItemId>), Rejection> {
     let mut returned: BTreeMap<ItemId, (&Item, i64)> = BTreeMap::new();
     let mut not_restocked = Vec::new();
@@ -169,7 +172,7 @@ fn plan_arrivals(
     for (item, units) in returned.into_values() {
         let arrival = Movement::planned(units, StockReason::Returned, state.source().spot());
         arrival.check(state, item)?;
-        arrivals.push((item.id, arrival.of_order(order.id)));
+        arrivals.push((item.id, arrival.returned_by(order.id)));
     }
     Ok((arrivals, not_restocked))
 }

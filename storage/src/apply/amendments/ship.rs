@@ -6,11 +6,11 @@ use super::changing::{Changing, Purpose};
 use crate::{
     apply::{
         sales::orders::check_open_orders,
-        stock::{self, Kind, Movement, Parts, Restocked},
+        stock::{self, Movement, OfOrder, Parts, Restocked},
     },
     model::{
         Amendment, Event, ItemId, LISTED_LINES_MAX, LineName, LocationRefusal, LogIndex, MAIN,
-        OpenLine, Rejection, SHIPMENTS_MAX, Shipment, Spot, WrongState,
+        OpenLine, Rejection, SHIPMENTS_MAX, Shipment, Spot, Unshipped, WrongState,
     },
     state::State,
 };
@@ -38,8 +38,7 @@ pub(crate) fn ship(
         wanted.extend(to_ship(amendment).map(all));
     }
     let mut lines = Vec::with_capacity(wanted.len());
-    // The allocated and the waiting units of each item.
-    let mut items: BTreeMap<ItemId, (u64, u64)> = BTreeMap::new();
+    let mut items: BTreeMap<ItemId, Unshipped> = BTreeMap::new();
     let most = |open: &OpenLine| {
         open.allocated + if has_left && !open.skips_shipment { open.waiting } else { 0 }
     };
@@ -53,7 +52,8 @@ pub(crate) fn ship(
                 lines.push((open.line, requested));
                 if !open.is_untracked {
                     let sums = items.entry(item).or_default();
-                    *sums = (sums.0 + requested - waiting, sums.1 + waiting);
+                    sums.allocated += requested - waiting;
+                    sums.waiting += waiting;
                 }
             }
             open => {
@@ -88,16 +88,10 @@ pub(crate) fn ship(
 
     // Nothing is refused from here on.
     changing.store();
-    for (&id, &(allocated, waiting)) in &items {
-        let parcel = Kind::Shipment { waiting, parts: Parts::new(), is_listed: true };
-        let movement =
-            Movement::leaving(parcel, allocated + waiting, changing.state.source().spot());
-        stock::book(
-            changing.state,
-            id,
-            &movement.of_order(order).bound_to(pickup.as_ref()),
-            Event::Shipped,
-        );
+    let of_order = OfOrder { id: order, pickup: pickup.as_ref() };
+    for (&id, &closed) in &items {
+        let parcel = Movement::listed_parcel(of_order, closed, changing.state.source().spot());
+        stock::book(changing.state, id, &parcel, Event::Shipped);
     }
     Ok(Event::Shipped)
 }
@@ -105,7 +99,7 @@ pub(crate) fn ship(
 /// Checks the location of a planned shipment. Without a location, returns [`Shipment::drawn`].
 fn find_shelves(
     state: &State,
-    items: &BTreeMap<ItemId, (u64, u64)>,
+    items: &BTreeMap<ItemId, Unshipped>,
     pickup: Option<&Arc<str>>,
     has_left: bool,
 ) -> Result<Vec<(ItemId, Arc<str>, u64)>, Rejection> {
@@ -116,8 +110,8 @@ fn find_shelves(
     if pickup.is_some() || !state.locations().are_several() {
         return Ok(drawn);
     }
-    for (&id, (allocated, waiting)) in items {
-        let (item, units) = (state.item(id).expect("it has committed units"), allocated + waiting);
+    for (&id, closed) in items {
+        let (item, units) = (state.item(id).expect("it has committed units"), closed.total());
         if state.source().location.is_none() {
             let origins = stock::origins(item, &state.source().spot(), units).into_iter();
             let further = origins.filter(|(location, _)| *location != *MAIN);
@@ -172,7 +166,7 @@ pub(crate) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<
         let waiting = match sold.is_untracked {
             true => Some(0),
             false => restocked
-                .item(state, (sold.item, sale.index_of(position as usize)), units)?
+                .item(state, sold.item, sale.index_of(position as usize), units)?
                 .and_then(|back| back.unship(state, units, happened_ms)),
         };
         let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;

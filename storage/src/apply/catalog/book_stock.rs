@@ -13,7 +13,7 @@ use crate::{
             facts::check_time,
             lookup::{check, existing},
         },
-        stock::{self, Kind, Movement, Shortage, update_copy, update_item},
+        stock::{self, Books, Movement, Shortage, update_copy, update_item},
     },
     disk::level::{REPEATED_LINES, SHORT_COUNTS},
     model::{
@@ -32,17 +32,17 @@ pub(crate) fn one(
 ) -> Result<Outcome, Rejection> {
     let mut item = Arc::unwrap_or_clone(existing(state, id)?);
     let at = state.source().spot();
-    let past = past_of((&item, &at), &request.fact, search)?;
+    let past = past_of(&item, &at, &request.fact, search)?;
     if let Some(booked) = past.booked {
         return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
-    let paper = (request.fact.new_goods, request.reason, request.reference.as_deref());
-    check_repeated(state, (&item, request.change, &at), paper, search)?;
-    let mut movement =
-        plan(state, (&item, past), (request.change, request.reason), &request.fact, at)?;
+    let (reason, reference) = (request.reason, request.reference.as_deref());
+    let paper = Paper { reason, reference, new_goods: request.fact.new_goods };
+    check_repeated(state, &item, request.change, &at, paper, search)?;
+    let mut movement = plan(state, &item, past, request.change, request.reason, &request.fact, at)?;
     movement.note = request.fact.note.as_deref().map(Arc::from);
-    movement.with_reference(request.reference.as_deref().map(Arc::from)).book(state, &mut item);
+    Books::new(state, &mut item).book(&movement.with_reference(reference.map(Arc::from)));
     Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn many(
     let reference: Option<Arc<str>> = request.reference.as_deref().map(Arc::from);
     let name = reference.clone().unwrap_or_default();
     if let Booking::Expected(()) = request.booking {
-        return expected::enter(state, (request, &name), search).map(|()| StockBooked::default());
+        return expected::enter(state, request, &name, search).map(|()| StockBooked::default());
     }
     request.finishes.map_or(Ok(()), |finish| count_parts::check(state, &name, finish))?;
     // Each item is stored once, so that its orders see only the sum of its lines.
@@ -68,7 +68,7 @@ pub(crate) fn many(
     };
     if request.replaces {
         search.map_or(Ok(()), |search| check_added_lines(state, request, search))?;
-        for (id, one) in correction::plan(state, (request, &name), search.map(|it| &it.paper))? {
+        for (id, one) in correction::plan(state, request, &name, search.map(|it| &it.paper))? {
             add(id, one.at.location.clone(), Line::Moves(one))?;
         }
     }
@@ -84,7 +84,7 @@ pub(crate) fn many(
             check_time(state, Some(ms), COUNT_AGE_DAYS)?;
             at.happened_ms = Some(ms.min(state.log_time_ms()));
         }
-        if let Some(line) = plan_line(state, request, (&item, change, at), search)? {
+        if let Some(line) = plan_line(state, request, &item, change, at, search)? {
             add(*id, location, line)?;
         }
     }
@@ -94,7 +94,7 @@ pub(crate) fn many(
     // The lines of a correction can differ only in their times.
     let differ_in_place = !request.replaces || state.locations().were_several();
     for (id, (_, lines)) in planned {
-        book_lines(state, id, (lines, differ_in_place), reference.as_ref());
+        book_lines(state, id, lines, differ_in_place, reference.as_ref());
     }
     request.finishes.into_iter().for_each(|finish| count_parts::finish(state, &name, finish));
     let [waiting, ready] =
@@ -123,7 +123,7 @@ pub(super) fn plan_first(
 
 pub(super) fn book_first(state: &mut State, id: ItemId, deliveries: Vec<Movement>) {
     let lines = deliveries.into_iter().map(|one| (one.at.location.clone(), Line::Moves(one)));
-    book_lines(state, id, (lines.collect(), true), None);
+    book_lines(state, id, lines.collect(), true, None);
 }
 
 /// A line, and the location under which the feed lists it.
@@ -133,16 +133,19 @@ type LabelledLine = (Option<Arc<str>>, Line);
 fn book_lines(
     state: &mut State,
     id: ItemId,
-    (lines, differ_in_place): (Vec<LabelledLine>, bool),
+    lines: Vec<LabelledLine>,
+    differ_in_place: bool,
     reference: Option<&Arc<str>>,
 ) {
     let first = lines[0].0.clone();
-    let book = |state: &mut State, item: &mut Item| {
+    let book = |books: &mut Books<'_>| {
         if lines.len() > 1 && differ_in_place {
-            stock::begin_shelves(state, item);
+            books.begin_shelves();
         }
         for (location, line) in lines {
-            state.label_changes(location.as_ref(), |state| line.book(state, item, reference));
+            books.state.label_changes(location.as_ref(), |state| {
+                line.book(&mut Books::new(state, books.item), reference)
+            });
         }
     };
     state.label_changes(first.as_ref(), |state| update_copy(state, id, Event::StockChanged, book));
@@ -158,20 +161,17 @@ impl Line {
     /// The most units that it adds to a counter.
     fn units(&self) -> u64 {
         match self {
-            Self::Moves(one @ Movement { kind: Kind::Transfer { .. }, .. }) => {
-                one.amount().saturating_mul(2)
-            }
-            Self::Moves(one) => one.amount(),
+            Self::Moves(one) => one.room_needed(),
             Self::SafetyStock(..) => 0,
         }
     }
 
-    fn book(self, state: &mut State, item: &mut Item, reference: Option<&Arc<str>>) {
+    fn book(self, books: &mut Books<'_>, reference: Option<&Arc<str>>) {
         match self {
             Self::Moves(one) => {
-                one.with_reference(reference.cloned()).with_row().book(state, item);
+                books.book(&one.with_reference(reference.cloned()).with_row());
             }
-            Self::SafetyStock(at, units) => stock::set_safety(state, item, at.shelf(), units),
+            Self::SafetyStock(at, units) => books.set_safety(at.shelf(), units),
         }
     }
 }
@@ -180,10 +180,12 @@ impl Line {
 fn plan_line(
     state: &State,
     request: &BookStock,
-    (item, change, at): (&Item, StockChange, Spot),
+    item: &Item,
+    change: StockChange,
+    at: Spot,
     search: Option<&StockSearch>,
 ) -> Result<Option<Line>, Rejection> {
-    let (fact, past) = (&request.fact, past_of((item, &at), &request.fact, search)?);
+    let (fact, past) = (&request.fact, past_of(item, &at, &request.fact, search)?);
     let is_transfer = matches!(request.booking, Booking::Transfer { .. });
     let quantity =
         |change| if is_transfer { units(change).saturating_abs() } else { units(change) };
@@ -198,22 +200,17 @@ fn plan_line(
             location: at.location,
         }),
         (None, Booking::Units | Booking::Expected(())) => {
-            check_repeated(
-                state,
-                (item, change, &at),
-                (fact.new_goods, request.reason, request.reference.as_deref()),
-                search,
-            )?;
-            Ok(Some(Line::Moves(plan(state, (item, past), (change, request.reason), fact, at)?)))
+            check_repeated(state, item, change, &at, Paper::of(request), search)?;
+            Ok(Some(Line::Moves(plan(state, item, past, change, request.reason, fact, at)?)))
         }
         (None, Booking::Transfer { to, has_moved }) => {
             let (to, units) = (state.locations().find(to)?, quantity(change).unsigned_abs());
             check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
             if !has_moved && fact.happened_ms.is_none() {
-                stock::check_removal(state, item, (at.shelf(), Some(to)), units)?;
+                stock::check_removal(state, item, at.shelf(), Some(to), units)?;
             }
-            let kind = Kind::Transfer { to: at.at(Some(to)) };
-            Ok(Some(Line::Moves(Movement::leaving(kind, units, at))))
+            let to = at.at(Some(to));
+            Ok(Some(Line::Moves(Movement::transfer(units, at, to))))
         }
         (None, Booking::SafetyStock) => {
             let units = units(change).try_into().map_err(|_| Rejection::Overflow)?;
@@ -223,14 +220,32 @@ fn plan_line(
     }
 }
 
+/// What a request says about all of its lines.
+#[derive(Clone, Copy)]
+struct Paper<'a> {
+    reason: StockReason,
+    reference: Option<&'a str>,
+    new_goods: Option<bool>,
+}
+
+impl<'a> Paper<'a> {
+    fn of(request: &'a BookStock) -> Self {
+        let (reason, reference) = (request.reason, request.reference.as_deref());
+        Self { reason, reference, new_goods: request.fact.new_goods }
+    }
+}
+
 /// Refuses a doubted delivery that the books seem to have: at another location, under a similar
 /// reference, or in an order that is complete. An order can have a share for each location.
 fn check_repeated(
     state: &State,
-    (item, change, at): (&Item, StockChange, &Spot),
-    (new_goods, reason, reference): (Option<bool>, StockReason, Option<&str>),
+    item: &Item,
+    change: StockChange,
+    at: &Spot,
+    paper: Paper<'_>,
     search: Option<&StockSearch>,
 ) -> Result<(), LocationRefusal> {
+    let Paper { reason, reference, new_goods } = paper;
     let is_doubted =
         reason == StockReason::Received && state.locations().doubts_delivery(at.shelf(), new_goods);
     let Some((search, own)) = search.filter(|_| is_doubted).zip(reference) else { return Ok(()) };
@@ -262,11 +277,11 @@ fn check_added_lines(
 ) -> Result<(), Rejection> {
     let booked: BTreeSet<_> = search.paper.lines.keys().map(|((item, ..), _)| *item).collect();
     let new_goods = request.fact.new_goods.or(Some(false));
-    let paper = (new_goods, request.reason, request.reference.as_deref());
+    let paper = Paper { new_goods, ..Paper::of(request) };
     let added = request.lines.iter().filter(|((id, _), _)| !booked.contains(id));
     for ((id, location), change) in added.filter(|(_, change)| units(**change) > 0) {
         let at = state.source().spot().at(location.as_ref());
-        check_repeated(state, (&*existing(state, *id)?, *change, &at), paper, Some(search))?;
+        check_repeated(state, &*existing(state, *id)?, *change, &at, paper, Some(search))?;
     }
     Ok(())
 }
@@ -289,7 +304,8 @@ fn orders_with(state: &State, first_change: u64, event: Event) -> (u64, Vec<Orde
 
 /// Errors: the item was created, or has got its SKU, after the search.
 fn past_of(
-    (item, at): (&Item, &Spot),
+    item: &Item,
+    at: &Spot,
     fact: &StockFact,
     search: Option<&StockSearch>,
 ) -> Result<StockPast, Rejection> {
@@ -302,8 +318,10 @@ fn past_of(
 
 fn plan(
     state: &State,
-    (item, past): (&Item, StockPast),
-    (change, reason): (StockChange, StockReason),
+    item: &Item,
+    past: StockPast,
+    change: StockChange,
+    reason: StockReason,
     fact: &StockFact,
     at: Spot,
 ) -> Result<Movement, Rejection> {
@@ -320,12 +338,12 @@ fn plan(
         }
         StockChange::Set(units) if fact.needs_search() => {
             check_time(state, fact.happened_ms, COUNT_AGE_DAYS)?;
-            Movement::reported_count(state, (item, past), (units, reason), at)?
+            Movement::reported_count(state, item, past, units, reason, at)?
         }
         StockChange::Set(units) => {
             let shortage =
                 if state.level() >= SHORT_COUNTS { Shortage::Owed } else { Shortage::Refused };
-            Movement::count(state, item, (units, reason), shortage, at)?
+            Movement::count(state, item, units, reason, shortage, at)?
         }
     };
     movement.check(state, item).map(|()| movement.with_new_goods(fact.new_goods))

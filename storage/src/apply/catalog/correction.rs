@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use crate::{
     apply::{
         checks::{facts::check_time, lookup::existing},
-        stock::{Kind, Movement},
+        stock::Movement,
     },
     model::{
         BookStock, BookedPaper, Booking, FACT_AGE_DAYS, ItemId, LogTimeMs, PAPER_LINES_MAX,
@@ -22,7 +22,8 @@ use crate::{
 /// The movements of each item, those that take units back first.
 pub(super) fn plan(
     state: &State,
-    (request, reference): (&BookStock, &str),
+    request: &BookStock,
+    reference: &str,
     booked: Option<&BookedPaper>,
 ) -> Result<Vec<(ItemId, Movement)>, Rejection> {
     let unknown = || StockroomRefusal::UnknownPaper(reference.to_owned());
@@ -48,7 +49,10 @@ pub(super) fn plan(
         };
         let delta = i64::try_from(units).map_err(|_| Rejection::Overflow)?;
         let movement = match to {
-            Some(to) => Movement::arriving(Kind::Transfer { to: spot(&to)? }, -units, spot(&from)?),
+            Some(to) => {
+                let to = spot(&to)?;
+                Movement::transfer(units, spot(&from)?, to)
+            }
             None => Movement::reported(delta, request.reason, spot(&from)?),
         };
         Ok((item, movement))

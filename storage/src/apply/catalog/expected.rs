@@ -13,7 +13,8 @@ use crate::{
 
 pub(super) fn enter(
     state: &mut State,
-    (request, reference): (&BookStock, &Arc<str>),
+    request: &BookStock,
+    reference: &Arc<str>,
     search: Option<&StockSearch>,
 ) -> Result<(), Rejection> {
     let mut all: BTreeMap<ItemId, Vec<ExpectedLine>> = BTreeMap::new();

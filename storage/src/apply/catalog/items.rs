@@ -10,7 +10,7 @@ use crate::{
             lookup::{check, existing},
             metadata::patched_metadata,
         },
-        stock::{Movement, Shortage, close_ledger, update_renamed_item},
+        stock::{Books, Movement, Shortage, close_ledger, update_renamed_item},
     },
     disk::level::{EQUAL_BOOKS, OMITTED_STOCK, RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
@@ -29,8 +29,8 @@ pub(crate) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outco
     check(put.precondition, before.as_deref())?;
     let mut item = edited(state, put.attributes(), put.id, before.as_deref())?;
     item.lacks_first_stock |= lacks_first_stock(state, before.as_deref(), put.stock);
-    let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
-    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, by)?))
+    let stock = changed_stock(put.stock, put.on_hand, &item);
+    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, Shortage::Refused, by)?))
 }
 
 /// Whether a request with this stock creates an item without one.
@@ -63,7 +63,8 @@ fn replace(
     state: &mut State,
     mut item: Item,
     before: Option<&Item>,
-    (stock, shortage): (Option<u64>, Shortage),
+    stock: Option<u64>,
+    shortage: Shortage,
     by: &Author,
 ) -> Result<Arc<Item>, Rejection> {
     if let Some(sku) = &item.sku
@@ -90,9 +91,9 @@ fn replace(
             state.restate_source();
         }
         let at = Spot { location, happened_ms: None };
-        let count = Movement::count(state, &item, (stock, reason), shortage, at)?.in_edit();
+        let count = Movement::count(state, &item, stock, reason, shortage, at)?.in_edit();
         count.check(state, &item)?;
-        count.book(state, &mut item);
+        Books::new(state, &mut item).book(&count);
     }
     // Nothing is refused from here on.
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
@@ -118,7 +119,7 @@ pub(crate) fn create(
     item.lacks_first_stock = create.is_stock_omitted;
     let deliveries = book_stock::plan_first(state, &item, &create.stock_at)?;
     let stock = deliveries.is_empty().then_some(create.stock);
-    let item = replace(state, item, None, (stock, Shortage::Refused), by)?;
+    let item = replace(state, item, None, stock, Shortage::Refused, by)?;
     state.catalog.skip_ids_below(id + 1);
     if deliveries.is_empty() {
         return Ok(Outcome::Item(item));
@@ -152,7 +153,7 @@ pub(crate) fn patch(
     match item == *before && is_same_stock {
         true => Ok(Outcome::Item(before)),
         false => {
-            replace(state, item, Some(&before), (stock, Shortage::Refused), by).map(Outcome::Item)
+            replace(state, item, Some(&before), stock, Shortage::Refused, by).map(Outcome::Item)
         }
     }
 }
@@ -238,7 +239,7 @@ fn put_row(
         None => Event::Created,
     };
     let shortage = if state.level() >= TRUE_COUNTS { Shortage::Owed } else { Shortage::Refused };
-    replace(state, item, before.as_deref(), (stock, shortage), by)?;
+    replace(state, item, before.as_deref(), stock, shortage, by)?;
     if row.by_sku && of_sku.is_none() {
         state.catalog.skip_ids_below(id + 1);
     }

@@ -14,10 +14,10 @@ pub(crate) fn restock(state: &mut State) -> Outcome {
     let mut restocked = 0;
     for id in state.catalog.sold_out().clone() {
         let Ok(item) = existing(state, id) else { continue };
-        let wanted = (quantity, StockReason::Restock);
+        let reason = StockReason::Restock;
         // Skips only an item whose counters would overflow.
         if let Ok(arrival) =
-            Movement::count(state, &item, wanted, Shortage::Refused, Spot::default())
+            Movement::count(state, &item, quantity, reason, Shortage::Refused, Spot::default())
             && arrival.check(state, &item).is_ok()
         {
             stock::book(state, id, &arrival, Event::StockChanged);

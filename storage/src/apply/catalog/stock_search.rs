@@ -100,7 +100,8 @@ impl<'a> Question<'a> {
     /// Those of these chunks that may have its reference.
     fn chunks_in(
         &self,
-        (index, chunks): (&ChunkIndex, Range<u64>),
+        index: &ChunkIndex,
+        chunks: Range<u64>,
         replay: Replay,
         search: &StockSearch,
     ) -> BTreeSet<u64> {
@@ -145,7 +146,7 @@ impl<'a> Question<'a> {
         let (index, first) = (history.map(History::index), search.ledger);
         let whole = index.map_or(0, |index| first_whole(index.ledger()));
         let earlier =
-            index.map(|index| self.chunks_in((index, first / CHUNK_ROWS..whole), replay, search));
+            index.map(|index| self.chunks_in(index, first / CHUNK_ROWS..whole, replay, search));
         let earlier = earlier.into_iter().flatten().map(|chunk| (chunk, (chunk + 1) * CHUNK_ROWS));
         for (chunk, end) in earlier.chain([(whole, u64::MAX)]) {
             let rows = first.max(chunk * CHUNK_ROWS)..end;
@@ -178,7 +179,7 @@ impl<'a> Question<'a> {
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
         if let Some((reference, spelling)) = &self.delivery {
-            search.add_delivered(state, row, (reference, spelling), &shelf);
+            search.add_delivered(state, row, reference, spelling);
         }
         let Some(past) = search.shelves.get_mut(&shelf) else { return };
         let Some(item) = state.item_since(row.item, row.index) else { return };
@@ -253,13 +254,8 @@ impl Departure {
 impl StockSearch {
     /// Adds a row of a similar delivery, of this one on a shelf for which the command has no line,
     /// or of their correction.
-    fn add_delivered(
-        &mut self,
-        state: &State,
-        row: &LedgerRow,
-        (own, spelling): (&str, &str),
-        shelf: &(ItemId, Arc<str>),
-    ) {
+    fn add_delivered(&mut self, state: &State, row: &LedgerRow, own: &str, spelling: &str) {
+        let shelf = &(row.item, Arc::clone(row.source.shelf()));
         let is_correction = row.reason == StockReason::Correction && row.delta < 0;
         let is_delivery = row.reason == StockReason::Received || is_correction;
         let Some(reference) = row.reference.as_ref().filter(|_| is_delivery) else { return };

@@ -31,7 +31,8 @@ struct Pair {
 pub(super) fn compare(
     state: &State,
     line: &mut ReportedLine,
-    (sums, wanted): (ReportedUnits, DatedLines),
+    sums: ReportedUnits,
+    wanted: DatedLines,
 ) -> Vec<DatedChange> {
     if line.dated.is_empty() && wanted.is_empty() {
         return Vec::new();

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{dated, route::Route};
+use super::{
+    dated,
+    placement::{Placement, StepUnits},
+};
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
     disk::level::{OLD_LINES, STOCKROOM},
@@ -16,8 +19,8 @@ use crate::{
 /// The most units of an item. Sums and differences of such numbers cannot overflow.
 const UNITS_MAX: u64 = 1 << 48;
 
-/// The units of each SKU, sorted by it, and the request that has their places and times.
-type Reported<'a> = (&'a [(&'a str, ReportedUnits)], &'a ChannelOrder);
+/// The units of each SKU, sorted by the SKU. The request has their places and times.
+type Lines<'a> = [(&'a str, ReportedUnits)];
 
 /// The new state of a line.
 #[derive(Clone, Default)]
@@ -65,7 +68,7 @@ pub(super) struct Moves {
     pub(super) restocked: u64,
     /// Units of the baseline that are back. The store has never counted them as sold.
     pub(super) arrived: u64,
-    pub(super) route: Route,
+    pub(super) placement: Placement,
 }
 
 impl Moves {
@@ -93,7 +96,7 @@ impl Moves {
             unshipped,
             cancelled,
             restocked,
-            route: Route::default(),
+            placement: Placement::default(),
         }
     }
 
@@ -123,14 +126,16 @@ pub(super) struct Difference {
 impl Difference {
     pub(super) fn of(
         state: &State,
-        (last, held): (&Report, &[OrderLine]),
-        (reported, request): Reported<'_>,
+        last: &Report,
+        held: &[OrderLine],
+        reported: &Lines<'_>,
+        request: &ChannelOrder,
         is_baseline: bool,
     ) -> Result<Self, Rejection> {
         if reported.iter().any(|(_, units)| !units.is_consistent() || units.quantity > UNITS_MAX) {
             return Err(Rejection::Overflow);
         }
-        let (mut report, wanted) = resolve(state, (last, held), (reported, request), is_baseline);
+        let (mut report, wanted) = resolve(state, last, held, reported, request, is_baseline);
         let now_ms = state.source().time(state.log_time_ms());
         let mut moves = Vec::with_capacity(wanted.len());
         for ((at, line), Wanted { units, gone, dated }) in (0..).zip(&mut report.lines).zip(wanted)
@@ -138,7 +143,7 @@ impl Difference {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
                 return Err(Rejection::Overflow);
             }
-            let dated = dated::compare(state, line, (units, dated));
+            let dated = dated::compare(state, line, units, dated);
             let mut one = Moves::of(at, line, units, now_ms);
             if !line.sold.is_untracked {
                 let item = state.item(line.sold.item).expect("other lines were dropped");
@@ -156,8 +161,9 @@ impl Difference {
                         state.locations().find(name)?;
                     }
                 }
-                let steps = [one.shipped, one.unshipped, one.restocked, one.arrived];
-                one.route = Route::of(state, (item, line), (gone, dated), steps);
+                let Moves { shipped, unshipped, restocked, arrived, .. } = one;
+                let steps = StepUnits { shipped, unshipped, restocked, arrived };
+                one.placement = Placement::of(state, item, line, gone, dated, steps);
             }
             moves.push(one);
         }
@@ -171,8 +177,10 @@ impl Difference {
 /// A report with a line for each item, still with its old numbers, and the new numbers of each.
 fn resolve(
     state: &State,
-    (last, held): (&Report, &[OrderLine]),
-    (reported, request): Reported<'_>,
+    last: &Report,
+    held: &[OrderLine],
+    reported: &Lines<'_>,
+    request: &ChannelOrder,
     is_baseline: bool,
 ) -> (Report, Vec<Wanted>) {
     let mut report = Report { index: state.index(), ..Report::default() };

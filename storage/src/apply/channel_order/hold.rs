@@ -7,7 +7,8 @@ use crate::{
     apply::sales::{
         backorders::Backorders,
         cart::replace,
-        reservations::{check_ttl, expiry, release, reserve_as},
+        orders::WantedLines,
+        reservations::{Holder, check_ttl, expiry, release, reserve_as},
     },
     disk::level::WHOLE_ERASURES,
     model::{
@@ -19,20 +20,22 @@ use crate::{
 
 pub(super) fn hold(
     state: &mut State,
-    (request, author): (&ChannelOrder, &Author),
+    request: &ChannelOrder,
+    author: &Author,
     known: &Known<'_>,
-    (wanted, ttl_ms): (&[(String, u64)], u64),
+    wanted: &[(String, u64)],
+    ttl_ms: u64,
 ) -> Result<Outcome, Rejection> {
     let pickup =
-        if wanted.is_empty() { None } else { known.place_of_hold(state, (request, author))? };
+        if wanted.is_empty() { None } else { known.place_of_hold(state, request, author)? };
     let location = pickup.as_ref().map(|pickup| &pickup.location);
     let aside = known.aside.as_deref().filter(|row| {
         let held = tracked_units(&row.lines);
-        let unsold = lacking(state, (known, None), wanted).unwrap_or_default();
+        let unsold = lacking(state, known, None, wanted).unwrap_or_default();
         row.pickup_location() == location
             && unsold.iter().any(|(_, it)| held.contains_key(&it.item))
     });
-    let lacking = lacking(state, (known, aside), wanted)?;
+    let lacking = lacking(state, known, aside, wanted)?;
     if !lacking.is_empty() || aside.is_some() {
         check_ttl(state, ttl_ms, pickup.is_some())?;
     }
@@ -41,18 +44,20 @@ pub(super) fn hold(
             known.hold.as_ref().map(|hold| release(state, hold.id)).transpose()?;
             Outcome::NothingHeld(())
         }
-        false => reserve(state, (request, known), wanted, lacking, (ttl_ms, pickup))?,
+        false => reserve(state, request, known, wanted, lacking, ttl_ms, pickup)?,
     };
-    aside::claim(state, request, aside.map(|row| row.id), ttl_ms);
+    aside::earmark(state, request, aside.map(|row| row.id), ttl_ms);
     Ok(outcome)
 }
 
 fn reserve(
     state: &mut State,
-    (request, known): (&ChannelOrder, &Known<'_>),
+    request: &ChannelOrder,
+    known: &Known<'_>,
     wanted: &[(String, u64)],
     lacking: Vec<(u32, PlaceOrderLine)>,
-    (ttl_ms, pickup): (u64, Option<Pickup>),
+    ttl_ms: u64,
+    pickup: Option<Pickup>,
 ) -> Result<Outcome, Rejection> {
     let mut backorders = Backorders::default();
     for (place, line) in &lacking {
@@ -81,13 +86,13 @@ fn reserve(
             let order_created_ms = hold.order_created_ms.or(order_created_ms);
             let renewed =
                 Reservation { customer, expires_ms, order_created_ms, pickup, ..hold.clone() };
-            replace(state, renewed, (&lines, false), &backorders)
+            replace(state, renewed, WantedLines { lines: &lines, stay_apart: false }, &backorders)
         }
         None => {
             let customer = customer.as_deref().map(str::to_owned);
             let reference = Some(request.reference.clone());
             let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
-            reserve_as(state, (&new, pickup), (true, order_created_ms), &backorders)
+            reserve_as(state, &new, pickup, Holder::Channel { order_created_ms }, &backorders)
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))
@@ -125,7 +130,8 @@ fn check_limits(
 /// The wanted units beyond those that are sold or put aside, each with its place in the request.
 fn lacking(
     state: &State,
-    (Known { report, hold, .. }, aside): (&Known<'_>, Option<&Reservation>),
+    Known { report, hold, .. }: &Known<'_>,
+    aside: Option<&Reservation>,
     wanted: &[(String, u64)],
 ) -> Result<Vec<(u32, PlaceOrderLine)>, Rejection> {
     let items = Items::of(state, &report.lines, hold.as_ref().map_or(&[], |hold| &hold.lines));

@@ -9,9 +9,9 @@ use super::difference::Moves;
 use crate::{
     apply::{
         sales::added_units::{Taking, open},
-        stock::{self, Kind, Movement, Parts, Restocked},
+        stock::{self, Movement, OfOrder, Parts, Restocked},
     },
-    model::{Amendment, Event, MAIN, OpenLine, OrderId, Spot, StockReason},
+    model::{Amendment, Event, MAIN, OpenLine, OrderId, Spot, StockReason, Unshipped},
     state::State,
 };
 
@@ -21,9 +21,10 @@ const CHECKED: &str = "the moves were checked";
 type Step<'a> = [(&'a Moves, u64)];
 
 /// Precedes all movements of a report at a spot, and those of its move.
-pub(super) fn expect_shelves(state: &mut State, moves: &[Moves], (at, is_bound): (&Spot, bool)) {
+pub(super) fn expect_shelves(state: &mut State, moves: &[Moves], at: &Spot, is_bound: bool) {
     for one in moves {
-        if (is_bound || *at.shelf() != *MAIN) && !one.line.is_untracked || one.route.is_spread() {
+        if (is_bound || *at.shelf() != *MAIN) && !one.line.is_untracked || one.placement.is_spread()
+        {
             stock::expect_shelves(state, one.line.item);
         }
     }
@@ -46,19 +47,22 @@ pub(super) fn book(
         tracked.map(|one| (one, units(one))).filter(|(_, units)| *units > 0).collect()
     };
     // The report of sales goes by this place and time. Units are sold no later than they leave.
-    let routes =
-        || moves.iter().filter(|one| one.added > 0 && !one.line.is_untracked).map(|one| &one.route);
-    let named = routes().map(|it| it.first_parcel().map_or(&it.named, |at| &at.location).as_ref());
+    let placements = || {
+        moves.iter().filter(|one| one.added > 0 && !one.line.is_untracked).map(|one| &one.placement)
+    };
+    let named =
+        placements().map(|it| it.first_parcel().map_or(&it.named, |at| &at.location).as_ref());
     let common = named.reduce(|one, other| one.filter(|_| one == other)).flatten();
-    let times = routes().filter_map(|it| it.first_parcel()?.happened_ms).chain(report.happened_ms);
+    let times =
+        placements().filter_map(|it| it.first_parcel()?.happened_ms).chain(report.happened_ms);
     taking.at = Spot { happened_ms: times.min(), ..report.at(common) };
     state.label_changes(common, |state| taking.sell(state, &mut amendment, added(moves)));
-    ship(state, (amendment, report), &step(|one| one.shipped));
-    unship(state, (order, report), &step(|one| one.unshipped));
-    let take_back = |state: &mut State, one: &Moves, (at, units, unshipped), reason| {
+    ship(state, amendment, report, &step(|one| one.shipped));
+    unship(state, order, report, &step(|one| one.unshipped));
+    let take_back = |state: &mut State, one: &Moves, at, units, unshipped, reason| {
         let amendment = state.amendment(order).expect("it was stored");
         let mut restocked = Restocked::new(amendment, at, taking.reference.clone());
-        let back = restocked.item(state, (one.line.item, state.index()), units).ok().flatten();
+        let back = restocked.item(state, one.line.item, state.index(), units).ok().flatten();
         back.and_then(|back| back.restock(state, units, unshipped).ok()).expect(CHECKED);
         restocked.store(state, reason, true);
     };
@@ -66,12 +70,19 @@ pub(super) fn book(
     let amendment = (!cancelled.is_empty()).then(|| state.orders.amendment_of(order));
     let closed = amendment.map_or_else(Vec::new, |it| close(state, it, &cancelled, End::Last));
     for (&(one, units), closed) in cancelled.iter().zip(closed) {
-        take_back(state, one, (report.clone(), units, closed), StockReason::Cancelled);
+        take_back(state, one, report.clone(), units, closed, StockReason::Cancelled);
     }
     for one in moves {
-        for (at, units) in &one.route.restocked {
+        for (at, units) in &one.placement.restocked {
             state.label_changes(at.location.as_ref(), |state| {
-                take_back(state, one, (at.or(report), *units, (0, 0)), StockReason::Returned)
+                take_back(
+                    state,
+                    one,
+                    at.or(report),
+                    *units,
+                    Unshipped::default(),
+                    StockReason::Returned,
+                )
             });
         }
     }
@@ -83,42 +94,40 @@ fn move_unsold(state: &mut State, one: &Moves, report: &Spot, reference: Option<
     let book = |state: &mut State, movement: Movement, event| {
         stock::book(state, one.line.item, &movement.with_reference(reference.cloned()), event)
     };
-    for (at, units) in &one.route.arrived {
+    for (at, units) in &one.placement.arrived {
         let arrival = Movement::planned(units.cast_signed(), StockReason::Returned, at.or(report));
         state.label_changes(at.location.as_ref(), |state| book(state, arrival, Event::Returned));
     }
-    for (from, to, units) in one.route.transfers.iter().cloned() {
-        book(state, Movement::leaving(Kind::Transfer { to }, units, from), Event::StockChanged);
+    for (from, to, units) in one.placement.transfers.iter().cloned() {
+        book(state, Movement::transfer(units, from, to), Event::StockChanged);
     }
 }
 
-fn ship(state: &mut State, (amendment, report): (Amendment, &Spot), step: &Step<'_>) {
+fn ship(state: &mut State, amendment: Amendment, report: &Spot, step: &Step<'_>) {
     let (order, pickup) = (amendment.order, amendment.pickup_location.clone());
-    for (&(one, units), (_, waiting)) in step.iter().zip(close(state, amendment, step, End::First))
-    {
+    for (&(one, _), closed) in step.iter().zip(close(state, amendment, step, End::First)) {
         let parts: Parts =
-            one.route.shipped.iter().map(|(at, units)| (at.or(report), *units)).collect();
+            one.placement.shipped.iter().map(|(at, units)| (at.or(report), *units)).collect();
         let at = Spot { happened_ms: parts[0].0.happened_ms, ..report.clone() };
-        let parcel =
-            Movement::leaving(Kind::Shipment { waiting, parts, is_listed: false }, units, at);
-        let parcel = parcel.of_order(order).bound_to(pickup.as_ref());
+        let of_order = OfOrder { id: order, pickup: pickup.as_ref() };
+        let parcel = Movement::reported_parcels(of_order, closed, parts, at);
         stock::book(state, one.line.item, &parcel, Event::Shipped);
     }
 }
 
-fn unship(state: &mut State, (order, report): (OrderId, &Spot), step: &Step<'_>) {
+fn unship(state: &mut State, order: OrderId, report: &Spot, step: &Step<'_>) {
     if step.is_empty() {
         return;
     }
     let mut amendment = state.orders.amendment_of(order);
     let (mut restocked, mut origins) =
         (Restocked::new(&amendment, report.clone(), None), BTreeMap::new());
-    for &(Moves { line, route, .. }, units) in step {
-        let back = restocked.item(state, (line.item, state.index()), units).ok().flatten();
-        let shipped_ms = route.unshipped[0].0.happened_ms;
+    for &(Moves { line, placement, .. }, units) in step {
+        let back = restocked.item(state, line.item, state.index(), units).ok().flatten();
+        let shipped_ms = placement.unshipped[0].0.happened_ms;
         let waiting = back.and_then(|back| back.unship(state, units, shipped_ms)).expect(CHECKED);
         open(&mut amendment, OpenLine { allocated: units - waiting, waiting, ..*line });
-        origins.insert(line.item, &route.unshipped);
+        origins.insert(line.item, &placement.unshipped);
     }
     state.amend(amendment);
     restocked.store_unshipped(state, |_, item, _| origins[&item].clone());
@@ -131,14 +140,8 @@ enum End {
     Last,
 }
 
-/// Takes units out of the open lines, and stores the amendment. Returns the allocated and the
-/// waiting units of each line.
-fn close(
-    state: &mut State,
-    mut amendment: Amendment,
-    step: &Step<'_>,
-    end: End,
-) -> Vec<(u64, u64)> {
+/// Takes units out of the open lines, and stores the amendment. Returns the units of each line.
+fn close(state: &mut State, mut amendment: Amendment, step: &Step<'_>, end: End) -> Vec<Unshipped> {
     let mut closed = Vec::with_capacity(step.len());
     for &(one, units) in step {
         let mut left = units;
@@ -156,7 +159,7 @@ fn close(
         }
         let allocated = take(|open| &mut open.allocated);
         take(|open| &mut open.waiting);
-        closed.push((allocated, units - allocated));
+        closed.push(Unshipped { allocated, waiting: units - allocated });
     }
     amendment.open.retain(OpenLine::is_open);
     state.amend(amendment);

@@ -29,7 +29,8 @@ impl Known<'_> {
     pub(super) fn place_of_hold(
         &self,
         state: &State,
-        (request, author): (&ChannelOrder, &Author),
+        request: &ChannelOrder,
+        author: &Author,
     ) -> Result<Option<Pickup>, LocationRefusal> {
         let (locations, is_in_hand) = (state.locations(), request.is_in_hand);
         let location = match &request.pickup_location {

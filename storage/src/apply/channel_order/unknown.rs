@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Known, reuse::is_other_order};
+use super::{Known, Reported, reuse::is_other_order};
 use crate::{
     apply::sales::reservations::still_held,
     disk::level::SENDERS,
@@ -140,7 +140,7 @@ fn book_steps(
             is_needed = true;
         }
         if is_needed {
-            report_again(state, (order, &last), &lines, &step.source)?;
+            report_again(state, order, &last, &lines, &step.source)?;
         }
     }
     Ok(())
@@ -149,7 +149,8 @@ fn book_steps(
 /// Books these lines under the revision of the last report.
 fn report_again(
     state: &mut State,
-    (order, last): (&Arc<Order>, &Report),
+    order: &Arc<Order>,
+    last: &Report,
     lines: &Lines,
     source: &Source,
 ) -> Result<(), Rejection> {
@@ -170,6 +171,8 @@ fn report_again(
     let (order, created_ms) = (Some(Arc::clone(order)), last.created_ms);
     let known = Known { order, report: last, created_ms, hold, aside: None };
     let units = Vec::from_iter(lines.iter().map(|(sku, line)| (&**sku, line.units)));
-    super::book(state, &request, known, (last.revision, last.fingerprint), (&units, false))?;
+    let Report { revision, fingerprint, .. } = *last;
+    let reported = Reported { revision, fingerprint, lines: &units, is_baseline: false };
+    super::book(state, &request, known, reported)?;
     Ok(())
 }

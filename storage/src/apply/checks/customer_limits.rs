@@ -102,7 +102,7 @@ impl NewCounts {
         for &Limited { line, item, units: requested, limit } in &self.items {
             let available = match customer {
                 _ if buyer.recorded.is_some() => u64::MAX,
-                Some(customer) => buyer.available(state, (item, customer), limit),
+                Some(customer) => buyer.available(state, item, customer, limit),
                 None if buyer.is_holding => limit,
                 None => return Err(Rejection::CustomerMissing { line, item }),
             };
@@ -135,12 +135,7 @@ impl NewCounts {
 impl Buyer<'_> {
     /// The units of an item that the new count may have. Units that are counted for this customer
     /// already stay, even if the limit is lower now.
-    fn available(
-        &self,
-        state: &State,
-        (item, customer): (ItemId, CustomerHash),
-        limit: u64,
-    ) -> u64 {
+    fn available(&self, state: &State, item: ItemId, customer: CustomerHash, limit: u64) -> u64 {
         let counts = &state.customer_counts;
         let replaced = self.replaces.and_then(|owner| counts.get(owner, item));
         let own = replaced.filter(|count| count.customer == customer).map_or(0, |one| one.units);

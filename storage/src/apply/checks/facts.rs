@@ -47,7 +47,7 @@ pub(crate) fn begin(
         named.is_some() || author.location.is_some() || state.locations().are_several()
     });
     let location =
-        if may_have_location { find_location(state, (command, author), fetched)? } else { None };
+        if may_have_location { find_location(state, command, author, fetched)? } else { None };
     state.set_source(Source { actor: author.actor.clone(), channel, happened_ms, location });
     Ok(())
 }
@@ -75,14 +75,15 @@ fn shipped_by<'a>(state: &'a State, command: &Command) -> Option<&'a Amendment> 
 #[inline(never)]
 fn find_location(
     state: &State,
-    write: (&Command, &Author),
+    command: &Command,
+    author: &Author,
     fetched: Option<&Fetched>,
 ) -> Result<Option<Arc<str>>, Rejection> {
     let sale = fetched.and_then(|it| it.order.as_deref().or(it.channel_order.as_deref()));
     let is_booked = |StockSearch { shelves, .. }: &StockSearch| {
         !shelves.is_empty() && shelves.values().all(|past| past.booked.is_some())
     };
-    match location_of(state, write, sale) {
+    match location_of(state, command, author, sale) {
         Err(Rejection::Location(LocationRefusal::Unknown(name)))
             if fetched.and_then(|it| it.stock.as_ref()).is_some_and(is_booked) =>
         {
@@ -100,7 +101,8 @@ fn find_location(
 /// that a packer at another one is refused, whichever location the request names.
 pub(crate) fn location_of(
     state: &State,
-    (command, author): (&Command, &Author),
+    command: &Command,
+    author: &Author,
     sale: Option<&Order>,
 ) -> Result<Option<Arc<str>>, Rejection> {
     let Some(named) = command.location() else { return Ok(None) };

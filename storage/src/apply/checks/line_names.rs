@@ -11,7 +11,8 @@ pub(crate) fn find_line(
     state: &State,
     items: impl Iterator<Item = ItemId>,
     lines: &[OrderLine],
-    (place, name): (u32, &LineName),
+    place: u32,
+    name: &LineName,
 ) -> Result<usize, Rejection> {
     let owner = match name {
         LineName::Sku(sku) => state.catalog.skus().get(sku.as_str()).copied(),

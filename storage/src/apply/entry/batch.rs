@@ -25,8 +25,8 @@ use crate::{
         sales::orders::{Plan, Shortfall, add_order, pickup_of, plan_order, sale_terms},
     },
     model::{
-        BatchOrder, BatchOutcome, BatchRefusal, Item, ItemId, KeyClaim, KeyHash, OrderId, Outcome,
-        Pickup, PlaceOrders, Rejection, clamped,
+        BatchOrder, BatchOutcome, BatchRefusal, Held, Item, ItemId, KeyClaim, KeyHash, OrderId,
+        Outcome, Pickup, PlaceOrders, Rejection, clamped,
     },
     state::State,
 };
@@ -76,10 +76,10 @@ impl Taken {
     fn sell(&self, state: &mut State, item: ItemId, of_pool: &mut Shortfall) {
         let terms = sale_terms(state).with_shipping(self.needs_shipment);
         for (location, units) in &self.bound {
-            Shortfall::at(Some(location)).sell(state, terms, (item, *units), 0);
+            Shortfall::at(Some(location)).sell(state, terms, item, *units, Held::default());
         }
         if self.unbound > 0 || self.bound.is_empty() {
-            of_pool.sell(state, terms, (item, self.unbound), 0);
+            of_pool.sell(state, terms, item, self.unbound, Held::default());
         }
     }
 }
@@ -162,8 +162,7 @@ pub(crate) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
         });
         let mut waiting: Vec<_> = waiting.collect();
         for (one, plan) in plans {
-            let plan = (plan, waiting.pop().flatten());
-            let id = add_order(&mut target.state, &one.order, plan);
+            let id = add_order(&mut target.state, &one.order, plan, waiting.pop().flatten());
             if let Some(claim) = one.key {
                 let claim = KeyClaim { is_generated: false, ..claim };
                 store_record(target, claim, Outcome::Ordered(id));

@@ -54,7 +54,7 @@ pub(crate) fn before(ApplyState { state, overdue, .. }: &mut ApplyState, command
         | Command::Reserve(_)
         | Command::ChangeOrder(_) => {}
         Command::ChangeStock(ChangeStock { item, .. }) => {
-            expire_of_item((state, overdue), (*item, usize::MAX));
+            expire_of_item(state, overdue, *item, usize::MAX);
         }
         _ => expire_oldest(state, usize::MAX),
     }
@@ -98,15 +98,17 @@ pub(crate) fn after(
     };
     let mut has_expired = false;
     for item in items {
-        has_expired |= expire_of_item((state, overdue), (item, count));
+        has_expired |= expire_of_item(state, overdue, item, count);
     }
     has_expired
 }
 
 /// Expires at most this many overdue reservations with an item. Returns whether there was one.
 fn expire_of_item(
-    (state, overdue): (&mut State, &mut OverdueIndex),
-    (item, count): (ItemId, usize),
+    state: &mut State,
+    overdue: &mut OverdueIndex,
+    item: ItemId,
+    count: usize,
 ) -> bool {
     let mut left = count;
     while left > 0

@@ -40,7 +40,8 @@ pub(crate) fn refund_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
 pub(crate) fn add(
     rows: &mut Vec<BookedRow>,
     wanted: &PastOrder,
-    (order, imported): (&Order, &Imported),
+    order: &Order,
+    imported: &Imported,
     sees_customers: bool,
 ) {
     let order_ms = imported.placed_ms;

@@ -76,7 +76,8 @@ impl ZoneShifts {
 pub(crate) fn missing(
     past: &PastOrder,
     whole: &Order,
-    (rows, channels): (&[BookedRow], &[(OrderId, String)]),
+    rows: &[BookedRow],
+    channels: &[(OrderId, String)],
     shifts: &ZoneShifts,
 ) -> Result<Missing, PastRefusal> {
     if is_full(rows, past) {
@@ -130,8 +131,9 @@ pub(crate) fn missing(
         others().try_for_each(|row| new.check(row))?;
     }
     let is_sale_new = has_sale && sale.is_none();
-    let discount = (past.placed_ms, if is_sale_new { discount_cents(past) } else { 0 });
-    if let Some(row) = unmatched.iter().find(|row| may_be_discount(discount, row.at_ms, row.money))
+    let discount = if is_sale_new { discount_cents(past) } else { 0 };
+    if let Some(row) =
+        unmatched.iter().find(|row| may_be_discount(past.placed_ms, discount, row.at_ms, row.money))
     {
         return Err(PastRefusal::MayBeRefunded(row.order));
     }
@@ -223,7 +225,8 @@ fn is_equal(PastRefund { money, .. }: &PastRefund, row: &BookedRow) -> bool {
 /// A negative row soon after a sale is read as its discount, and in a file without that sale as a
 /// refund.
 fn may_be_discount(
-    (sold_ms, discount_cents): (LogTimeMs, u64),
+    sold_ms: LogTimeMs,
+    discount_cents: u64,
     at_ms: LogTimeMs,
     refund: Money,
 ) -> bool {
@@ -246,8 +249,8 @@ impl NewRefund<'_> {
         let Self { past, refund, .. } = *self;
         let in_other_form = PastRefusal::MayBeRefunded(row.order);
         if let RowKind::Sale { discount_cents, .. } = row.kind {
-            let discount = (row.at_ms, discount_cents);
-            let is_doubtful = may_be_discount(discount, refund.at_ms, refund.money);
+            let is_doubtful =
+                may_be_discount(row.at_ms, discount_cents, refund.at_ms, refund.money);
             return if is_doubtful { Err(in_other_form) } else { Ok(()) };
         }
         match (gap(row.at_ms, refund.at_ms), is_equal(refund, row)) {

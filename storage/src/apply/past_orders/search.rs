@@ -187,7 +187,7 @@ impl<'a> Matches<'a> {
             if let Some(rows) = &mut found.rows {
                 // Orders come by ascending number, and a continued search offers some again.
                 if rows.last().is_none_or(|last| last.order < order.id) {
-                    booked::add(rows, wanted, (order, imported), self.sees_customers);
+                    booked::add(rows, wanted, order, imported, self.sees_customers);
                     offered.push(position);
                     if let Some(channel) = order.source.channel.as_deref()
                         && rows.last().is_some_and(|last| last.order == order.id)

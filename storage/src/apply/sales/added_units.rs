@@ -6,12 +6,12 @@ use super::reservations::finish;
 use crate::{
     apply::{
         checks::customer_limits,
-        stock::{self, Kind, Movement},
+        stock::{self, Movement},
     },
     disk::level::KEPT_BACKORDERS,
     model::{
-        Amendment, Event, Held, OpenLine, OrderId, QueuePlace, Reservation, ReservationStatus,
-        SaleTerms, Spot, units_of,
+        Amendment, Event, Held, OpenLine, OrderId, Queue, QueuePlace, Reservation,
+        ReservationStatus, SaleTerms, Spot, units_of,
     },
     state::State,
 };
@@ -42,17 +42,18 @@ impl Taking {
     pub(crate) fn free_elsewhere(
         &mut self,
         state: &mut State,
-        (order, pickup): (OrderId, Option<&Arc<str>>),
+        order: OrderId,
+        pickup: Option<&Arc<str>>,
         lines: impl Iterator<Item = (OpenLine, u64)> + Clone,
     ) {
         let elsewhere = |hold: &mut Arc<Reservation>| hold.pickup_location() != pickup;
         for hold in self.holds.iter_mut().filter_map(|hold| hold.take_if(elsewhere)) {
             let mut rest = Reservation::clone(&hold);
             for (line, units) in lines.clone() {
-                let Held { units, on_shelf, .. } = draw(&mut rest, &line, units);
-                if units > 0 && !line.is_untracked {
-                    let queue = (line.item, hold.pickup.as_ref());
-                    stock::free_units(state, queue, (units, units - on_shelf), Event::Released);
+                let held = draw(&mut rest, &line, units);
+                if held.units > 0 && !line.is_untracked {
+                    let queue = Queue::of(line.item, hold.pickup_location());
+                    stock::free_units(state, &queue, held, Event::Released);
                 }
             }
             store_rest(state, &hold, rest, order);
@@ -71,19 +72,19 @@ impl Taking {
         let is_at_till =
             self.at.location.is_some() && has_left && amendment.pickup_location.is_none();
         for (line, units) in lines {
-            let (mut held, mut withheld) = (Held::default(), 0);
+            let (mut held, mut missing) = (Held::default(), 0);
             for rest in rests.iter_mut().flatten() {
                 let before = back_ordered(state, rest, &line);
                 held.add(draw(rest, &line, units - held.units));
-                withheld += before - back_ordered(state, rest, &line);
+                missing += before - back_ordered(state, rest, &line);
             }
             let commits = amendment.commits && !line.skips_shipment;
             let spares_reserved = !self.is_recorded;
-            let terms = SaleTerms { commits, is_queued: true, spares_reserved, withheld };
-            let kind = Kind::AddedSale { terms: (!is_at_till).then_some(terms), held };
-            let sale = Movement::leaving(kind, units, self.at.clone());
-            let sale = sale.of_order(amendment.order).with_reference(self.reference.clone());
-            let sale = sale.bound_to(amendment.pickup_location.as_ref());
+            let terms = SaleTerms { commits, is_queued: true, spares_reserved, missing };
+            let terms = (!is_at_till).then_some(terms);
+            let sale =
+                Movement::added_sale((&*amendment).into(), units, terms, held, self.at.clone());
+            let sale = sale.with_reference(self.reference.clone());
             let waiting = if line.is_untracked {
                 0
             } else {

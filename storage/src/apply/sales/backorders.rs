@@ -45,8 +45,8 @@ impl Backorders {
     pub(crate) fn admit(&self, state: &mut State, lines: &[OrderLine]) {
         for line in lines.iter().filter(|line| self.0.get(&line.item) == Some(&true)) {
             if state.item(line.item).is_some_and(|item| item.backorder_limit.is_none()) {
-                update_copy(state, line.item, Event::Reserved, |_, item| {
-                    item.backorder_limit = Some(0);
+                update_copy(state, line.item, Event::Reserved, |books| {
+                    books.item.backorder_limit = Some(0);
                 });
             }
         }

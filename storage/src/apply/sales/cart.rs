@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 
 use super::{
     backorders::Backorders,
-    orders::plan,
-    reservations::{check_version, find_held, find_unclaimed},
+    orders::{WantedLines, plan},
+    reservations::{check_version, find_held, find_unmarked},
 };
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
-        stock::{doubted_units, free_units, hold_units, move_hold, plan_missing},
+        stock::{free_units, hold_units, move_hold, plan_missing, uncertain_units},
     },
     disk::level::KEPT_INACTIVE,
     model::{
-        Event, Item, ItemId, MissingUnits, OrderLine, Outcome, Own, PlaceOrderLine, Rejection,
+        Event, Held, Item, ItemId, MissingUnits, OrderLine, Outcome, Own, Queue, Rejection,
         ReplaceLines, Reservation, tracked_units,
     },
     state::{Owner, State},
@@ -28,11 +28,11 @@ pub(crate) fn replace_lines(
     if let Some(version) = request.version {
         check_version(state, request.id, version)?;
     }
-    let held = find_unclaimed(state, request.id)?;
+    let held = find_unmarked(state, request.id)?;
     replace(
         state,
         Reservation::clone(&held),
-        (&request.lines, request.separate_lines),
+        WantedLines { lines: &request.lines, stay_apart: request.separate_lines },
         &Backorders::default(),
     )
 }
@@ -41,7 +41,7 @@ pub(crate) fn replace_lines(
 pub(crate) fn replace(
     state: &mut State,
     held: Reservation,
-    lines: (&[PlaceOrderLine], bool),
+    lines: WantedLines<'_>,
     backorders: &Backorders,
 ) -> Result<Outcome, Rejection> {
     let stored = find_held(state, held.id)?;
@@ -58,7 +58,7 @@ pub(crate) fn replace(
         // A channel asks again to learn whether it may charge, so it must hear of lost units.
         let own = match held.is_stock_only {
             true => {
-                let gone = doubted_units(&state.holds, item, &held);
+                let gone = uncertain_units(&state.holds, item, &held);
                 let promised = match backorders.refuses(item.id) {
                     true => units(&before, item.id) - held.missing_of(item.id).waiting,
                     false => held.promised_units(item.id),
@@ -86,8 +86,8 @@ pub(crate) fn replace(
     // Nothing is refused from here on.
     backorders.admit(state, &plan.lines);
     let missing = match moves {
-        true => move_hold(state, &stored, (&plan.lines, pickup)),
-        false => resize(state, (&held, &before), &plan.lines),
+        true => move_hold(state, &stored, &plan.lines, pickup),
+        false => resize(state, &held, &before, &plan.lines),
     };
     customer_limits::remove(state, owner);
     plan.counts.store(state, owner);
@@ -109,14 +109,15 @@ fn units(of: &Units, item: ItemId) -> u64 {
 /// Frees and reserves the difference to some lines. Returns the units that these wait for.
 fn resize(
     state: &mut State,
-    (held, before): (&Reservation, &Units),
+    held: &Reservation,
+    before: &Units,
     lines: &[OrderLine],
 ) -> Vec<MissingUnits> {
     let (pickup, after) = (held.pickup.as_ref(), tracked_units(lines));
-    let missing = plan_missing(state, (lines, pickup), Some(held));
+    let missing = plan_missing(state, lines, pickup, Some(held));
     for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
-        let freed = (had - units(&after, item), held.missing_of(item).waiting);
-        free_units(state, (item, pickup), freed, Event::Released);
+        let freed = Held::of(pickup, had - units(&after, item), held.missing_of(item).waiting);
+        free_units(state, &Queue::of(item, held.pickup_location()), freed, Event::Released);
     }
     for (&item, &has) in after.iter().filter(|(item, has)| **has > units(before, **item)) {
         hold_units(state, item, has - units(before, item), pickup);

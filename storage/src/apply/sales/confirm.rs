@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     orders::{self, Shortfall, push_order, sale_terms},
-    reservations::{check_ordinary, find_unclaimed, finish},
+    reservations::{check_ordinary, find_unmarked, finish},
 };
 use crate::{
     apply::checks::{
@@ -15,7 +15,7 @@ use crate::{
         refused_lines::RefusedLines,
     },
     model::{
-        Charged, ChargedLine, ConfirmCharged, ItemId, LineCharge, LineName, Order, OrderLine,
+        Charged, ChargedLine, ConfirmCharged, Held, ItemId, LineCharge, LineName, Order, OrderLine,
         Outcome, RefusedLine, Rejection, Reservation, ReservationId, ReservationStatus, SaleTerms,
         check_total,
     },
@@ -40,7 +40,7 @@ fn charge(
     let names = by_item.chain(request.names.iter().cloned());
     for ((place, name), charge) in (0..).zip(names).zip(&charges.lines) {
         let items = held.lines.iter().map(|line| line.item);
-        let position = match (find_line(state, items, &held.lines, (place, &name)), name) {
+        let position = match (find_line(state, items, &held.lines, place, &name), name) {
             (Err(Rejection::UnknownLine { .. }), LineName::Item(item)) => {
                 return Err(Rejection::NotReserved { item, reservation: held.id });
             }
@@ -80,10 +80,10 @@ pub(crate) fn confirm(
     let terms = SaleTerms { spares_reserved: is_late, ..sale_terms(state) };
     // A back-order that was reserved is sold, even if the limit is lower now.
     for (at, line) in held.lines.iter().enumerate().filter(|(_, line)| !line.is_untracked) {
-        let withheld = missing.get(at).map_or(0, |missing| missing.waiting);
-        let terms = SaleTerms { withheld, ..terms.with_shipping(line.requires_shipping) };
-        let reserved = if is_late { 0 } else { line.quantity };
-        shortfall.sell(state, terms, (line.item, line.quantity), reserved);
+        let missing = missing.get(at).map_or(0, |missing| missing.waiting);
+        let terms = SaleTerms { missing, ..terms.with_shipping(line.requires_shipping) };
+        let reserved = Held::of(None, if is_late { 0 } else { line.quantity }, missing);
+        shortfall.sell(state, terms, line.item, line.quantity, reserved);
     }
     let order = state.next_order_number();
     counts.store(state, Owner::order(order));
@@ -167,7 +167,7 @@ fn find_sellable(
 ) -> Result<Arc<Reservation>, Rejection> {
     let late = request.after_expiry.then(|| state.holds.all().get(&id)).flatten();
     let Some(expired) = late.filter(|row| row.status == ReservationStatus::Expired) else {
-        return find_unclaimed(state, id).and_then(|held| check_reference(fetched).map(|()| held));
+        return find_unmarked(state, id).and_then(|held| check_reference(fetched).map(|()| held));
     };
     // A sale that is booked must not be refunded.
     check_reference(fetched)?;

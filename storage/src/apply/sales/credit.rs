@@ -39,11 +39,11 @@ pub(crate) fn take_back(
     plan.counts = NewCounts::default();
 
     // Nothing is refused from here on.
-    let id = add_order(state, request, (plan, None));
+    let id = add_order(state, request, plan, None);
     let returned = &state.amendment(id).expect("it begins with its return").returns[0];
     state.orders.push_refund(RefundRow::of(id, 1, returned, state.policy().currency));
     for (item, arrival) in arrivals {
-        stock::book(state, item, &arrival.of_order(id), Event::Returned);
+        stock::book(state, item, &arrival.returned_by(id), Event::Returned);
     }
     Ok(Outcome::Ordered(id))
 }

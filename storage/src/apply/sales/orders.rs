@@ -8,13 +8,14 @@ use crate::{
             customer_limits::{BatchCounts, Buyer, NewCounts},
             refused_lines::RefusedLines,
         },
-        stock::{self, Kind, Movement},
+        stock::{self, Movement, OfOrder},
     },
     disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
-        Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
-        OrderCharge, OrderId, OrderLine, Outcome, Pickup, PlaceOrder, PlaceOrderLine, RecordedSale,
-        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes, units_of,
+        Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Held, Item, ItemId, LineSku,
+        Order, OrderCharge, OrderId, OrderLine, Outcome, Pickup, PlaceOrder, PlaceOrderLine, Queue,
+        RecordedSale, RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes,
+        units_of,
     },
     state::{Owner, State},
 };
@@ -23,6 +24,14 @@ use crate::{
 /// SKUs, as a shorter one has. Otherwise its chunk could exceed the limit of a record.
 pub(crate) const SHORT_LINES_MAX: usize = 100;
 const TEXT_BYTES_MAX: usize = 120_000;
+
+/// The lines of a request for an order or a reservation.
+#[derive(Clone, Copy)]
+pub(crate) struct WantedLines<'a> {
+    pub(crate) lines: &'a [PlaceOrderLine],
+    /// Otherwise the lines of one item become one.
+    pub(crate) stay_apart: bool,
+}
 
 /// The lines of an order for the same item, merged into one.
 struct MergedLine {
@@ -68,18 +77,19 @@ impl Shortfall {
         &mut self,
         state: &mut State,
         terms: SaleTerms,
-        (id, units): (ItemId, u64),
-        reserved: u64,
+        id: ItemId,
+        units: u64,
+        reserved: Held,
     ) {
-        let waiting = stock::sell(state, (id, self.pickup.as_ref()), (units, reserved), terms);
+        let waiting =
+            stock::sell(state, &Queue::of(id, self.pickup.as_ref()), units, reserved, terms);
         self.add(terms, id, waiting);
     }
 
     /// Sells units that are sold already, even if others have counted on them.
     fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
-        let sale =
-            Movement::leaving(Kind::Sale { terms, how }, line.quantity, state.source().spot());
-        let sale = sale.of_order(state.next_order_number()).bound_to(self.pickup.as_ref());
+        let order = OfOrder { id: state.next_order_number(), pickup: self.pickup.as_ref() };
+        let sale = Movement::sale(order, line.quantity, terms, how, state.source().spot());
         self.add(terms, line.item, stock::book(state, line.item, &sale, Event::Sold));
     }
 
@@ -114,7 +124,7 @@ impl Shortfall {
 pub(crate) fn sale_terms(state: &State) -> SaleTerms {
     let (commits, has_level) = (state.stock_policy().commits, state.level() >= STOCK_AND_MONEY);
     let is_queued = commits || has_level && !is_full(state);
-    SaleTerms { commits, is_queued, spares_reserved: has_level, withheld: 0 }
+    SaleTerms { commits, is_queued, spares_reserved: has_level, missing: 0 }
 }
 
 fn is_full(state: &State) -> bool {
@@ -154,12 +164,12 @@ pub(crate) fn place_order(state: &mut State, order: &PlaceOrder) -> Result<Outco
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
         let terms = sale.with_shipping(line.requires_shipping);
         match order.recorded {
-            None => shortfall.sell(state, terms, (line.item, line.quantity), 0),
+            None => shortfall.sell(state, terms, line.item, line.quantity, Held::default()),
             Some(how) => shortfall.record(state, terms, line, how),
         }
     }
     let backordered = shortfall.take(&plan.lines);
-    Ok(Outcome::Ordered(add_order(state, order, (plan, backordered))))
+    Ok(Outcome::Ordered(add_order(state, order, plan, backordered)))
 }
 
 /// Checks an order: its lines against the stock, and its amounts. `batch` has the counts of the
@@ -172,7 +182,7 @@ pub(crate) fn plan_order(
 ) -> Result<Plan, Rejection> {
     let (customer, recorded) = (order.customer.as_deref(), order.recorded);
     let buyer = Buyer { customer, batch, recorded, ..Buyer::default() };
-    let lines = (&order.lines[..], order.separate_lines);
+    let lines = WantedLines { lines: &order.lines, stay_apart: order.separate_lines };
     let plan = plan(state, lines, order.charges.as_ref(), buyer, sellable)?;
     let total_cents = plan.charged.as_ref().map_or(plan.total_cents, |charged| charged.total_cents);
     check_total(order.expected_total_cents, total_cents)?;
@@ -183,7 +193,7 @@ pub(crate) fn plan_order(
 /// customer. `sellable` gives the units of an item that it may take.
 pub(crate) fn plan(
     state: &State,
-    lines: (&[PlaceOrderLine], bool),
+    lines: WantedLines<'_>,
     charges: Option<&Charges>,
     buyer: Buyer<'_>,
     sellable: impl Fn(&Item) -> u64,
@@ -251,7 +261,8 @@ pub(crate) fn charge(
 pub(crate) fn add_order(
     state: &mut State,
     order: &PlaceOrder,
-    (plan, backordered): (Plan, Option<Box<[u64]>>),
+    plan: Plan,
+    backordered: Option<Box<[u64]>>,
 ) -> OrderId {
     let id = state.next_order_number();
     plan.counts.store(state, Owner::order(id));
@@ -305,7 +316,7 @@ pub(crate) fn push_order(state: &mut State, order: Order) {
 /// The lines of an order. Those of the same item are merged, unless they are to stay apart.
 fn merge_lines(
     state: &State,
-    (lines, stay_apart): (&[PlaceOrderLine], bool),
+    WantedLines { lines, stay_apart }: WantedLines<'_>,
     charges: Option<&Charges>,
     buyer: &Buyer<'_>,
     sellable: impl Fn(&Item) -> u64,

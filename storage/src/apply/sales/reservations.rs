@@ -3,28 +3,39 @@
 use std::sync::Arc;
 
 use super::backorders::Backorders;
-use super::orders::plan;
+use super::orders::{WantedLines, plan};
 use crate::{
     apply::{
         checks::customer_limits::{self, Buyer},
         stock::{self, free_units, hold_units, plan_missing},
     },
     model::{
-        Event, Item, LocationRefusal, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS, Pickup,
-        Rejection, Reservation, ReservationId, ReservationStatus, Reserve, Source, WrongState,
+        Event, Held, Item, LocationRefusal, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS,
+        Pickup, Queue, Rejection, Reservation, ReservationId, ReservationStatus, Reserve, Source,
+        WrongState,
     },
     state::{Owner, State},
 };
 
+/// Who has a reservation.
+#[derive(Clone, Copy)]
+pub(crate) enum Holder {
+    /// A client that will confirm it.
+    Checkout,
+    /// A channel order, whose report will sell the units.
+    Channel { order_created_ms: Option<u64> },
+}
+
 pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
     let pickup = state.locations().find_any(request.pickup_location.as_deref())?.map(Pickup::at);
-    reserve_as(state, (request, pickup), (false, None), &Backorders::default())
+    reserve_as(state, request, pickup, Holder::Checkout, &Backorders::default())
 }
 
 pub(crate) fn reserve_as(
     state: &mut State,
-    (request, pickup): (&Reserve, Option<Pickup>),
-    (is_stock_only, order_created_ms): (bool, Option<u64>),
+    request: &Reserve,
+    pickup: Option<Pickup>,
+    holder: Holder,
     backorders: &Backorders,
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms, pickup.is_some())?;
@@ -36,13 +47,14 @@ pub(crate) fn reserve_as(
     let buyer =
         Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
     let sellable = |item: &Item| backorders.limited(item).sellable_at(pickup.as_ref());
-    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
+    let lines = WantedLines { lines: &request.lines, stay_apart: request.separate_lines };
+    let plan = plan(state, lines, None, buyer, sellable)?;
     // Nothing is refused from here on.
     backorders.admit(state, &plan.lines);
     let missing = if plan.is_in_stock && backorders.is_empty() {
         Vec::new()
     } else {
-        plan_missing(state, (&plan.lines, pickup.as_ref()), None)
+        plan_missing(state, &plan.lines, pickup.as_ref(), None)
     };
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
         hold_units(state, line.item, line.quantity, pickup.as_ref());
@@ -65,8 +77,11 @@ pub(crate) fn reserve_as(
         changed: None,
         source: state.source().clone(),
         missing,
-        is_stock_only,
-        order_created_ms,
+        is_stock_only: matches!(holder, Holder::Channel { .. }),
+        order_created_ms: match holder {
+            Holder::Checkout => None,
+            Holder::Channel { order_created_ms } => order_created_ms,
+        },
         pickup,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
@@ -130,7 +145,7 @@ pub(crate) fn set_expiry(
 
 /// Releases the reserved units.
 pub(crate) fn release(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
-    let held = find_unclaimed(state, id)?;
+    let held = find_unmarked(state, id)?;
     free_lines(state, &held, Event::Released);
     Ok(Outcome::Reservation(finish(state, &held, ReservationStatus::Released)))
 }
@@ -173,14 +188,14 @@ pub(crate) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
 }
 
 /// The same for a command that gives its units away. A till may be taking the payment for them.
-pub(crate) fn find_unclaimed(
+pub(crate) fn find_unmarked(
     state: &State,
     id: ReservationId,
 ) -> Result<Arc<Reservation>, Rejection> {
     let held = find_held(state, id)?;
-    match held.claim_at(state.log_time_ms()) {
-        Some(claim) => {
-            let seconds = (claim.ends_ms - state.log_time_ms()).div_ceil(1000);
+    match held.earmark_at(state.log_time_ms()) {
+        Some(earmark) => {
+            let seconds = (earmark.ends_ms - state.log_time_ms()).div_ceil(1000);
             Err(LocationRefusal::BeingSold { reservation: id, seconds }.into())
         }
         None => Ok(held),
@@ -206,7 +221,8 @@ fn free_lines(state: &mut State, held: &Reservation, event: Event) {
     let missing = held.missing_by_line();
     for (at, line) in held.lines.iter().enumerate().filter(|(_, line)| !line.is_untracked) {
         let waiting = missing.get(at).map_or(0, |missing| missing.waiting);
-        free_units(state, (line.item, held.pickup.as_ref()), (line.quantity, waiting), event);
+        let units = Held::of(held.pickup.as_ref(), line.quantity, waiting);
+        free_units(state, &Queue::of(line.item, held.pickup_location()), units, event);
     }
 }
 

@@ -1,8 +1,8 @@
 //! Plans and checks the movements that have no order: arrivals, counts, losses and restocks.
 
 use super::{
+    departures::check_removal,
     movement::{Adjustment, Kind, Movement, Shortage},
-    shelves,
 };
 use crate::{
     apply::checks::commit_default,
@@ -17,7 +17,7 @@ impl Movement {
         Self::arriving(Kind::Adjustment(Adjustment::new(reason, false)), delta, at)
     }
 
-    /// The same as a fact, which no lack of units refuses.
+    /// Adds or removes units as a fact, which no lack of units refuses.
     pub(crate) fn reported(delta: i64, reason: StockReason, at: Spot) -> Self {
         Self::arriving(Kind::Adjustment(Adjustment::new(reason, true)), delta, at)
     }
@@ -49,8 +49,10 @@ impl Movement {
     /// nothing.
     pub(crate) fn reported_count(
         state: &State,
-        (item, past): (&Item, StockPast),
-        (counted, reason): (u64, StockReason),
+        item: &Item,
+        past: StockPast,
+        counted: u64,
+        reason: StockReason,
         at: Spot,
     ) -> Result<Self, Rejection> {
         let expected = match at.happened_ms {
@@ -69,7 +71,8 @@ impl Movement {
     pub(crate) fn count(
         state: &State,
         item: &Item,
-        (on_hand, reason): (u64, StockReason),
+        on_hand: u64,
+        reason: StockReason,
         shortage: Shortage,
         at: Spot,
     ) -> Result<Self, Rejection> {
@@ -105,7 +108,7 @@ impl Movement {
             item.has_room_for(units)
         } else if item.needs_shelves(&self.at) {
             if self.units < 0 && how.shortage == Shortage::Refused {
-                shelves::check_removal(state, item, (self.at.shelf(), None), units)?;
+                check_removal(state, item, self.at.shelf(), None, units)?;
             }
             item.has_room_for(units)
         } else if self.units >= 0 {

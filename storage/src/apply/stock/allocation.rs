@@ -3,36 +3,40 @@
 
 use std::sync::Arc;
 
-use super::ledger::note_time;
+use super::{books::Books, ledger::note_time};
 use crate::{
     model::{
-        Amendment, ChangeKind, Event, Fulfillment, Item, ItemId, MAIN, OpenLine, OrderId, Queue,
-        QueuePlace, Spot,
+        Amendment, ChangeKind, Event, Fulfillment, ItemId, MAIN, OpenLine, OrderId, Queue,
+        QueuePlace, Spot, Unshipped,
     },
     state::State,
 };
 
-/// Gives the units that the pool no longer owes to the orders that wait for them. Units that are
-/// owed to no known order are older, so they were served first.
-pub(super) fn serve_pool(state: &mut State, item: &mut Item) {
-    let units = item.waiting.saturating_sub(item.owed);
-    let leaving = serve(state, &Queue::pool(item.id), units);
-    item.close(0, units);
-    item.allocate(units - leaving);
-    let left_shelf = if item.shelves.is_none() { i128::from(leaving) } else { 0 };
-    // Without shelves, the item lies at `main`, wherever the current fact is.
-    let location = state.changes_have_location().then(|| Arc::clone(&MAIN));
-    if location.is_some() {
-        state.restate_source();
+impl Books<'_> {
+    /// Gives the units that the pool no longer owes to the orders that wait for them. Units that
+    /// are owed to no known order are older, so they were served first.
+    pub(super) fn serve_pool(&mut self) {
+        let Self { state, item } = self;
+        let units = item.waiting.saturating_sub(item.owed);
+        let leaving = serve(state, &Queue::pool(item.id), units);
+        item.close(Unshipped { allocated: 0, waiting: units });
+        item.allocate(units - leaving);
+        let left_shelf = if item.shelves.is_none() { i128::from(leaving) } else { 0 };
+        // Without shelves, the item lies at `main`, wherever the current fact is.
+        let location = state.changes_have_location().then(|| Arc::clone(&MAIN));
+        if location.is_some() {
+            state.restate_source();
+        }
+        note_time(state, item.id, -left_shelf, &Spot { location, happened_ms: None });
     }
-    note_time(state, item.id, -left_shelf, &Spot { location, happened_ms: None });
-}
 
-/// Takes allocated units back into the stock of the pool, for a count or a sale that removes them.
-pub(super) fn withdraw_from_pool(state: &mut State, item: &mut Item, missing: u64) {
-    if missing > 0 {
-        item.unallocate(missing);
-        withdraw(state, &Queue::pool(item.id), missing);
+    /// Takes allocated units back into the stock of the pool, for a count or a sale that removes
+    /// them.
+    pub(super) fn withdraw_from_pool(&mut self, missing: u64) {
+        if missing > 0 {
+            self.item.unallocate(missing);
+            withdraw(self.state, &Queue::pool(self.item.id), missing);
+        }
     }
 }
 

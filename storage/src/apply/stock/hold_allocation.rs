@@ -119,7 +119,8 @@ fn store(state: &mut State, id: ReservationId, changed: Vec<MissingUnits>) {
 /// those that it had on the shelf `before`, at the same place.
 pub(crate) fn plan_missing(
     state: &State,
-    (lines, pickup): (&[OrderLine], Option<&Pickup>),
+    lines: &[OrderLine],
+    pickup: Option<&Pickup>,
     before: Option<&Reservation>,
 ) -> Vec<MissingUnits> {
     if state.level() < WAITING_HOLDS || pickup.is_some_and(|pickup| pickup.is_in_hand) {
@@ -138,14 +139,14 @@ pub(crate) fn plan_missing(
     missing.filter(|one| one.waiting > 0).collect()
 }
 
-/// The share of a channel's hold in the item's doubted units. Newer holds of channels have theirs
+/// The share of a channel's hold in the item's uncertain units. Newer holds of channels have theirs
 /// first; other reservations are never asked again. Units within the limit of back-orders do not
 /// count, because a new hold would get them.
-pub(crate) fn doubted_units(holds: &Holds, item: &Item, own: &Reservation) -> u64 {
+pub(crate) fn uncertain_units(holds: &Holds, item: &Item, own: &Reservation) -> u64 {
     /// Bounds the work of an entry.
     const NEWER_MAX: usize = 1000;
     let beyond_limit = item.backordered().saturating_sub(item.backorder_limit.unwrap_or(0));
-    let units = item.doubted().saturating_sub(item.free()).min(beyond_limit);
+    let units = item.uncertain().saturating_sub(item.free()).min(beyond_limit);
     if units == 0 {
         return 0;
     }

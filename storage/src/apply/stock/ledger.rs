@@ -1,6 +1,6 @@
 //! The rows of the ledger.
 
-use super::{movement::Movement, withheld};
+use super::{books::Books, movement::Movement};
 use crate::{
     disk::level::{FACTS, FORMER_SKUS},
     model::{Item, ItemId, LedgerRow, OrderId, Rejection, Source, Spot, StockReason},
@@ -19,7 +19,7 @@ impl Movement {
         Rows { at: &self.at, order: self.order }
     }
 
-    /// Adds its own row, which has its reference.
+    /// Adds the row of the movement itself, which has its reference and its note.
     pub(super) fn write(
         &self,
         state: &mut State,
@@ -28,7 +28,8 @@ impl Movement {
         complete: impl FnOnce(&mut LedgerRow),
     ) {
         self.rows().write(state, item, reason, |row| {
-            (row.delta, row.reference) = (self.delta(), self.reference.clone());
+            row.delta = self.delta();
+            row.reference.clone_from(&self.reference);
             row.note.clone_from(&self.note);
             complete(row);
         });
@@ -43,7 +44,7 @@ impl Rows<'_> {
         reason: StockReason,
         complete: impl FnOnce(&mut LedgerRow),
     ) {
-        let mut row = LedgerRow::new(item, reason, (state.index(), state.log_time_ms()));
+        let mut row = LedgerRow::new(item, reason, state.index(), state.log_time_ms());
         let (Source { actor, channel, .. }, Spot { happened_ms, location }) =
             (state.source(), self.at.clone());
         row.source =
@@ -53,15 +54,7 @@ impl Rows<'_> {
         state.catalog.push_ledger(row);
     }
 
-    /// Takes a late movement out of the difference of the count that has seen it.
-    pub(super) fn correct_count(self, state: &mut State, item: &mut Item, moved: i64) {
-        withheld::note_late(state, item, self.at, (moved, self.order.is_some()));
-        self.write(state, item.id, StockReason::Count, |row| {
-            (row.delta, row.source.happened_ms) = (-moved, item.counted_at(self.at.shelf()));
-        });
-    }
-
-    /// Adds a row that only the ledger of a shelf lists, because the item's has booked the sale.
+    /// Adds a row that only the ledger of a shelf lists, because the item's ledger has the sale.
     pub(super) fn note_sold(
         self,
         state: &mut State,
@@ -72,6 +65,19 @@ impl Rows<'_> {
         if units != 0 {
             self.write(state, item, reason, |row| row.shelf = i64::try_from(units).ok());
         }
+    }
+}
+
+impl Books<'_> {
+    /// Takes a late movement out of the difference of the count that has seen it. If that count
+    /// has missed 2 lamps, and their sale is now reported, the count gets a further row with +2.
+    pub(super) fn correct_count(&mut self, rows: Rows<'_>, moved: i64) {
+        self.note_late(rows.at, moved, rows.order.is_some());
+        let counted_ms = self.item.counted_at(rows.at.shelf());
+        rows.write(self.state, self.item.id, StockReason::Count, |row| {
+            row.delta = -moved;
+            row.source.happened_ms = counted_ms;
+        });
     }
 }
 

@@ -14,30 +14,35 @@
 //! The count has seen the sale, so the second movement leaves the shelf alone, and only explains
 //! what the count has missed. For each movement, [`book`] takes three steps:
 //!
-//! 1. It copies the item.
+//! 1. It copies the item into [`Books`], whose methods are the rules.
 //! 2. It moves the units: in `shelves`, or in `one_place` for an item that has only ever lain at
 //!    `main`. Both write their rows through `ledger`.
-//! 3. `item_change` stores the copy. If the pool has lost units, the newest reservations and orders
-//!    now wait, and if it has gained some, the oldest get them (`hold_allocation`, `allocation`).
+//! 3. `books` stores the copy. If the pool has lost units, the newest reservations and orders now
+//!    wait, and if it has gained some, the oldest get them (`hold_allocation`, `allocation`).
 //!
 //! Had the till sold 5, town would be at -2, and `main` would offer only 3, because those lamps
 //! have probably come from there. `withheld` keeps that offer low after town is counted.
 //!
 //! Reservations and sales from the pool have no place, so `promises` reads no shelf for them. One
-//! that is bound to a location queues at that shelf by the same rules, and its units are outside
-//! the pool (`bound`). If a customer had put aside 2 in town, the pool would have begun with 6.
+//! that is bound to a location queues at that shelf by the same rules (`queues`), and its units are
+//! outside the pool (`bound`). If a customer had put aside 2 in town, the pool would have begun
+//! with 6.
+//!
+//! The files in `storage/tests/stories/` tell each rule with numbers.
 
 mod adjustment;
 mod allocation;
 mod booking;
+mod books;
 mod bound;
+mod departures;
 mod hold_allocation;
-mod item_change;
 mod ledger;
 mod movement;
 mod moves;
 mod one_place;
 mod promises;
+mod queues;
 mod settings;
 mod shelves;
 mod taken_back;
@@ -45,13 +50,13 @@ mod withheld;
 
 pub(super) use self::{
     booking::{book, expect_shelves},
-    hold_allocation::{doubted_units, plan_missing, share_all, share_marked},
-    item_change::{update_copy, update_item, update_renamed_item},
+    books::{Books, update_copy, update_item, update_renamed_item},
+    departures::{check_removal, check_units, origins},
+    hold_allocation::{plan_missing, share_all, share_marked, uncertain_units},
     ledger::close_ledger,
-    movement::{Kind, Movement, Parts, Shortage},
+    movement::{Movement, OfOrder, Parts, Shortage},
     moves::{check_move, move_hold, move_order},
     promises::{free_units, hold_units, sell},
-    settings::{begin_debts, dismiss_withheld, set_safety, sweep},
-    shelves::{begin_shelves, check_removal, check_units, origins},
+    settings::{begin_debts, dismiss_withheld, sweep},
     taken_back::Restocked,
 };

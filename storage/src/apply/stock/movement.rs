@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::model::{Held, LogTimeMs, OrderId, RecordedSale, SaleTerms, Spot, StockReason, clamped};
+use crate::model::{
+    Amendment, Held, LogTimeMs, OrderId, RecordedSale, SaleTerms, Spot, StockReason, Unshipped,
+    clamped,
+};
 
 /// Units of one item that leave a shelf, or arrive on it.
 pub(crate) struct Movement {
-    pub(crate) kind: Kind,
+    pub(super) kind: Kind,
     /// Negative if they leave.
     pub(crate) units: i128,
     pub(crate) at: Spot,
@@ -15,11 +18,25 @@ pub(crate) struct Movement {
     pub(crate) reference: Option<Arc<str>>,
     pub(crate) note: Option<Arc<str>>,
     /// The location to which its order is bound.
-    pub(crate) pickup: Option<Arc<str>>,
+    pub(super) pickup: Option<Arc<str>>,
+}
+
+/// The order whose units a movement sells or ships.
+#[derive(Clone, Copy)]
+pub(crate) struct OfOrder<'a> {
+    pub(crate) id: OrderId,
+    /// The location to which the order is bound.
+    pub(crate) pickup: Option<&'a Arc<str>>,
+}
+
+impl<'a> From<&'a Amendment> for OfOrder<'a> {
+    fn from(amendment: &'a Amendment) -> Self {
+        Self { id: amendment.order, pickup: amendment.pickup_location.as_ref() }
+    }
 }
 
 /// The other end of a movement.
-pub(crate) enum Kind {
+pub(super) enum Kind {
     /// Outside the books: a delivery, a loss, or the difference that a count finds.
     Adjustment(Adjustment),
     /// Another shelf.
@@ -28,9 +45,9 @@ pub(crate) enum Kind {
     Sale { terms: SaleTerms, how: RecordedSale },
     /// The customer of an existing order. Without terms, the customer takes the units at once.
     AddedSale { terms: Option<SaleTerms>, held: Held },
-    /// A parcel with units that an order had on the shelf, or was `waiting` for. It `is_listed` if
-    /// the order keeps its time.
-    Shipment { waiting: u64, parts: Parts, is_listed: bool },
+    /// A parcel with units that an order had on the shelf, or was waiting for. It `is_listed` if
+    /// the order's amendment lists the parcel with its time.
+    Shipment { closed: Unshipped, parts: Parts, is_listed: bool },
     /// A parcel that has never left. `Restocked` has given its units back to their order.
     Unshipment { parts: Parts },
     /// An order that returns or cancels them. `Restocked` has made them unsold.
@@ -50,7 +67,7 @@ pub(crate) enum Shortage {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct Returned {
+pub(super) struct Returned {
     pub(super) reason: StockReason,
     /// The units that had not left the shelf.
     pub(super) unshipped: i64,
@@ -63,7 +80,7 @@ pub(crate) struct Returned {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct Adjustment {
+pub(super) struct Adjustment {
     pub(super) reason: StockReason,
     pub(super) shortage: Shortage,
     /// Whether it replaces the units on hand, and so includes the unbooked ones.
@@ -86,7 +103,7 @@ impl Adjustment {
 }
 
 impl Movement {
-    pub(crate) fn arriving(kind: Kind, units: impl Into<i128>, at: Spot) -> Self {
+    pub(super) fn arriving(kind: Kind, units: impl Into<i128>, at: Spot) -> Self {
         Self {
             kind,
             units: units.into(),
@@ -98,16 +115,58 @@ impl Movement {
         }
     }
 
-    pub(crate) fn leaving(kind: Kind, units: u64, at: Spot) -> Self {
-        Self::arriving(kind, -i128::from(units), at)
+    /// Units that go to the customer of an order.
+    fn leaving(kind: Kind, order: OfOrder<'_>, units: u64, at: Spot) -> Self {
+        let movement = Self::arriving(kind, -i128::from(units), at);
+        Self { order: Some(order.id), pickup: order.pickup.cloned(), ..movement }
     }
 
-    pub(crate) fn of_order(self, order: OrderId) -> Self {
+    /// See [`Kind::Sale`].
+    pub(crate) fn sale(
+        order: OfOrder<'_>,
+        units: u64,
+        terms: SaleTerms,
+        how: RecordedSale,
+        at: Spot,
+    ) -> Self {
+        Self::leaving(Kind::Sale { terms, how }, order, units, at)
+    }
+
+    /// See [`Kind::AddedSale`].
+    pub(crate) fn added_sale(
+        order: OfOrder<'_>,
+        units: u64,
+        terms: Option<SaleTerms>,
+        held: Held,
+        at: Spot,
+    ) -> Self {
+        Self::leaving(Kind::AddedSale { terms, held }, order, units, at)
+    }
+
+    /// A parcel that the amendment of its order lists.
+    pub(crate) fn listed_parcel(order: OfOrder<'_>, closed: Unshipped, at: Spot) -> Self {
+        let kind = Kind::Shipment { closed, parts: Parts::new(), is_listed: true };
+        Self::leaving(kind, order, closed.total(), at)
+    }
+
+    /// The parcels of a channel order's report, each with its place and time.
+    pub(crate) fn reported_parcels(
+        order: OfOrder<'_>,
+        closed: Unshipped,
+        parts: Parts,
+        at: Spot,
+    ) -> Self {
+        Self::leaving(Kind::Shipment { closed, parts, is_listed: false }, order, closed.total(), at)
+    }
+
+    /// Negative units take an earlier transfer back.
+    pub(crate) fn transfer(units: impl Into<i128>, from: Spot, to: Spot) -> Self {
+        Self::arriving(Kind::Transfer { to }, -units.into(), from)
+    }
+
+    /// Names the order that has brought these units back, for the ledger.
+    pub(crate) fn returned_by(self, order: OrderId) -> Self {
         Self { order: Some(order), ..self }
-    }
-
-    pub(crate) fn bound_to(self, pickup: Option<&Arc<str>>) -> Self {
-        Self { pickup: pickup.cloned(), ..self }
     }
 
     pub(crate) fn with_reference(self, reference: Option<Arc<str>>) -> Self {
@@ -117,6 +176,12 @@ impl Movement {
     /// Its units without their direction.
     pub(crate) fn amount(&self) -> u64 {
         clamped(self.units.abs())
+    }
+
+    /// The most units that it adds to a counter. A transfer changes two shelves.
+    pub(crate) fn room_needed(&self) -> u64 {
+        let shelves = if matches!(self.kind, Kind::Transfer { .. }) { 2 } else { 1 };
+        self.amount().saturating_mul(shelves)
     }
 
     /// Its units in a row of the ledger.

@@ -4,57 +4,73 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{bound, hold_allocation, item_change::update_copy, promises::release_units, shelves};
+use super::{
+    books::{Books, update_copy},
+    hold_allocation,
+};
 use crate::{
     model::{
-        Amendment, ChangeKind, Event, Fulfillment, Held, Item, ItemId, MissingUnits, OrderId,
-        OrderLine, Own, Pickup, Queue, Rejection, Reservation, tracked_units,
+        Amendment, ChangeKind, Event, Fulfillment, Held, ItemId, MissingUnits, OrderId, OrderLine,
+        Own, Pickup, Queue, Rejection, Reservation, Unshipped, tracked_units,
     },
     state::State,
 };
 
+/// The units of an item in a reservation that moves.
+#[derive(Default)]
+struct MovedUnits {
+    before: u64,
+    after: u64,
+}
+
 /// Replaces the units of a reservation by planned ones at another place. Returns the back-orders.
 pub(crate) fn move_hold(
     state: &mut State,
-    before: &Reservation,
-    (lines, to): (&[OrderLine], Option<&Pickup>),
+    hold: &Reservation,
+    lines: &[OrderLine],
+    to: Option<&Pickup>,
 ) -> Vec<MissingUnits> {
-    let mut items: BTreeMap<ItemId, [u64; 2]> = BTreeMap::new();
-    for (side, lines) in [&before.lines[..], lines].into_iter().enumerate() {
-        for (id, units) in tracked_units(lines) {
-            items.entry(id).or_default()[side] = units;
-        }
+    let mut items: BTreeMap<ItemId, MovedUnits> = BTreeMap::new();
+    for (id, units) in tracked_units(&hold.lines) {
+        items.entry(id).or_default().before = units;
+    }
+    for (id, units) in tracked_units(lines) {
+        items.entry(id).or_default().after = units;
     }
     let mut missing = Vec::new();
-    for (id, [had, has]) in items {
-        let held = Held::of(before.pickup.as_ref(), had, before.missing_of(id).waiting);
-        let event = if has > 0 { Event::Reserved } else { Event::Released };
-        let waiting = update_copy(state, id, event, |state, item| {
-            match before.pickup_location().filter(|_| had > 0) {
-                Some(from) => bound::change(state, item, from, |bound, _| bound.release(held)),
-                None => release_units(item, had),
+    for (id, MovedUnits { before, after }) in items {
+        let held = Held::of(hold.pickup.as_ref(), before, hold.missing_of(id).waiting);
+        let event = if after > 0 { Event::Reserved } else { Event::Released };
+        let waiting = update_copy(state, id, event, |books| {
+            books.release(&Queue::of(id, hold.pickup_location().filter(|_| before > 0)), held);
+            if let Some(Pickup { location, is_in_hand, .. }) = to.filter(|_| after > 0) {
+                books.reserve(&Queue::of(id, Some(location)), after, *is_in_hand);
             }
-            if let Some(Pickup { location, is_in_hand, .. }) = to.filter(|_| has > 0) {
-                bound::change(state, item, location, |bound, _| bound.reserve(has, *is_in_hand));
-            }
-            settle_pool(state, item);
+            books.settle_move();
             if to.is_some() {
                 return 0;
             }
-            item.reserve_counted(has);
-            has.min(hold_allocation::lacking(item, &Queue::pool(id)))
+            books.reserve(&Queue::pool(id), after, false);
+            after.min(hold_allocation::lacking(books.item, &Queue::pool(id)))
         });
         missing.extend((waiting > 0).then_some(MissingUnits { item: id, waiting, lost: 0 }));
     }
     missing
 }
 
-/// The first line of each tracked item, with the item's allocated and waiting units.
-fn open_units(amendment: &Amendment) -> BTreeMap<ItemId, (u32, u64, u64)> {
+/// The unshipped units of one tracked item in an order.
+struct OpenUnits {
+    first_line: u32,
+    units: Unshipped,
+}
+
+fn open_units(amendment: &Amendment) -> BTreeMap<ItemId, OpenUnits> {
     let mut items = BTreeMap::new();
     for line in amendment.open.iter().filter(|line| !line.is_untracked) {
-        let (_, allocated, waiting) = items.entry(line.item).or_insert((line.line, 0, 0));
-        (*allocated, *waiting) = (*allocated + line.allocated, *waiting + line.waiting);
+        let first = OpenUnits { first_line: line.line, units: Unshipped::default() };
+        let open = items.entry(line.item).or_insert(first);
+        open.units.allocated += line.allocated;
+        open.units.waiting += line.waiting;
     }
     items
 }
@@ -66,9 +82,9 @@ pub(crate) fn check_move(
     to: Option<&Arc<str>>,
 ) -> Result<(), Rejection> {
     let (from, to) = (amendment.pickup_location.as_ref().map(Pickup::at), to.map(Pickup::at));
-    for (item, (line, allocated, waiting)) in open_units(amendment) {
-        let requested = allocated + waiting;
-        let own = Own { pickup: from.as_ref(), units: requested, certain: allocated };
+    for (item, OpenUnits { first_line: line, units }) in open_units(amendment) {
+        let requested = units.total();
+        let own = Own { pickup: from.as_ref(), units: requested, certain: units.allocated };
         let available = state.item(item).expect("it has committed units").offer(to.as_ref(), own);
         if requested > available {
             return Err(Rejection::OutOfStock { line, item, requested, available });
@@ -86,19 +102,12 @@ pub(crate) fn move_order(state: &mut State, order: OrderId, to: Option<&Arc<str>
         line.waiting += std::mem::take(&mut line.allocated);
     }
     state.amend(amendment);
-    for (id, (_, allocated, waiting)) in items {
-        update_copy(state, id, Event::StockChanged, |state, item| {
-            shelves::begin_shelves(state, item);
-            let (closed, units) = ((allocated, waiting), allocated + waiting);
-            match &from {
-                Some(from) => bound::change(state, item, from, |bound, _| bound.close(closed)),
-                None => shelves::close_in_pool(state, item, closed),
-            }
-            match to {
-                Some(to) => bound::change(state, item, to, |bound, _| bound.waiting += units),
-                None => (item.owed, item.waiting) = (item.owed + units, item.waiting + units),
-            }
-            settle_pool(state, item);
+    for (id, OpenUnits { units, .. }) in items {
+        update_copy(state, id, Event::StockChanged, |books| {
+            books.begin_shelves();
+            books.close(&Queue::of(id, from.as_ref()), units);
+            books.enqueue(&Queue::of(id, to), units.total());
+            books.settle_move();
         });
     }
     if !has_waited && state.amendment(order).is_some_and(|row| is_waiting(row)) {
@@ -110,9 +119,11 @@ fn is_waiting(amendment: &Amendment) -> bool {
     amendment.fulfillment() == Some(Fulfillment::Waiting)
 }
 
-/// Also gives the free units of the pool to those who wait there.
-fn settle_pool(state: &mut State, item: &mut Item) {
-    shelves::settle_pool(state, item);
-    item.deliver(0);
-    item.admit_backorders();
+impl Books<'_> {
+    /// Settles the pool, and gives its free units to the orders that wait there.
+    fn settle_move(&mut self) {
+        self.settle_pool();
+        self.item.deliver(0);
+        self.item.admit_backorders();
+    }
 }

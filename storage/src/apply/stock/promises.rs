@@ -1,75 +1,62 @@
 //! Reservations and planned sales. Those from the pool change counters in place, and read no shelf.
 
-use std::sync::Arc;
-
 use super::{
-    bound,
-    item_change::{update_copy, update_counts, update_item},
+    books::{update_copy, update_counts},
+    queues::release_in_pool,
 };
 use crate::{
     disk::level::ONE_QUEUE,
-    model::{Event, Held, Item, ItemId, Pickup, SaleTerms},
+    model::{Event, Held, ItemId, Pickup, Queue, SaleTerms},
     state::State,
 };
 
 /// Reserves units that a plan has found.
 pub(crate) fn hold_units(state: &mut State, id: ItemId, units: u64, pickup: Option<&Pickup>) {
-    if let Some(Pickup { location, is_in_hand, .. }) = pickup {
-        return update_copy(state, id, Event::Reserved, |state, item| {
-            bound::change(state, item, location, |bound, _| bound.reserve(units, *is_in_hand))
-        });
-    }
-    update_counts(state, id, Event::Reserved, |item| item.reserved += units);
+    let Some(Pickup { location, is_in_hand, .. }) = pickup else {
+        return update_counts(state, id, Event::Reserved, |item| item.reserved += units);
+    };
+    let queue = Queue::of(id, Some(location));
+    update_copy(state, id, Event::Reserved, |books| books.reserve(&queue, units, *is_in_hand));
 }
 
-/// Sells units that a plan has found, and ends the reservation of some. Returns those that wait.
+/// Sells units that a plan has found, and ends the reservation of the `held` ones. Returns the
+/// units for which the order waits.
 #[inline]
 pub(crate) fn sell(
     state: &mut State,
-    (id, pickup): (ItemId, Option<&Arc<str>>),
-    (units, reserved): (u64, u64),
+    queue: &Queue,
+    units: u64,
+    held: Held,
     terms: SaleTerms,
 ) -> u64 {
-    if let Some(location) = pickup {
-        let held = Held::of(None, reserved, terms.withheld);
+    if queue.location.is_some() {
         let terms = SaleTerms { spares_reserved: true, ..terms };
-        return update_copy(state, id, Event::Sold, |state, item| {
-            bound::sell(state, item, location, (units, held), terms)
+        return update_copy(state, queue.item, Event::Sold, |books| {
+            books.sell(queue, units, held, terms)
         });
     }
     let mut waiting = 0;
-    update_counts(state, id, Event::Sold, |item| {
-        release_units(item, reserved);
+    update_counts(state, queue.item, Event::Sold, |item| {
+        release_in_pool(item, held.units);
         waiting = item.sell(units, terms);
     });
     waiting
 }
 
-/// Frees reserved units, of which some are `waiting`. The others serve waiting orders first, and
-/// then waiting reservations.
-pub(crate) fn free_units(
-    state: &mut State,
-    (id, pickup): (ItemId, Option<&Pickup>),
-    (units, waiting): (u64, u64),
-    event: Event,
-) {
-    if let Some(Pickup { location, .. }) = pickup {
-        let held = Held::of(pickup, units, waiting);
-        return update_copy(state, id, event, |state, item| {
-            bound::change(state, item, location, |bound, _| bound.release(held))
-        });
+/// Frees reserved units. Those on the shelf serve waiting orders first, and then waiting
+/// reservations.
+pub(crate) fn free_units(state: &mut State, queue: &Queue, held: Held, event: Event) {
+    if queue.location.is_some() {
+        return update_copy(state, queue.item, event, |books| books.release(queue, held));
     }
     // The item exists, because an item with reserved units cannot be deleted.
-    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.unsold())
-    else {
-        return update_counts(state, id, event, |item| release_units(item, units));
-    };
-    let mut item = Item::clone(short);
-    release_units(&mut item, units);
-    item.deliver(if state.level() >= ONE_QUEUE { units.saturating_sub(waiting) } else { 0 });
-    update_item(state, item, event);
-}
-
-pub(super) fn release_units(item: &mut Item, units: u64) {
-    item.release(units).expect("the units are reserved while it is held");
+    let item = state.item(queue.item);
+    if !item.is_some_and(|item| item.owed > 0 || item.reserved > item.unsold()) {
+        return update_counts(state, queue.item, event, |item| release_in_pool(item, held.units));
+    }
+    let freed = if state.level() >= ONE_QUEUE { held.on_shelf } else { 0 };
+    update_copy(state, queue.item, event, |books| {
+        books.release(queue, held);
+        books.item.deliver(freed);
+    });
 }

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{item_change::update_item, shelves, withheld};
+use super::{
+    books::{Books, update_item},
+    withheld,
+};
 use crate::{
     model::{Dismissal, Event, Item, LocationRefusal, Rejection, Shelf},
     state::State,
@@ -12,9 +15,10 @@ use crate::{
 const READ_PER_ENTRY: usize = 4096;
 const CHANGED_PER_ENTRY: usize = 128;
 
-/// Changes a copy of an item that the caller stores.
-pub(crate) fn set_safety(state: &State, item: &mut Item, location: &Arc<str>, units: u32) {
-    shelves::change(state, item, location, |shelf| shelf.safety = units);
+impl Books<'_> {
+    pub(crate) fn set_safety(&mut self, location: &Arc<str>, units: u32) {
+        self.change_shelf(location, |shelf| shelf.safety = units);
+    }
 }
 
 /// Gives the shelves of the next items the settings of their locations.
@@ -53,15 +57,16 @@ pub(crate) fn dismiss_withheld(
 ) -> Result<Arc<Item>, Rejection> {
     location.as_deref().map(|name| state.locations().find(name)).transpose()?;
     let names_count = location.is_some() || counted_ms.is_some();
-    let counts = Vec::from_iter(item.withholding_counts().filter(|(at, ms, ..)| {
-        location.as_ref().is_none_or(|name| *name == ***at) && counted_ms.is_none_or(|it| it == *ms)
+    let counts = Vec::from_iter(item.withholding_counts().filter(|count| {
+        location.as_ref().is_none_or(|name| *name == **count.location)
+            && counted_ms.is_none_or(|ms| ms == count.at_ms)
     }));
     if item.withheld() == 0 {
         return Ok(Arc::clone(&item));
     }
-    let is_clear = match counts[..] {
+    let is_clear = match &counts[..] {
         [] => !names_count,
-        [(_, _, units, _)] => names_count || units == item.withheld(),
+        [count] => names_count || count.units == item.withheld(),
         _ => false,
     };
     if !is_clear {
@@ -71,7 +76,7 @@ pub(crate) fn dismiss_withheld(
     let mut changed = Item::clone(&item);
     if let Some(known) = changed.discrepancies.as_mut().map(Arc::make_mut) {
         match counts.first() {
-            Some((location, ms, ..)) => known.dismiss_count(location, *ms),
+            Some(count) => known.dismiss_count(count.location, count.at_ms),
             None => known.limit_withheld(0),
         }
     }

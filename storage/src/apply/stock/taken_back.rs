@@ -3,16 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    bound,
-    item_change::update_item,
+    books::{Books, update_item},
     movement::{Kind, Movement, Parts, Returned},
-    shelves,
 };
 use crate::{
     disk::level::ONE_QUEUE,
     model::{
-        Amendment, Event, Item, ItemId, LogIndex, LogTimeMs, OrderId, Rejection, Sale, Spot,
-        StockReason,
+        Amendment, Event, Item, ItemId, LogIndex, LogTimeMs, OrderId, Queue, Rejection, Sale, Spot,
+        StockReason, Unshipped,
     },
     state::State,
 };
@@ -43,25 +41,25 @@ pub(crate) struct TakenBack {
 }
 
 impl TakenBack {
-    /// Makes units unsold again, some of which were allocated or waiting.
+    /// Makes units unsold again. The `open` ones among them had not been shipped.
     pub(crate) fn restock(
         &mut self,
-        state: &State,
+        state: &mut State,
         units: u64,
-        (allocated, waiting): (u64, u64),
+        open: Unshipped,
     ) -> Result<(), Rejection> {
-        let counted = if self.is_counted { units - allocated - waiting } else { 0 };
-        self.unshipped += (allocated + waiting).cast_signed();
+        let counted = if self.is_counted { units - open.total() } else { 0 };
+        self.unshipped += open.total().cast_signed();
         self.item.write_off_sold(counted).ok_or(Rejection::Overflow)?;
         self.item.sold = self.item.sold.checked_sub(units - counted).ok_or(Rejection::Overflow)?;
-        if let Some(location) = self.pickup.as_ref().filter(|_| allocated + waiting > 0) {
-            bound::change(state, &mut self.item, location, |it, _| it.close((allocated, waiting)));
+        if self.pickup.is_some() && open.total() > 0 {
+            let queue = Queue::of(self.item.id, self.pickup.as_ref());
+            Books::new(state, &mut self.item).close(&queue, open);
             return Ok(());
         }
-        self.item.close(allocated, waiting);
-        // With shelves, the units that come back reach the pool through theirs.
-        let pooled =
-            if self.item.shelves.is_some() { allocated + waiting } else { units - counted };
+        self.item.close(open);
+        // With shelves, the units that come back reach the pool through their shelf.
+        let pooled = if self.item.shelves.is_some() { open.total() } else { units - counted };
         self.item.gain(pooled);
         Ok(())
     }
@@ -75,15 +73,15 @@ impl TakenBack {
     /// others wait, it joins their queue, because the shipment may have taken their units.
     pub(crate) fn unship(
         &mut self,
-        state: &State,
+        state: &mut State,
         units: u64,
         shipped_ms: Option<LogTimeMs>,
     ) -> Option<u64> {
         let item = &mut self.item;
-        if let Some(location) = &self.pickup {
-            let is_delivered = units <= item.delivered();
-            return is_delivered.then(|| {
-                bound::change(state, item, location, |bound, _| bound.waiting += units);
+        if self.pickup.is_some() {
+            let queue = Queue::of(item.id, self.pickup.as_ref());
+            return (units <= item.delivered()).then(|| {
+                Books::new(state, item).enqueue(&queue, units);
                 units
             });
         }
@@ -126,14 +124,15 @@ impl Restocked {
     pub(crate) fn item(
         &mut self,
         state: &State,
-        (id, sold_index): (ItemId, LogIndex),
+        id: ItemId,
+        sold_index: LogIndex,
         units: u64,
     ) -> Result<Option<&mut TakenBack>, Rejection> {
         let Some(sold) = state.item_since(id, sold_index) else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
             let mut item = Item::clone(sold);
-            if item.needs_shelves(&self.at) {
-                shelves::begin_shelves(state, &mut item);
+            if item.shelves.is_none() && item.needs_shelves(&self.at) {
+                item.shelves_mut(state.index());
             }
             self.items.push(TakenBack {
                 item,
@@ -163,10 +162,8 @@ impl Restocked {
                 earliest_ms: self.earliest_ms,
             };
             let movement = Movement::arriving(Kind::Return(how), units, self.at.clone());
-            movement
-                .of_order(self.order)
-                .with_reference(self.reference.clone())
-                .book(state, &mut item);
+            let movement = movement.returned_by(self.order).with_reference(self.reference.clone());
+            Books::new(state, &mut item).book(&movement);
             update_item(state, item, event);
         }
     }
@@ -181,9 +178,8 @@ impl Restocked {
         for TakenBack { mut item, units, .. } in self.items {
             let parts = origins(state, item.id, units.unsigned_abs());
             let at = Spot { happened_ms: parts[0].0.happened_ms, ..self.at.clone() };
-            Movement::arriving(Kind::Unshipment { parts }, units, at)
-                .of_order(self.order)
-                .book(state, &mut item);
+            let movement = Movement::arriving(Kind::Unshipment { parts }, units, at);
+            Books::new(state, &mut item).book(&movement.returned_by(self.order));
             update_item(state, item, Event::Unshipped);
         }
     }

@@ -1,64 +1,68 @@
 //! The counts of a few days are one stocktake, in which missed units explain doubted ones.
 //! Otherwise each count that finds a unit would call for new counts of all other shelves.
 
-use super::{CountDifference, Discrepancies, Part, add, take};
+use super::{CountDifference, Discrepancies, add, take};
 use crate::model::{DAY_MS, Shelf};
 
 const STOCKTAKE_MS: u64 = 3 * DAY_MS;
 
 impl Discrepancies {
+    /// Whether a count of this location withholds units beyond a debt.
     pub(crate) fn has_doubted(&self, location: &str) -> bool {
-        let mut own = self.counts.iter().filter(|one| &*one.location == location);
-        own.any(|one| one.units[Part::Doubted as usize] > 0)
+        self.counts.iter().any(|one| *one.location == *location && one.units.doubted > 0)
     }
 
-    /// A count that finds units at the time of one that has missed some takes that one back. Its
-    /// number is then only that of the books, so it explains no unit that other shelves have found.
+    /// A count is taken back by another one with the same time and the numbers of the books. If the
+    /// first has missed 2 lamps at `main`, and so released 2 that town had found, these 2 are
+    /// withheld again.
     pub(super) fn withhold_again(&mut self, shelf: &Shelf, found: u64) {
         let (ms, before) = (shelf.counted_ms, self.withheld);
         let own = self.counts.iter().find(|it| it.location == shelf.location && it.at_ms == ms);
-        let Some(missed @ 1..) = own.map(|count| count.units[Part::Missed as usize]) else {
-            return;
-        };
+        let Some(missed @ 1..) = own.map(|count| count.units.missed) else { return };
         self.withhold_surplus(ms, found);
         let is_other = |it: &&mut CountDifference| {
             it.location != shelf.location && it.at_ms > ms.saturating_sub(STOCKTAKE_MS)
         };
         for count in self.counts.iter_mut().filter(is_other) {
-            let released = std::mem::take(&mut count.units[Part::Released as usize]);
-            add(&mut count.units[Part::Doubted as usize], released);
+            let released = std::mem::take(&mut count.units.released);
+            add(&mut count.units.doubted, released);
             add(&mut self.withheld, released);
         }
         if self.withheld > before {
             self.missed = self.missed.max(missed);
-            self.doubt_until(ms + 1);
+            self.require_counts_from(ms + 1);
         }
     }
 
-    /// Sets the difference of a recount against the earlier ones of its shelf and stocktake.
+    /// Sets the difference of a recount against the earlier counts of its shelf, and leaves the
+    /// rest in `missed` and `found`. After a count of 30 in place of 3, the recount misses 27, and
+    /// that takes the 27 found ones back.
     pub(super) fn correct_last_counts(&mut self, shelf: &Shelf, missed: &mut u64, found: &mut u64) {
         let ms = shelf.counted_ms.saturating_sub(STOCKTAKE_MS);
-        *missed -= self.explain(shelf, (Part::Surplus, ms), *missed);
-        let doubted = self.explain(shelf, (Part::Doubted, ms), self.withheld.min(*missed));
+        *missed -= self.explain(shelf, ms, |units| &mut units.surplus, *missed);
+        let most = self.withheld.min(*missed);
+        let doubted = self.explain(shelf, ms, |units| &mut units.doubted, most);
         *missed -= take(&mut self.withheld, doubted);
-        let overlooked = self.explain(shelf, (Part::Missed, ms), self.missed.min(*found));
+        let most = self.missed.min(*found);
+        let overlooked = self.explain(shelf, ms, |units| &mut units.missed, most);
         *found -= take(&mut self.missed, overlooked);
     }
 
     /// The most units to withhold after a stocktake that has doubted some: those that it has not
-    /// missed elsewhere, or those of the pooled shelves that it has left out.
+    /// missed elsewhere, or those of the pooled shelves that it has left out. If town finds 2 lamps
+    /// and `main`, the only other shelf, has missed 2 on the day before, that is 0.
     pub(crate) fn left_by_stocktake(&self, shelves: &[Shelf]) -> Option<u64> {
-        let doubting = self.counts.iter().filter(|one| one.units[Part::Doubted as usize] > 0);
+        let doubting = self.counts.iter().filter(|one| one.units.doubted > 0);
         let since_ms = doubting.map(|one| one.at_ms).max()?.saturating_sub(STOCKTAKE_MS);
-        let sum = |parts: &[Part]| self.sum_since(since_ms + 1, parts);
+        let stocktake = self.sum_since(since_ms + 1);
         let left_out = shelves.iter().filter(|shelf| shelf.counted_ms <= since_ms);
         let left_out = left_out.map(Shelf::pooled).fold(0, u64::saturating_add);
-        // A debt is more than a doubt, so counts from before it do not explain it.
+        // A debt shows that units have moved, so counts from before the debt do not explain it.
         let debt_ms = self.counts.iter().map(|one| one.debt_ms).max()?;
         let is_early = shelves.iter().any(|shelf| shelf.pooled() > 0 && shelf.counted_ms < debt_ms);
-        let found = sum(&[Part::Debt, Part::Doubted, Part::Surplus, Part::Released]);
-        let least = if is_early { sum(&[Part::Debt]) } else { 0 };
-        let unexplained = found.saturating_sub(sum(&[Part::Missed])).max(least);
+        let least = if is_early { stocktake.debt } else { 0 };
+        let found = stocktake.unexplained().saturating_add(stocktake.released);
+        let unexplained = found.saturating_sub(stocktake.missed).max(least);
         Some(unexplained.max(self.unmatched(0)).max(left_out))
     }
 }

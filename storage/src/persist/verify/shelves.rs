@@ -55,7 +55,7 @@ mod tests {
         let (mut state, town) = (State::default(), Arc::from("town"));
         state.begin_entry(1, 0);
         state.cluster.locations_mut().put(&town, &Location::default()).unwrap();
-        let mut row = LedgerRow::new(1, StockReason::Received, (1, 0));
+        let mut row = LedgerRow::new(1, StockReason::Received, 1, 0);
         (row.delta, row.source.location) = (3, Some(Arc::clone(&town)));
         for (units, is_pooled, finding) in [
             (3, false, ""),

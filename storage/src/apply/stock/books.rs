@@ -1,13 +1,41 @@
-//! What all changes of an item share: its queue, its version, and its row in the feed.
+//! The working copy of an item, and the steps that store it: its queues get or lose units, it gets
+//! a new version, and the feed gets a row.
 
 use std::sync::Arc;
 
-use super::{allocation::serve_pool, bound, hold_allocation, shelves, withheld};
+use super::hold_allocation;
 use crate::{
     disk::level::SPLIT_HASHES,
     model::{ChangeKind, Event, Item, ItemId, Queue},
     state::State,
 };
+
+/// A copy of one item, and the state that has its orders, reservations and ledger.
+///
+/// The other files of this module add the verbs. Until [`update_item`] stores the copy, the state
+/// has the item as it was before.
+pub(crate) struct Books<'a> {
+    pub(crate) state: &'a mut State,
+    pub(crate) item: &'a mut Item,
+}
+
+impl<'a> Books<'a> {
+    pub(crate) fn new(state: &'a mut State, item: &'a mut Item) -> Self {
+        Self { state, item }
+    }
+
+    /// Makes the counters agree with the shelves. Returns the locations whose shelves have changed.
+    fn settle(&mut self) -> Vec<Arc<str>> {
+        self.settle_bound();
+        self.settle_pool();
+        self.serve_pool();
+        let locations = self.settle_shelves();
+        self.item.limit_unbooked(self.item.owed - self.item.waiting);
+        self.settle_withheld();
+        hold_allocation::mark(self.state, self.item, Queue::pool(self.item.id));
+        locations
+    }
+}
 
 /// Changes the unit counters of an existing item. This is the most frequent change, because every
 /// sale makes it, so the item is changed in place unless a reader still holds it.
@@ -30,7 +58,7 @@ pub(super) fn update_counts(
         item.has_split_hash = splits_hash;
     });
     if has_left {
-        update_copy(state, id, event, |_, _| ());
+        update_copy(state, id, event, |_| ());
     }
 }
 
@@ -40,33 +68,27 @@ pub(crate) fn update_copy<R>(
     state: &mut State,
     id: ItemId,
     event: Event,
-    change: impl FnOnce(&mut State, &mut Item) -> R,
+    change: impl FnOnce(&mut Books<'_>) -> R,
 ) -> R {
     let mut item = Item::clone(state.item(id).expect("the caller has found it"));
-    let result = change(state, &mut item);
+    let result = change(&mut Books::new(state, &mut item));
     update_item(state, item, event);
     result
 }
 
-/// Stores a new version of an item. Orders that wait for it get the units that it has gained.
+/// Stores a new version of an item. Waiting orders get the units that the item has gained.
 pub(crate) fn update_item(state: &mut State, item: Item, event: Event) -> Arc<Item> {
     update_renamed_item(state, item, event, None)
 }
 
-/// The same for an item that may have lost a SKU.
+/// Like [`update_item`], for an item that may have lost a SKU.
 pub(crate) fn update_renamed_item(
     state: &mut State,
     mut item: Item,
     event: Event,
     former_sku: Option<&str>,
 ) -> Arc<Item> {
-    bound::settle(state, &mut item);
-    shelves::settle_pool(state, &mut item);
-    serve_pool(state, &mut item);
-    let locations = shelves::finish(state, &mut item);
-    item.limit_unbooked(item.owed - item.waiting);
-    withheld::finish(state, &mut item);
-    hold_allocation::mark(state, &item, Queue::pool(item.id));
+    let locations = Books::new(state, &mut item).settle();
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();
     item.updated_ms = state.log_time_ms();

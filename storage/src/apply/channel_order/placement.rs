@@ -15,7 +15,7 @@ use crate::{
 
 /// A part without a location or a time has those of the report.
 #[derive(Default)]
-pub(super) struct Route {
+pub(super) struct Placement {
     pub(super) shipped: Parts,
     pub(super) unshipped: Parts,
     pub(super) restocked: Parts,
@@ -24,6 +24,15 @@ pub(super) struct Route {
     pub(super) transfers: Vec<(Spot, Spot, u64)>,
     /// The first location that the line names.
     pub(super) named: Option<Arc<str>>,
+}
+
+/// The units of the steps that change a shelf.
+#[derive(Clone, Copy)]
+pub(super) struct StepUnits {
+    pub(super) shipped: u64,
+    pub(super) unshipped: u64,
+    pub(super) restocked: u64,
+    pub(super) arrived: u64,
 }
 
 /// The units that are still to leave each spot; negative if they are to arrive.
@@ -59,38 +68,44 @@ impl Leaving {
     }
 }
 
-impl Route {
+impl Placement {
     /// Gives a line its new locations.
     pub(super) fn of(
         state: &State,
-        (item, line): (&Item, &mut ReportedLine),
-        (gone, dated): (GoneUnits, Vec<DatedChange>),
-        steps: [u64; 4],
+        item: &Item,
+        line: &mut ReportedLine,
+        gone: GoneUnits,
+        dated: Vec<DatedChange>,
+        steps: StepUnits,
     ) -> Self {
         let names_nothing = gone.is_empty() && line.gone.is_empty() && dated.is_empty();
-        let route = match steps {
-            [0, 0, 0, 0] if names_nothing => Self::default(),
-            [units, 0, 0, 0] if names_nothing => {
+        let is_plain = names_nothing && steps.unshipped + steps.restocked + steps.arrived == 0;
+        let placement = match steps.shipped {
+            0 if is_plain => Self::default(),
+            units if is_plain => {
                 Self { shipped: vec![(Spot::default(), units)], ..Self::default() }
             }
-            _ => Self::between(state, (item, line), (&gone, dated), steps),
+            _ => Self::between(state, item, line, &gone, dated, steps),
         };
-        if let Some((at, units)) = route.shipped.iter().find(|(at, _)| at.location.is_none()) {
+        if let Some((at, units)) = placement.shipped.iter().find(|(at, _)| at.location.is_none()) {
             let all = origins(item, &at.or(&state.source().spot()), *units);
             let most = all.into_iter().max_by_key(|(_, units)| *units);
             line.shipped_from = most.map(|(name, _)| name).filter(|name| *name != *MAIN);
         }
         line.gone = gone;
-        route
+        placement
     }
 
-    /// The route from the stored places and times of a line to the new ones.
+    /// The placement from the stored places and times of a line to the new ones.
     fn between(
         state: &State,
-        (item, line): (&Item, &ReportedLine),
-        (gone, dated): (&GoneUnits, Vec<DatedChange>),
-        [shipped, unshipped, restocked, arrived]: [u64; 4],
+        item: &Item,
+        line: &ReportedLine,
+        gone: &GoneUnits,
+        dated: Vec<DatedChange>,
+        steps: StepUnits,
     ) -> Self {
+        let StepUnits { shipped, unshipped, restocked, arrived } = steps;
         let place = |name: Option<&Arc<str>>| {
             Spot::default().at(name.map(|it| state.locations().or_main(it)))
         };
