@@ -5,7 +5,7 @@ use pygmy_storage::model::{ChannelOrder, Command, Outcome, Rejection, ReportedUn
 
 use super::{
     channel_orders,
-    shelf_debts::{Lamps, NOW_MS, hour},
+    lamps::{Lamps, NOW_MS, hour},
 };
 
 /// The location, the time, and the units, which are negative if they are restocked.

@@ -5,8 +5,9 @@ use pygmy_storage::model::{
 };
 
 use super::{
-    at, journal, order, plain_order, put,
-    shelf_debts::{Lamps, hour},
+    at, journal,
+    lamps::{Lamps, hour},
+    order, plain_order, put,
 };
 
 fn change(time: u64, change: OrderChange) -> Command {

@@ -49,23 +49,26 @@ pub(super) fn receipt(item: u64, place: &str, units: u64) -> PlaceOrder {
     PlaceOrder { recorded, location, ..plain_order(&[(item, units)]) }
 }
 
-/// The units of an item at [`NAMES`]. The ledger of each shelf must add up to them.
+/// The units of an item at [`NAMES`].
 pub(super) fn shelves(m: &Machine, id: u64) -> [i128; 3] {
+    NAMES.map(|name| shelf(m, id, name))
+}
+
+/// The units of an item at a location. The ledger of that shelf must add up to them.
+pub(super) fn shelf(m: &Machine, id: u64, name: &str) -> i128 {
     let (view, item) = (m.view(), m.state().item(id).unwrap());
-    NAMES.map(|name| {
-        let (mut filter, mut next, mut sum) = (SourceFilter::default(), None, 0);
-        filter.location = Some(name.into());
-        loop {
-            let page = view.ledger_rows((id, &filter), next, 1000).unwrap();
-            sum += page.rows.iter().map(|row| i128::from(row.movement.delta)).sum::<i128>();
-            next = page.next;
-            if next.is_none() {
-                break;
-            }
+    let (mut filter, mut next, mut sum) = (SourceFilter::default(), None, 0);
+    filter.location = Some(name.into());
+    loop {
+        let page = view.ledger_rows((id, &filter), next, 1000).unwrap();
+        sum += page.rows.iter().map(|row| i128::from(row.movement.delta)).sum::<i128>();
+        next = page.next;
+        if next.is_none() {
+            break;
         }
-        assert!(item.shelves.is_none() || sum == item.units_at(name), "{name}: {sum}, {item:?}");
-        item.units_at(name)
-    })
+    }
+    assert!(item.shelves.is_none() || sum == item.units_at(name), "{name}: {sum}, {item:?}");
+    item.units_at(name)
 }
 
 #[test]

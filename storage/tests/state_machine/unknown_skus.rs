@@ -8,8 +8,8 @@ use rand_chacha::ChaCha8Rng;
 
 use super::{
     channel_orders::put_with_sku,
+    lamps::{Lamps, hour},
     locations::NAMES,
-    shelf_debts::{Lamps, hour},
 };
 
 /// A report of the order 1 at an hour and a location, whose lines have neither.
