@@ -316,6 +316,89 @@ fn one_module_moves_the_stock() {
     expect_none(&inside, "take place and time from the Movement, and not from the entry");
 }
 
+/// The parameters of a function, from the text that follows its `fn`.
+fn parameters(signature: &str) -> Vec<String> {
+    let mut found: Vec<String> = Vec::new();
+    let mut depth = 0;
+    let mut previous = ' ';
+    for c in signature.chars() {
+        let opens = "([{<".contains(c);
+        let closes = ")]}".contains(c) || (c == '>' && previous != '-');
+        previous = c;
+        depth += i32::from(opens) - i32::from(closes);
+        match found.last_mut() {
+            None if c == '(' && depth == 1 => found.push(String::new()),
+            // The name and the generics.
+            None => {}
+            Some(_) if depth == 0 => break,
+            Some(_) if c == ',' && depth == 1 => found.push(String::new()),
+            Some(parameter) => parameter.push(c),
+        }
+    }
+    found
+}
+
+/// The characters of a text that no bracket encloses, with their positions.
+fn outside_brackets(text: &str) -> impl Iterator<Item = (usize, char)> {
+    let mut depth = 0;
+    text.char_indices().filter(move |(_, c)| {
+        depth += i32::from("([{".contains(*c)) - i32::from(")]}".contains(*c));
+        depth == 0
+    })
+}
+
+/// Whether the type of a parameter is a tuple or an array, or a reference to one.
+fn is_tuple_or_array(parameter: &str) -> bool {
+    let parameter = parameter.replace("::", "_");
+    let Some((colon, _)) = outside_brackets(&parameter).find(|(_, c)| *c == ':') else {
+        return false;
+    };
+    let written = &parameter[colon + 1..];
+    let Some(bracket) = written.find(['(', '[']) else { return false };
+    let mut before = written[..bracket].split([' ', '\n', '&']);
+    if !before.all(|word| word.is_empty() || word == "mut" || word.starts_with('\'')) {
+        return false;
+    }
+    let separator = if written[bracket..].starts_with('(') { ',' } else { ';' };
+    outside_brackets(&written[bracket + 1..]).any(|(_, c)| c == separator)
+}
+
+/// The lines on which a function begins that takes a tuple or an array.
+fn functions_with_tuples(text: &str) -> Vec<usize> {
+    let text = Vec::from_iter(code(text).map(|(_, line)| line)).join("\n");
+    let is_name = |c: char| c.is_alphanumeric() || c == '_';
+    let functions = text.match_indices("fn ").filter(|(at, _)| !text[..*at].ends_with(is_name));
+    functions
+        .filter(|(at, _)| parameters(&text[*at..]).iter().any(|one| is_tuple_or_array(one)))
+        .map(|(at, _)| text[..at].matches('\n').count() + 1)
+        .collect()
+}
+
+#[test]
+fn apply_takes_no_tuples() {
+    for forbidden in [
+        "fn f(x: (A, B)) {}",
+        "fn f(\n    &self,\n    (a, b): (A, B),\n) {}",
+        "fn f<'a>(x: &'a mut (A, B)) {}",
+        "fn f<F: Fn(A) -> B>(f: F, x: &(A, B)) {}",
+        "fn f(x: [T; 4]) {}",
+    ] {
+        assert_eq!(functions_with_tuples(forbidden), [1], "{forbidden}");
+    }
+    for allowed in [
+        "fn f(x: &[(A, B)], y: &[[T; 4]], (): ()) -> (A, B) {}",
+        "fn f(x: impl Iterator<Item = (A, B)>, y: &(impl Fn(A, B) + Send)) {}",
+    ] {
+        assert!(functions_with_tuples(allowed).is_empty(), "{allowed}");
+    }
+    let mut found = Vec::new();
+    for (file, text) in sources().iter().filter(|(file, _)| file.starts_with("storage/src/apply/"))
+    {
+        found.extend(functions_with_tuples(text).iter().map(|number| format!("{file}:{number}")));
+    }
+    expect_none(&found, "pass the values one by one, or as a struct that names them");
+}
+
 #[test]
 fn rules_of_feature_levels_have_names() {
     let mut found = Vec::new();
