@@ -15,7 +15,10 @@ use pygmy_storage::model::{
     TokenRefusal, WrongState,
 };
 
-use crate::{Node, render::with_write_headers};
+use crate::{
+    Node,
+    render::{time, with_write_headers},
+};
 
 /// Marks the error of a write that has no log entry.
 pub(super) fn not_applied(error: ApiError) -> ApiError {
@@ -137,7 +140,7 @@ const REPEATED_DELIVERY: &str = "Only a further delivery needs another reference
     receive --replace).";
 
 /// Why a write was refused and, where that is not obvious, what to do next.
-fn detail(rejection: &Rejection) -> String {
+pub(super) fn detail(rejection: &Rejection) -> String {
     let next = match rejection {
         Rejection::PriceChanged { .. } => " Show the new price before you order again.",
         Rejection::TotalMismatch { .. } => {
@@ -184,6 +187,21 @@ fn detail(rejection: &Rejection) -> String {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
         Rejection::ReferenceTaken { .. } => " It is booked already.",
+        Rejection::Location(LocationRefusal::Delivered { at_ms: Some(ms), .. }) => {
+            &format!(" That was on {}. Nothing was changed.{DOUBLED_DELIVERY}", time(*ms))
+        }
+        Rejection::Stockroom(StockroomRefusal::OtherPaper { at_ms, .. }) => &format!(
+            " That line is from {}. Nothing was changed. To keep it, send it, too. To remove it, \
+             send it with a quantity of 0. If your lines are a new paper, leave `replace` out.",
+            time(*at_ms)
+        ),
+        Rejection::Stockroom(StockroomRefusal::TransferNeedsTime { counted_ms, .. }) => &format!(
+            " Nothing was changed. That count was at {}. If the goods have moved before it, give \
+             `happened_at` (--happened-at) as {}, or as their true time. If they have moved since, \
+             give the present time (--happened-at now).",
+            time(*counted_ms),
+            time(before(*counted_ms))
+        ),
         Rejection::Location(why) => &format!(" Nothing was changed.{}", advice(why)),
         Rejection::AlreadyBooked(()) => " Nothing was changed.",
         Rejection::BookedOtherwise { delivered_ms: Some(_), .. } => {
@@ -248,6 +266,11 @@ fn detail(rejection: &Rejection) -> String {
     format!("{}.{next}", capitalized(rejection.to_string()))
 }
 
+/// The last time that a count has seen.
+fn before(counted_ms: u64) -> u64 {
+    counted_ms.saturating_sub(1)
+}
+
 fn advice(why: &LocationRefusal) -> &'static str {
     match why {
         LocationRefusal::Unknown(_) => " `pygmy location list` shows the names.",
@@ -295,6 +318,8 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
         StockroomRefusal::UnknownPaper(_) => {
             " Check the reference. A delivery that is only on order needs `expected`."
         }
+        StockroomRefusal::UnknownOrder(_) => " `pygmy receive --list` shows the open orders.",
+        StockroomRefusal::TooManyDeliveries(_) => " Close the order, and enter its rest anew.",
         StockroomRefusal::LongPaper => " Give the further lines another reference.",
         StockroomRefusal::TooManyExpected { .. } => {
             " Close those that will not arrive, with `expected` and `undo`."
@@ -409,7 +434,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             StockroomRefusal::CodeTaken { item, .. } => {
                 ApiError::new(Code::SkuTaken, detail).item(*item)
             }
-            StockroomRefusal::UnknownPaper(_) => ApiError::new(Code::NotFound, detail),
+            StockroomRefusal::UnknownPaper(_) | StockroomRefusal::UnknownOrder(_) => {
+                ApiError::new(Code::NotFound, detail)
+            }
             _ => ApiError::new(Code::WrongState, detail),
         },
         Rejection::Time(why) => {
@@ -487,6 +514,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::Location(
             LocationRefusal::Delivered { .. } | LocationRefusal::Arrived { .. },
         ) => Some(Advice::new("doubled", DOUBLED_DELIVERY.trim_start())),
+        Rejection::Stockroom(StockroomRefusal::TransferNeedsTime { counted_ms, .. }) => {
+            Some(Advice::new("before_count", time(before(*counted_ms))))
+        }
         _ => None,
     };
     let error = problem::advised(problem::limited(error, limit(rejection)), advice);

@@ -1,8 +1,6 @@
 //! Converts the fields of an item: from requests and files to commands, and from the state to
 //! replies and files. No other file of this crate names each optional field.
 
-use std::sync::Arc;
-
 use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{

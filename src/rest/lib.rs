@@ -15,6 +15,7 @@ mod charges;
 mod checkout;
 pub mod cluster_settings;
 mod conditions;
+mod deductions;
 mod errors;
 mod extract;
 mod facts;
@@ -35,6 +36,7 @@ pub mod registry;
 mod render;
 mod settings;
 mod shelf_filter;
+mod shortage;
 #[cfg(test)]
 mod tests;
 pub mod time_zone;

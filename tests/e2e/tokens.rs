@@ -34,6 +34,7 @@ const ROUTES: [(&str, &str); 5] = [
         "read",
         "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /heartbeat/, GET /metrics, \
          GET /v1/items, GET /v1/items/{id}, GET /v1/items/{id}/ledger, GET /v1/items/{id}/prices, \
+         GET /v1/items/{id}/availability, \
          GET /v1/topics, GET /v1/orders, GET /v1/orders/{id}, GET /v1/reservations, \
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
@@ -78,7 +79,8 @@ const ROUTES: [(&str, &str); 5] = [
 
 const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /v1/items, \
     GET /v1/items/{id}, GET /v1/items/{id}/prices, GET /v1/topics, GET /v1/policy/currency, \
-    GET /v1/policy/money, GET /v1/policy/stock, GET /v1/policy/time-zone, GET /v1/locations";
+    GET /v1/policy/money, GET /v1/policy/stock, GET /v1/policy/time-zone, GET /v1/locations, \
+    GET /v1/items/{id}/availability";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
 const NARROW: [(&str, [&str; 2]); 6] = [

@@ -17,7 +17,7 @@ pub struct PutLocation {
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
     pub title: Option<String>,
     /// Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it,
-    /// it has that of `main`.
+    /// it has that of `main`, which at first is `true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withhold_found: Option<bool>,
 }
@@ -128,7 +128,8 @@ pub struct Transfer {
     /// Unless it is `false`, each item moves once between these locations for the reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unique_reference: Option<bool>,
-    /// `true`: the goods have moved, so no lack of stock refuses it.
+    /// `true`: the goods have moved, so no lack of stock refuses it. If a count may have seen that,
+    /// it needs `happened_at`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub already_moved: bool,
     /// When they have moved, RFC 3339 with an offset. Implies `already_moved`.

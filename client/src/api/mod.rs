@@ -5,6 +5,7 @@
 
 mod advice;
 mod amendments;
+mod availability;
 mod batches;
 mod changes;
 mod channel_orders;
@@ -44,6 +45,7 @@ pub use advice::Advice;
 pub use amendments::{
     CancelBody, LineUnits, NewReturn, PatchOrder, RefundOrder, ReturnBody, ShipOrder, UnshipOrder,
 };
+pub use availability::{Availability, Deduction, PromisedUnits};
 pub use batches::{
     NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
 };

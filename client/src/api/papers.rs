@@ -46,6 +46,10 @@ pub struct StockPaper {
     /// The time of its first line, RFC 3339 UTC. Missing if nothing has arrived yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub happened_at: Option<String>,
+    /// If the request names the `reference` of a count: the first 10,000 shelves that it has left
+    /// as they were, and that were not counted since. Their `quantity` is that of the books.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recount: Vec<StockPaperLine>,
     /// The parts of an open count, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<StockPaperPart>,

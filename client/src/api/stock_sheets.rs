@@ -34,9 +34,9 @@ pub struct StockSheet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub location: Option<String>,
-    /// `true`: no books have its further units yet. `false`: units that a count finds are withheld,
-    /// and a delivery that the books seem to have is refused. By default `false` with
-    /// `withhold_found`, `finish` or `full`.
+    /// `true`: no books have its further units yet. `false`, the default unless the location has
+    /// switched `withhold_found` off: units that a count finds are withheld, and a delivery that
+    /// the books seem to have is refused. A count that is sent again with `true` releases its units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_goods: Option<bool>,
     /// For a delivery: the lines replace all that the reference has, at the time of the original.
@@ -48,6 +48,11 @@ pub struct StockSheet {
     /// For a delivery: the units are on order. They are `incoming`, and not for sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expected: bool,
+    /// For a delivery: the reference of the expected delivery that it fulfils. A delivery that is
+    /// booked already can be sent again with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
+    pub order: Option<String>,
     /// For a count: the name of a part, which waits for `finish`. It replaces a part of this name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 200))]
@@ -143,7 +148,12 @@ pub struct StockReport {
     pub columns: Vec<ImportColumn>,
     /// How a file was read, and warnings.
     pub notes: Vec<String>,
-    /// The `notes` that need a decision: `doubled`, if another location may have the units.
+    /// For a delivery: the open orders that lack some of its items, although it counts for no order
+    /// of these items. At most 10.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_orders: Vec<String>,
+    /// The `notes` that need a decision: `doubled`, if another location may have the units, and
+    /// `open_order`, if there are `open_orders`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
     /// For a count without `full`: the number of items that the books have at its locations, and
@@ -174,7 +184,9 @@ pub struct StockReportLine {
     pub quantity: u64,
     /// `booked`; `already_booked` with this reference; or `before_count`, if a later count has
     /// seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full
-    /// count sets it to 0; or `recount`, if it has moved during the count and stays as it is.
+    /// count sets it to 0; `recount`, if it has moved during the count and stays as it is;
+    /// `released`, if a booked count now offers its units; or `attached`, if a booked delivery now
+    /// counts for its `order`.
     pub status: String,
     /// The units that this request has added, or removed if negative.
     pub difference: i64,
@@ -187,8 +199,7 @@ pub struct StockReportLine {
     /// The location, for a transfer its start. Missing in a store with only one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// The units that the expected delivery with this reference still lacks. Missing if there are
-    /// none.
+    /// The units that the delivery's order still lacks. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub incoming: u64,
 }

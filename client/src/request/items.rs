@@ -6,8 +6,8 @@ use super::{Parts, Request};
 use crate::{
     ItemFilter, Precondition,
     api::{
-        ItemCodes, ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody, PricesDetails,
-        PutItemBody, Topics,
+        Availability, ItemCodes, ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody,
+        PricesDetails, PutItemBody, Topics,
     },
 };
 
@@ -37,6 +37,11 @@ requests! {
     /// Reads the price history of an item, and its lowest price of the last 30 days.
     GetPrices(id: u64) -> PricesDetails {
         Parts::new(Method::GET, &["items", &id.to_string(), "prices"])
+    }
+
+    /// Reads why an item has fewer units available than on hand.
+    GetAvailability(id: u64) -> Availability {
+        Parts::new(Method::GET, &["items", &id.to_string(), "availability"])
     }
 
     /// Reads all topics.

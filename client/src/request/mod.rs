@@ -34,8 +34,8 @@ pub use self::{
         SetMaintenance, StartPurge, Verify,
     },
     items::{
-        AddCodes, CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics,
-        SetItem, UpdateItem, UpdateItemOfSku,
+        AddCodes, CreateItem, DeleteItem, GetAvailability, GetItem, GetItems, GetPrices, ListItems,
+        ListTopics, SetItem, UpdateItem, UpdateItemOfSku,
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},

@@ -64,6 +64,8 @@ table! {
         read(&[Read], CATALOG, NO, &[]);
     ITEM_PRICES = "/v1/items/{id}/prices":
         read(&[Read, Catalog], CATALOG, NO, &[]);
+    ITEM_AVAILABILITY = "/v1/items/{id}/availability":
+        read(&[Read, Catalog], CATALOG, NO, &[]);
     ITEM_CODES = "/v1/items/{id}/codes":
         write("POST", &[Stock, Clerk, Shop], InPath, WithKey, &[]);
     ITEM_STOCK = "/v1/items/{id}/stock":

@@ -8,6 +8,7 @@ use super::{
         CreateItem, DeleteItem, Item, ItemName, Items, Ledger, Page, PatchItem, PutItem, ReadItem,
         Reading, Search,
     },
+    availability,
     prepare::{named_items, pending_write::PendingWrite},
     text::{
         amounts,
@@ -25,7 +26,11 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
         topic: args.topic,
         q: args.q,
         in_stock: (args.in_stock || args.sold_out).then_some(args.in_stock),
-        sort: Some(args.sort).filter(|sort| sort != "id"),
+        // The items that are about to refuse customers come first.
+        sort: args
+            .sort
+            .or(args.below_zero.then(|| "available".to_owned()))
+            .filter(|sort| sort != "id"),
         limit: Some(limit.into()),
         cursor,
     };
@@ -68,8 +73,14 @@ pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
         (_, _, None) => CommandOutput::ok(""),
         (true, _, Some(item)) => CommandOutput::json(item, Exit::Ok),
         (false, ..) => {
-            let text = show::whole_items(&page.items, amounts::decimals(&client).await?);
-            CommandOutput { text, note: remedies(&page.items), exit: Exit::Ok }
+            let mut text = show::whole_items(&page.items, amounts::decimals(&client).await?);
+            let sum = match &page.items[..] {
+                [item] => availability::explain(&client, item).await?,
+                _ => None,
+            };
+            let note = if sum.is_some() { None } else { remedies(&page.items) };
+            text.extend(sum.map(|sum| format!("\n\n{sum}")));
+            CommandOutput { text, note, exit: Exit::Ok }
         }
     };
     names.retain(|name| named_items::number_in(&page, name).is_none());
@@ -253,32 +264,12 @@ pub(super) fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> Co
     }
 }
 
-/// What to do about shelves below zero and withheld units, if these items have any.
+/// Says where to learn what to do, if these items have unbooked or withheld units.
 fn remedies(items: &[api::ItemDetails]) -> Option<String> {
-    let unbooked = items.iter().any(|item| item.unbooked > 0).then_some(
-        "Unbooked units have left a shelf whose books lacked them, so fewer are available. Enter \
-         the forgotten transfer or delivery with `pygmy transfer` or `pygmy receive`, and give its \
-         true time as --happened-at.",
-    );
-    let withheld = items.iter().any(|item| item.withheld > 0).then_some(
-        "Withheld units are not offered, because a counted shelf may have got them from another \
-         one. Enter that transfer or delivery with its true --happened-at, or count the other \
-         shelves. If all units of a line are new goods, offer them again:",
-    );
-    let mut all: Vec<_> = unbooked.into_iter().chain(withheld).map(str::to_owned).collect();
-    match items {
-        [item] if !item.withheld_by.is_empty() => {
-            all.extend(item.withheld_by.iter().map(|count| {
-                let api::WithholdingCount { location, happened_at, units, .. } = count;
-                let by = if count.with_earlier { "several counts together" } else { "one count" };
-                format!(
-                    "  {units} withheld by {by}: pygmy stock {} --dismiss-withheld --location \
-                     {location} --happened-at {happened_at}",
-                    item.id
-                )
-            }))
-        }
-        _ => all.extend(withheld.map(|_| "  pygmy stock ITEM --dismiss-withheld".to_owned())),
-    }
-    (!all.is_empty()).then(|| all.join("\n"))
+    let first = items.iter().find(|item| item.unbooked > 0 || item.withheld > 0)?;
+    Some(format!(
+        "Unbooked and withheld units are not offered. To see why, and what frees them, run: pygmy \
+         item {}",
+        if items.len() == 1 { first.id.to_string() } else { "ITEM".to_owned() }
+    ))
 }

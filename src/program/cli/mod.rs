@@ -5,6 +5,7 @@
 //! here exits the process, and no error leads to [`Exit::Ok`].
 
 mod args;
+mod availability;
 mod channels;
 mod check;
 mod cluster;

@@ -450,7 +450,7 @@ pub(super) async fn write(
                           location.";
             return Ok(errors::refused_with(&reply, why, advice));
         }
-        _ => return Ok(errors::refused(&reply)),
+        _ => return Ok(api.refused_units(&reply, None)),
     };
     let row = changed_order(api, &reply, id, deadline).await?;
     let row = match revision {

@@ -121,9 +121,10 @@ async fn place_atomically(
     let command = Command::PlaceOrders(batch.orders);
     let claim = batch.key.map(|key| batch.terms.applied_to(&key, KeyClaim::new(&key, &command)));
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
+    let api = api.clone();
     let render = move || match &reply.applied.outcome {
         Outcome::Batch(outcome) => {
-            batch_reply(atomic_results(outcome, &reply), slice::from_ref(&reply))
+            batch_reply(atomic_results(&api, outcome, &reply), slice::from_ref(&reply))
         }
         // A batch is refused as a whole because of a key, and in maintenance.
         _ => errors::refused(&reply),
@@ -147,14 +148,18 @@ async fn render_inline_or_blocking(
     rendered.map(|(response, _)| response).map_err(|error| error.outcome(WriteOutcome::Unknown))
 }
 
-fn atomic_results(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResultDetails> {
+fn atomic_results(
+    api: &Api,
+    outcome: &BatchOutcome,
+    reply: &Reply,
+) -> Vec<api::OrderResultDetails> {
     let batch_replayed = reply.applied.replayed;
     let mut orders = reply.orders.iter();
     let results = outcome.results().map(|result| match result {
         BatchResult::Ordered(_) => placed(orders.next(), batch_replayed),
         BatchResult::Replayed(_) => placed(orders.next(), true),
         BatchResult::Refused(refusal) => {
-            refused(&refusal.reason, None, batch_replayed || refusal.replayed)
+            refused(api, &refusal.reason, None, batch_replayed || refusal.replayed)
         }
         BatchResult::NotApplied => {
             api::OrderResultDetails::new(OrderResultStatus::NotApplied, batch_replayed)
@@ -197,7 +202,8 @@ async fn place_independently(
             format!("{} Of the {count} orders, {placed} are placed.", error.to_problem().detail);
         return Err(error.detail(detail).index(reply.applied.index));
     }
-    render_inline_or_blocking(turn, move || independent_results(&replies)).await
+    let api = api.clone();
+    render_inline_or_blocking(turn, move || independent_results(&api, &replies)).await
 }
 
 fn reason(reply: &Reply) -> Option<&Rejection> {
@@ -255,12 +261,14 @@ fn refusal_of_all(replies: &[Reply], has_key: bool, is_retry: bool) -> Option<&R
     (is_retry || is_whole).then_some(undecided)
 }
 
-fn independent_results(replies: &[Reply]) -> Response {
+fn independent_results(api: &Api, replies: &[Reply]) -> Response {
     let mut results = Vec::with_capacity(replies.len());
     for reply in replies {
         results.push(match &reply.applied.outcome {
             Outcome::Ordered(_) => placed(reply.orders.first(), reply.applied.replayed),
-            Outcome::Rejected(why) => refused(why, reply.orders.first(), reply.applied.replayed),
+            Outcome::Rejected(why) => {
+                refused(api, why, reply.orders.first(), reply.applied.replayed)
+            }
             _ => return errors::refused(reply),
         });
     }
@@ -275,12 +283,14 @@ fn placed(order: Option<&Arc<Order>>, replayed: bool) -> api::OrderResultDetails
 
 /// `earlier` is the order that has booked the same sale.
 fn refused(
+    api: &Api,
     why: &Rejection,
     earlier: Option<&Arc<Order>>,
     replayed: bool,
 ) -> api::OrderResultDetails {
     let mut result = api::OrderResultDetails::new(OrderResultStatus::Refused, replayed);
-    result.problem.insert(rejection(why).to_details()).order = placed(earlier, replayed).order;
+    result.problem.insert(api.explained(why, None).to_details()).order =
+        placed(earlier, replayed).order;
     result
 }
 

@@ -68,18 +68,23 @@ pub(crate) async fn hold(
     body: Result<Json<api::ChannelHold>, ApiError>,
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_hold(&reference, body?.0)))?;
-    let is_bound = request.is_in_hand || matches!(request.pickup_location, Some(Some(_)));
+    let location = match &request.pickup_location {
+        None if request.is_in_hand => api
+            .author(&headers)
+            .map_err(errors::not_applied)?
+            .location
+            .as_deref()
+            .map(str::to_owned),
+        named => named.clone().flatten(),
+    };
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
     shown.reference = reference;
     shown.reservation = match &reply.applied.outcome {
         Outcome::Reservation(hold) => Some(render::reservation(hold)),
         Outcome::NothingHeld(()) => None,
-        Outcome::Rejected(why @ Rejection::OutOfStock { .. }) if is_bound => {
-            let advice = "Any further units there are put aside or promised to other customers. To \
-                          sell what is put aside, name its reservation, which only one receipt at \
-                          a time can use.";
-            return Ok(errors::refused_with(&reply, why, advice));
+        Outcome::Rejected(Rejection::OutOfStock { .. } | Rejection::Lines { .. }) => {
+            return Ok(api.refused_units(&reply, location.as_deref()));
         }
         _ => return Ok(refused(&reply)),
     };

@@ -9,9 +9,14 @@ use pygmy_client::api::Advice;
 use pygmy_storage::{
     Result,
     disk::level::STOCKROOM,
-    model::{ChangeStock, Item, ItemId, LogIndex, MAIN, Shelf, StockChange, StockReason},
+    model::{
+        ChangeStock, DeductionKind, Item, ItemId, LogIndex, MAIN, Shelf, StockChange, StockReason,
+    },
     query::View,
 };
+
+use super::open_orders;
+use crate::deductions::enumerated;
 
 /// The rows that a message names.
 pub(super) const NAMED_ROWS_MAX: usize = 10;
@@ -49,6 +54,8 @@ pub(super) struct Doubled<'a> {
     new_goods: Option<bool>,
     /// A count has withheld units of these, at those locations.
     withheld: (Names, BTreeSet<Arc<str>>),
+    /// The locations whose counts would release these units.
+    count_at: BTreeSet<Arc<str>>,
     /// A count has found units of these, and they are offered.
     believed: Names,
     /// These were delivered again, and that text says where the books have the first of them.
@@ -57,8 +64,8 @@ pub(super) struct Doubled<'a> {
 
 impl<'a> Doubled<'a> {
     pub(super) fn new(after: &'a View, new_goods: Option<bool>) -> Self {
-        let (withheld, believed, delivered) = Default::default();
-        Self { after, new_goods, withheld, believed, delivered }
+        let (withheld, count_at, believed, delivered) = Default::default();
+        Self { after, new_goods, withheld, count_at, believed, delivered }
     }
 
     /// `is_counted` says whether the request also counts the item at another location.
@@ -72,6 +79,8 @@ impl<'a> Doubled<'a> {
         if debt > 0 {
             self.withheld.0.extend([name(item)]);
             self.withheld.1.insert(Arc::clone(location));
+            let own = item.deductions().into_iter().filter(|it| it.kind == DeductionKind::Withheld);
+            self.count_at.extend(own.flat_map(|deduction| deduction.count_at));
         }
         let is_left_out = |other: Shelf| {
             other.units > 0 && other.location != *location && !is_counted(&other.location)
@@ -104,7 +113,9 @@ impl<'a> Doubled<'a> {
                 None => item.expected_lines().iter().any(|line| line.is_served_by(reference)),
             };
             let other = others.get(&item.id).filter(|(at, it)| !is_share((at, it.single_units())));
-            let order = item.complete_order(reference).filter(|(_, more)| *more >= units[&item.id]);
+            let order = item
+                .complete_order(reference, self.after.state.recent_since_ms(None))
+                .filter(|(_, more)| *more >= units[&item.id]);
             let place = match (other, order) {
                 (Some((at, earlier)), _) => match &earlier.reference {
                     Some(similar) => format!("{at} has the delivery {similar:?}"),
@@ -134,7 +145,8 @@ impl<'a> Doubled<'a> {
             format!(
                 "Units of {names} are withheld from the offer, because another location may have \
                  them in its books. Enter the forgotten transfer or delivery with its true time, \
-                 or count the other locations after this one."
+                 or count these items at {}.",
+                enumerated(&self.count_at)
             )
         });
         let believed = listed(&self.believed).map(|names| {
@@ -188,5 +200,10 @@ pub(super) fn of_one(
         }
     }
     let remedy = doubled.how_to_dismiss();
-    Ok(doubled.advice(&remedy))
+    let mut advice = doubled.advice(&remedy);
+    if let Some(delivery) = reference.as_ref().filter(|_| *reason == StockReason::Received) {
+        let orders = open_orders::of(delivery, [items.1].into_iter());
+        advice.extend(open_orders::advice(after, delivery, &orders));
+    }
+    Ok(advice)
 }

@@ -12,6 +12,7 @@
 //!    checks, and add a line for each limit to `tests/openapi.rs`.
 
 pub(crate) mod amendments;
+mod availability;
 mod backup;
 mod batch;
 mod changes;
@@ -35,6 +36,7 @@ mod machines;
 mod members;
 mod metrics;
 mod metrics_history;
+mod open_orders;
 pub(crate) mod orders;
 mod papers;
 mod past_orders;
@@ -110,6 +112,7 @@ handlers! {
     edits: edit;
     channel_orders: get, report, hold;
     channels: list;
+    availability: get;
     papers: deliveries, counts, transfers;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;

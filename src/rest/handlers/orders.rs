@@ -117,7 +117,7 @@ pub(super) async fn sale_reply(
             *response.body_mut() = body.expect("it has string keys and plain values only").into();
             response
         }
-        _ => errors::refused(reply),
+        _ => api.refused_units(reply, None),
     }
 }
 

@@ -24,7 +24,7 @@ use crate::{
     blocking::compute,
     charges,
     checkout::{self, Customer},
-    errors::{self, not_applied},
+    errors::not_applied,
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
     facts::confine_filter,
     node_api::Api,
@@ -81,7 +81,7 @@ pub(crate) async fn create(
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(reservation_reply((&headers, &reply), StatusCode::CREATED, Customer::Shown))
+    Ok(reservation_reply(&api, (&headers, &reply), StatusCode::CREATED, Customer::Shown))
 }
 
 fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
@@ -101,6 +101,7 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
 
 /// The reply to a write that creates, changes or releases a reservation.
 fn reservation_reply(
+    api: &Api,
     (headers, reply): (&HeaderMap, &Reply),
     status: StatusCode,
     customer: Customer,
@@ -114,7 +115,7 @@ fn reservation_reply(
                 false => response,
             }
         }
-        _ => errors::refused(reply),
+        _ => api.refused_units(reply, None),
     }
 }
 
@@ -241,7 +242,12 @@ pub(super) async fn extend(
         Ok(ReservationChange::Extend { ttl_ms: ttl_seconds.saturating_mul(1000) })
     })?;
     let reply = write(&api, &headers, id, change).await?;
-    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
+    Ok(reservation_reply(
+        &api,
+        (&headers, &reply),
+        StatusCode::OK,
+        Customer::for_client(&api, &headers),
+    ))
 }
 
 /// `PUT /v1/reservations/{id}/lines`
@@ -290,8 +296,12 @@ pub(super) async fn replace_lines(
     })?;
     replace.version = required_version(&api, &headers, id).await?;
     let reply = api.write(&headers, Command::ReplaceLines(replace)).await?;
-    let response =
-        reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers));
+    let response = reservation_reply(
+        &api,
+        (&headers, &reply),
+        StatusCode::OK,
+        Customer::for_client(&api, &headers),
+    );
     Ok(with_changed_items(&api, &reply, response))
 }
 
@@ -346,7 +356,12 @@ pub(super) async fn release(
 ) -> Result<Response, ApiError> {
     params.finish().map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Release).await?;
-    Ok(reservation_reply((&headers, &reply), StatusCode::OK, Customer::for_client(&api, &headers)))
+    Ok(reservation_reply(
+        &api,
+        (&headers, &reply),
+        StatusCode::OK,
+        Customer::for_client(&api, &headers),
+    ))
 }
 
 /// `GET /v1/reservations/{id}`

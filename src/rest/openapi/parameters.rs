@@ -72,8 +72,10 @@ parameters! {
         query("already_moved", "For a file: the field `already_moved`.", flag());
     /// A correction in a file.
     Replace: query("replace", "For a file: the field `replace`.", flag());
-    /// An expected delivery in a file.
-    Expected: query("expected", "For a file: the field `expected`.", flag());
+    /// An expected delivery in a file, or one that fulfils an order.
+    Expected:
+        query("expected", "For a file: the field `expected`.", flag()),
+        query("order", "For a file: the field `order`.", text());
     /// A part of a count in a file, or a full count.
     Count:
         query("saved_at", "For a file: the field `saved_at`.", text()),
@@ -433,7 +435,18 @@ fn flag() -> ObjectBuilder {
 }
 
 fn sort() -> ObjectBuilder {
-    let sorts = ["id", "-id", "title", "-title", "price", "-price", "updated", "-updated"];
+    let sorts = [
+        "id",
+        "-id",
+        "title",
+        "-title",
+        "price",
+        "-price",
+        "updated",
+        "-updated",
+        "available",
+        "-available",
+    ];
     text().enum_values(Some(sorts)).default(Some(json!("id")))
 }
 

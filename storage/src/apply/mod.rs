@@ -41,7 +41,7 @@ use crate::{
         Level,
         level::{
             CHANNEL_KEYS, COMMITS_BY_DEFAULT, DATED_CLAIMS, JOURNAL, SHELF_DEBTS, WAITING_HOLDS,
-            WHOLE_ERASURES,
+            WHOLE_ERASURES, WITHHOLDS_BY_DEFAULT,
         },
     },
     model::{
@@ -346,6 +346,9 @@ fn raise_level(state: &mut State, level: Level, fetched: Option<&Fetched>) -> Ou
     }
     if begins(COMMITS_BY_DEFAULT) {
         commit_default::begin(state, fetched.is_some_and(|fetched| fetched.has_ordinary_orders));
+    }
+    if begins(WITHHOLDS_BY_DEFAULT) {
+        state.cluster.locations_mut().withhold_by_default();
     }
     if begins(CHANNEL_KEYS) {
         state.cluster.end_shared_keys(state.index());

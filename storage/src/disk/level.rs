@@ -142,6 +142,29 @@ pub(crate) const REUSED_REFERENCES: Level = Level(17);
 pub(crate) const COMPARED_REFUNDS: Level = Level(17);
 /// Sold units stay on hand until they are shipped, unless the office has decided otherwise.
 pub(crate) const COMMITS_BY_DEFAULT: Level = Level(17);
+/// A full count is the last count of every item at its location, and the ledger has the items that
+/// a count has left out or could not judge.
+#[doc(hidden)]
+pub const FULL_COUNTS: Level = Level(17);
+/// A report corrects the place of a line that the same entry has booked for a SKU that was unknown.
+pub(crate) const CORRECTED_UNKNOWN_SKUS: Level = Level(17);
+/// Goods in a customer's hand are refused only for the sake of another customer's promise.
+pub(crate) const GOODS_IN_HAND: Level = Level(17);
+/// A recount corrects older counts of its shelf, and a count vouches for its shelf for a day.
+pub(crate) const RECOUNTS: Level = Level(17);
+/// A delivery is compared only with recent ones, and a correction leaves other deliveries with its
+/// reference alone.
+#[doc(hidden)]
+pub const RECENT_DELIVERIES: Level = Level(17);
+/// Only the request and its location say whether found units are withheld, and by default they are.
+/// A count that is sent again with new goods releases its units.
+#[doc(hidden)]
+pub const WITHHOLDS_BY_DEFAULT: Level = Level(17);
+/// A past transfer that a count may have seen needs its time.
+pub(crate) const DATED_TRANSFERS: Level = Level(17);
+/// A delivery can name the order that it fulfils.
+#[doc(hidden)]
+pub const NAMED_ORDERS: Level = Level(17);
 
 // The rules of the crates above this one.
 

@@ -124,6 +124,11 @@ impl Bound {
         self.allocated.saturating_add(self.waiting)
     }
 
+    /// The units for customers who do not hold them yet.
+    pub(crate) fn promised(self) -> u64 {
+        self.reserved.saturating_add(self.in_orders())
+    }
+
     /// The units of a shelf that no order has, and no customer has in hand.
     pub(crate) fn unsold(self, on_hand: u64) -> u64 {
         on_hand.saturating_sub(self.in_hand).saturating_sub(self.allocated)

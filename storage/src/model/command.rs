@@ -32,8 +32,8 @@ pub use self::{
     past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal},
     proposal::Proposal,
     stock::{
-        BookStock, Booking, ChangeStock, Dismissal, EarlierDelivery, FinishCount, StockBooked,
-        StockChange, StockFact,
+        BookStock, Booking, ChangeStock, Coverage, Dismissal, EarlierDelivery, FinishCount,
+        StockBooked, StockChange, StockFact,
     },
     unique::ReferenceSearch,
 };

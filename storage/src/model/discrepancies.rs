@@ -27,7 +27,11 @@ use serde::{Deserialize, Serialize};
 use self::differences::{CountDifference, CountUnits, add, take};
 pub use self::dismissal::Withholding;
 pub(crate) use self::late_reports::LateDeparture;
-use super::{LogTimeMs, Shelf, clamped};
+use super::{DAY_MS, LogTimeMs, Shelf, clamped};
+use crate::disk::{Level, Since, level::RECOUNTS};
+
+/// How long a count vouches for its shelf, unless some shelf falls below zero.
+const VOUCHES_FOR_MS: u64 = DAY_MS;
 
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +51,9 @@ pub struct Discrepancies {
     /// By location. An arrival lifts a shelf above zero even if it is not the forgotten one, and
     /// only the next count shows which it was.
     lows: BTreeMap<Arc<str>, Low>,
+    /// By location, the time of a full count that could not judge the shelf.
+    #[serde(with = "Since::<17>")]
+    recounts: BTreeMap<Arc<str>, LogTimeMs>,
 }
 
 /// How far a shelf has been below zero since its last count, and when.
@@ -82,7 +89,10 @@ impl Discrepancies {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.withheld == 0 && self.counts.is_empty() && self.lows.is_empty()
+        self.withheld == 0
+            && self.counts.is_empty()
+            && self.lows.is_empty()
+            && self.recounts.is_empty()
     }
 
     /// Whether a shelf may have the withheld units in its books, because it has units and no count
@@ -96,10 +106,32 @@ impl Discrepancies {
         self.vouching_ms = self.vouching_ms.max(ms);
     }
 
+    /// Units may have changed shelves unnoticed until this time, but no shelf below zero shows it.
+    /// Then the counts of the day before still vouch for their shelves, because otherwise the last
+    /// count of each stocktake would call for a further one. If `main` is counted at 9:00 and town
+    /// finds 2 lamps at 11:00, they are offered.
+    pub(crate) fn require_counts_of_day(&mut self, ms: LogTimeMs, level: Level) {
+        match level >= RECOUNTS {
+            true => self.require_counts_from(ms.saturating_sub(VOUCHES_FOR_MS).max(1)),
+            false => self.require_counts_from(ms),
+        }
+    }
+
+    /// Notes that the full count of a time could not judge a shelf.
+    pub(crate) fn add_recount(&mut self, location: &Arc<str>, ms: LogTimeMs) {
+        let known = self.recounts.entry(Arc::clone(location)).or_default();
+        *known = ms.max(*known);
+    }
+
+    /// Whether a full count from this time on could not judge a shelf.
+    pub(crate) fn has_recount(&self, location: &str, since_ms: LogTimeMs) -> bool {
+        self.recounts.get(location).is_some_and(|ms| *ms >= since_ms)
+    }
+
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut LogTimeMs> {
         let counts = self.counts.iter_mut().flat_map(|one| [&mut one.at_ms, &mut one.debt_ms]);
         let lows = self.lows.values_mut().map(|low| &mut low.at_ms);
-        counts.chain(lows).chain([&mut self.vouching_ms])
+        counts.chain(lows).chain(self.recounts.values_mut()).chain([&mut self.vouching_ms])
     }
 
     /// Notes that a shelf is below zero. After an upgrade it is unknown since when.
@@ -121,8 +153,9 @@ impl Discrepancies {
 
     /// Divides the difference of a count into the [kinds of units](CountUnits), and withholds those
     /// that another shelf may have.
-    pub(crate) fn add_count(&mut self, shelf: &Shelf, count: NewCount) {
+    pub(crate) fn add_count(&mut self, shelf: &Shelf, count: NewCount, level: Level) {
         let NewCount { expected, difference, elsewhere, has_new_goods, doubts_found } = count;
+        self.recounts.retain(|location, ms| *location != shelf.location || *ms > shelf.counted_ms);
         self.raise_low(&shelf.location, shelf.counted_ms, clamped(difference));
         let low = self.lows.get_mut(&shelf.location).filter(|low| low.at_ms <= shelf.counted_ms);
         let low = low.map_or(Low { units: 0, at_ms: shelf.counted_ms }, std::mem::take);
@@ -133,7 +166,7 @@ impl Discrepancies {
             self.withhold_again(shelf, found);
         }
         if has_new_goods || doubts_found || self.has_doubted(&shelf.location) {
-            self.correct_last_counts(shelf, &mut missed, &mut found);
+            self.correct_last_counts(shelf, &mut missed, &mut found, level);
         }
         let doubted = if doubts_found { std::mem::take(&mut found) } else { 0 };
         let mut room = elsewhere.saturating_sub(self.withheld);
@@ -154,11 +187,13 @@ impl Discrepancies {
         for same in self.counts_after(shelf, shelf.counted_ms.saturating_sub(1)) {
             same.has_earlier |= debt + doubted > 0 && same.units.unexplained() > 0;
         }
-        self.add_to_last_count(shelf, units, low.at_ms);
+        self.add_to_last_count(shelf, units, low.at_ms, level);
         if debt + doubted > 0 {
             self.limit_withheld(elsewhere);
-            if doubted > 0 || self.vouching_ms == 0 {
+            if debt > 0 && self.vouching_ms == 0 {
                 self.require_counts_from(shelf.counted_ms);
+            } else if doubted > 0 {
+                self.require_counts_of_day(shelf.counted_ms, level);
             }
         }
     }
@@ -167,6 +202,7 @@ impl Discrepancies {
     pub(crate) fn retain(&mut self, is_reachable: impl Fn(&str, LogTimeMs) -> bool) {
         self.counts.retain(|it| !it.units.is_empty() && is_reachable(&it.location, it.at_ms));
         self.lows.retain(|location, low| low.units > 0 && is_reachable(location, low.at_ms));
+        self.recounts.retain(|location, ms| is_reachable(location, *ms));
     }
 
     /// Withholds at most these units, and offers the others again. As many missed units are taken

@@ -1,12 +1,12 @@
 //! The deliveries that an item expects.
 //!
 //! An expected delivery is no record of its own: each of its items has a line with its reference.
-//! Goods arrive under that reference, or in parts under `PO-7/1` and `PO-7/2`. So whatever books or
-//! corrects a delivery also knows which line it serves.
+//! Goods arrive under that reference, in parts under `PO-7/1` and `PO-7/2`, or under a reference
+//! that the line lists. So whatever books or corrects a delivery also knows which line it serves.
 
 use std::sync::Arc;
 
-use super::{ExpectedLine, Item, StockroomRefusal};
+use super::{ExpectedLine, Item, LogTimeMs, NAMING_DELIVERIES_MAX, StockroomRefusal};
 
 /// The most lines of an item that are still short. Part of the effect of commands.
 const OPEN_LINES_MAX: usize = 64;
@@ -32,15 +32,48 @@ impl Item {
         lines.fold(0, |sum, line| sum.saturating_add(line.incoming()))
     }
 
-    fn order_of(&self, delivery: &str) -> Option<&Arc<str>> {
+    /// The order for which a delivery counts. One that the delivery has named comes first.
+    pub fn order_of(&self, delivery: &str) -> Option<&Arc<str>> {
         let served = self.expected_lines().iter().filter(|line| line.is_served_by(delivery));
-        served.map(|line| &line.reference).max_by_key(|it| (delivery.starts_with(&***it), it.len()))
+        let best = served.max_by_key(|line| {
+            let order = &*line.reference;
+            (line.is_named_by(delivery), delivery.starts_with(order), order.len())
+        });
+        best.map(|line| &line.reference)
     }
 
-    /// The order of a delivery if it lacks nothing of this item, and the units beyond it.
-    pub fn complete_order(&self, delivery: &str) -> Option<(&Arc<str>, u64)> {
+    /// Refuses a further delivery that names an order, at the limit of such deliveries.
+    pub(crate) fn check_naming(&self, order: &str) -> Result<(), StockroomRefusal> {
+        let mut own = self.expected_lines().iter().filter(|line| *line.reference == *order);
+        match own.any(|line| line.deliveries.len() >= NAMING_DELIVERIES_MAX) {
+            true => Err(StockroomRefusal::TooManyDeliveries(self.name())),
+            false => Ok(()),
+        }
+    }
+
+    /// Lets a delivery count for this order from now on, and for no other one.
+    pub(crate) fn name_order(&mut self, delivery: &Arc<str>, order: &str) {
+        for line in self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines)) {
+            line.deliveries.retain(|own| own != delivery);
+            if *line.reference == *order {
+                line.deliveries.push(Arc::clone(delivery));
+            }
+        }
+    }
+
+    /// Notes that units of a delivery have just arrived for its order.
+    pub(crate) fn date_arrival(&mut self, delivery: &str, now_ms: LogTimeMs) {
+        let Some(order) = self.order_of(delivery).cloned() else { return };
+        let lines = self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines));
+        lines.filter(|line| line.reference == order).for_each(|line| line.arrived_ms = now_ms);
+    }
+
+    /// The order of a delivery if it lacks nothing of this item, and the units beyond it. An order
+    /// whose last units have arrived before `since_ms` does not count.
+    pub fn complete_order(&self, delivery: &str, since_ms: LogTimeMs) -> Option<(&Arc<str>, u64)> {
         let order = self.order_of(delivery)?;
         let mut own = self.expected_lines().iter().filter(|line| line.reference == *order);
+        own.clone().find(|line| line.arrived_ms >= since_ms)?;
         let add = |sum: u64, line: &ExpectedLine| {
             Some(sum.saturating_add(line.arrived.checked_sub(line.units)?))
         };

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::spelling::spelling;
+use super::{LogTimeMs, spelling::spelling};
+use crate::disk::Since;
 
 /// The units of one item that are on order for one location.
 #[doc(hidden)]
@@ -17,6 +18,12 @@ pub struct ExpectedLine {
     pub units: u64,
     /// It can exceed `units`.
     pub arrived: u64,
+    /// The log time at which units have last arrived; 0 if that is unknown.
+    #[serde(with = "Since::<17>")]
+    pub(crate) arrived_ms: LogTimeMs,
+    /// The references of the deliveries that have named this order.
+    #[serde(with = "Since::<17>")]
+    pub(crate) deliveries: Vec<Arc<str>>,
 }
 
 #[doc(hidden)]
@@ -25,10 +32,15 @@ impl ExpectedLine {
         self.units.saturating_sub(self.arrived)
     }
 
-    /// Whether a delivery with this reference belongs to it, in any spelling.
+    pub(super) fn is_named_by(&self, delivery: &str) -> bool {
+        self.deliveries.iter().any(|own| **own == *delivery)
+    }
+
+    /// Whether a delivery with this reference belongs to it: one that has named the order, or one
+    /// with the order's reference in any spelling, or with that of a part such as `PO-7/2`.
     pub fn is_served_by(&self, reference: &str) -> bool {
         let (own, ends) = (spelling(&self.reference), reference.match_indices('/'));
         let mut ends = ends.map(|(at, _)| at).chain([reference.len()]);
-        ends.any(|end| spelling(&reference[..end]) == own)
+        self.is_named_by(reference) || ends.any(|end| spelling(&reference[..end]) == own)
     }
 }

@@ -41,6 +41,10 @@ pub enum StockReason {
     /// The sold and unshipped units of an item at the start of its shelves.
     #[doc(hidden)]
     Committed,
+    /// A count has left the shelf as it is, because the item has moved meanwhile. Such a row has no
+    /// units, and no ledger lists it.
+    #[doc(hidden)]
+    Recount,
 }
 
 impl StockReason {
@@ -60,6 +64,7 @@ impl StockReason {
             Self::Shipped => "shipped",
             Self::Unshipped => "unshipped",
             Self::Committed => "committed",
+            Self::Recount => "recount",
         }
     }
 
@@ -119,6 +124,10 @@ pub struct LedgerRow {
     #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub note: Option<Arc<str>>,
+    /// Whether a full count has set the shelf to 0, because it has not named the item.
+    #[doc(hidden)]
+    #[serde(with = "Since::<17>")]
+    pub is_left_out: bool,
 }
 
 impl LedgerRow {
@@ -144,6 +153,7 @@ impl LedgerRow {
             other_location,
             takes_back: false,
             note: None,
+            is_left_out: false,
         }
     }
 

@@ -7,7 +7,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use super::ItemId;
+use super::{ItemId, LogIndex, LogTimeMs};
 use crate::disk::{Added, Since};
 
 /// The location that every store has. It is always pooled.
@@ -45,6 +45,18 @@ pub struct Locations {
     removed: BTreeSet<Arc<str>>,
     #[serde(with = "Since::<16>")]
     main_withholds_found: Option<bool>,
+    /// The last full count of each location that has had one.
+    #[serde(with = "Since::<17>")]
+    full_counts: BTreeMap<Arc<str>, FullCount>,
+}
+
+/// A count that has looked for every item at its location.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FullCount {
+    /// When the counting has begun.
+    pub(crate) at_ms: LogTimeMs,
+    /// The entry that has booked it. It cannot have named an item that is newer.
+    pub(crate) index: LogIndex,
 }
 
 #[doc(hidden)]
@@ -125,6 +137,26 @@ impl Locations {
         new_goods.map_or_else(|| self.withholds_found(name), |is_new| !is_new)
     }
 
+    /// Lets all locations withhold found units, except those that have switched this off.
+    pub(crate) fn withhold_by_default(&mut self) {
+        self.main_withholds_found.get_or_insert(true);
+    }
+
+    pub(crate) fn full_count(&self, name: &str) -> Option<FullCount> {
+        self.full_counts.get(name).copied()
+    }
+
+    /// Keeps a full count, unless the location has had a later one.
+    pub(crate) fn add_full_count(&mut self, name: &Arc<str>, count: FullCount) {
+        if self.full_count(name).is_none_or(|last| last.at_ms < count.at_ms) {
+            self.full_counts.insert(Arc::clone(name), count);
+        }
+    }
+
+    pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut LogTimeMs> {
+        self.full_counts.values_mut().map(|count| &mut count.at_ms)
+    }
+
     pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {
         let known = self.by_label();
         let mut owners = labels(name, new).into_iter().filter_map(|label| known.get(&label));
@@ -159,6 +191,7 @@ impl Locations {
 
     pub(crate) fn remove(&mut self, name: &str) {
         self.further.remove(name);
+        self.full_counts.remove(name);
         if self.removed.len() < LOCATIONS_MAX {
             self.removed.insert(name.into());
         }
@@ -250,6 +283,9 @@ pub enum LocationRefusal {
         units: u64,
         reference: Arc<str>,
         has_others: bool,
+        /// The time of the newest of these deliveries.
+        #[serde(with = "Since::<17>")]
+        at_ms: Option<LogTimeMs>,
     },
     #[error("all units of {name} that {order:?} expects have arrived already")]
     Arrived {

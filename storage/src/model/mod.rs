@@ -9,6 +9,7 @@ mod charges;
 mod command;
 pub(crate) mod credited;
 mod currency;
+mod deductions;
 mod discrepancies;
 pub(crate) mod erased_reference;
 mod erasure;
@@ -66,6 +67,7 @@ pub(crate) use self::{
     imported::*,
     item_codes::gtin_forms,
     lines::*,
+    locations::FullCount,
     money::proportion,
     offers::Own,
     order_numbers::*,
@@ -87,15 +89,16 @@ pub use self::{
     command::{
         AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal, BatchResult,
         BookStock, Booking, CancelOrder, ChangeOrder, ChangeStock, ChannelCall, ChannelOrder,
-        Command, ConfirmCharged, CreateItem, DeleteItem, Dismissal, EarlierDelivery, EditOrder,
-        Erase, ErasedOrder, FinishCount, ImportOutcome, ImportRefusal, ImportStock, ImportedSums,
-        ItemFlags, KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome, PastChange,
-        PastLine, PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine, PlaceOrderOfBatch,
-        PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RecordedSale,
-        ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits, StockBooked,
-        StockChange, StockFact,
+        Command, ConfirmCharged, Coverage, CreateItem, DeleteItem, Dismissal, EarlierDelivery,
+        EditOrder, Erase, ErasedOrder, FinishCount, ImportOutcome, ImportRefusal, ImportStock,
+        ImportedSums, ItemFlags, KeyClaim, KeyHash, LineName, OrderChange, OrdersImported, Outcome,
+        PastChange, PastLine, PastOrder, PastRefusal, PatchItem, PlaceOrder, PlaceOrderLine,
+        PlaceOrderOfBatch, PlaceOrders, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
+        RecordedSale, ReferenceSearch, ReplaceLines, ReservationChange, Reserve, ReturnUnits,
+        StockBooked, StockChange, StockFact,
     },
     currency::Currency,
+    deductions::{Deduction, DeductionKind},
     discrepancies::{Discrepancies, Withholding},
     expected_line::ExpectedLine,
     filter_keys::{customer_key, item_key, reference_key},

@@ -94,14 +94,44 @@ impl Item {
         };
         let spare = shelf.spare() + i128::from(units);
         let is_put_aside = shelf.bound() > units && shelf.on_hand() > certain;
-        // What the shelf lacks must have come from another one.
-        let beyond = match pickup.is_in_hand && !is_put_aside {
-            true if shelf.is_pooled => clamped(free),
-            true => clamped(spare.max(0) + free.max(0)),
-            false => 0,
-        };
+        let beyond =
+            if pickup.is_in_hand && !is_put_aside { reach(&shelf, spare, free) } else { 0 };
         room(&shelf, spare, free.max(returned)).max(beyond).max(certain)
     }
+
+    /// The units that are promised to customers who do not hold them yet.
+    fn promised(&self) -> u64 {
+        let pool = [self.reserved, self.allocated, self.owed - self.unbooked];
+        let bound = self.stored_shelves().iter().map(|shelf| shelf.counters().promised());
+        pool.into_iter().chain(bound).fold(0, u64::saturating_add)
+    }
+
+    /// The units that a customer may take who holds them at a location. The goods exist, so the
+    /// books can refuse them only for the sake of another customer's promise. A customer at another
+    /// till needs none of them.
+    ///
+    /// `own` is the hold that this one replaces, and `further` the other units that are promised to
+    /// the same customer.
+    pub(crate) fn offer_in_hand(&self, location: &Arc<str>, own: Own<'_>, further: u64) -> u64 {
+        let own_promised = if own.pickup.is_some_and(|it| it.is_in_hand) { 0 } else { own.units };
+        let most = self.countable().saturating_add(own.units);
+        if self.promised() <= own_promised.saturating_add(further) {
+            return most;
+        }
+        let shelf = self.shelf_at(location).unwrap_or_else(|| Shelf::empty(&MAIN, true));
+        let is_here = own.pickup.is_some_and(|before| before.location == *location);
+        if shelf.counters().promised() > if is_here { own_promised } else { 0 } {
+            return 0;
+        }
+        let spare = shelf.spare() + if is_here { own.units.into() } else { 0 };
+        reach(&shelf, spare, self.without(own).0).min(most)
+    }
+}
+
+/// The units that can be on a shelf without leaving a promise of the pool short. What the books of
+/// the shelf lack must have come from another shelf.
+fn reach(shelf: &Shelf, spare: i128, free: i128) -> u64 {
+    clamped(if shelf.is_pooled { free } else { spare.max(0) + free.max(0) })
 }
 
 fn room(shelf: &Shelf, spare: i128, free: i128) -> u64 {

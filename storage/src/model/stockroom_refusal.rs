@@ -2,11 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CODES_MAX, ItemId};
+use super::{CODES_MAX, ItemId, LogTimeMs};
+use crate::disk::Added;
 
 /// The most lines of a paper that one entry corrects or expects. Part of the effect of commands,
 /// like the other limits here.
 pub(crate) const PAPER_LINES_MAX: usize = 20_000;
+/// The most deliveries that name one order for one item.
+pub(crate) const NAMING_DELIVERIES_MAX: usize = 100;
+/// How long a delivery or a loss is *recent*: a new paper may repeat that delivery, and a recount
+/// may find the lost units.
+pub(crate) const RECENT_MS: u64 = 30 * super::DAY_MS;
 /// The limits of all open counts together.
 pub(crate) const COUNT_PARTS_MAX: usize = 1000;
 pub(crate) const COUNT_LINES_MAX: usize = 500_000;
@@ -36,4 +42,22 @@ pub enum StockroomRefusal {
     CountBooked(String),
     #[error("{reference:?} is still open at {location}")]
     OpenAt { location: String, reference: String },
+    #[error("this would also remove {name} at {location}, which seems to be of another paper")]
+    OtherPaper {
+        #[serde(with = "Added::<17>")]
+        name: String,
+        location: String,
+        at_ms: LogTimeMs,
+    },
+    #[error("a count of {name} at {location} may have seen this transfer, so it needs its time")]
+    TransferNeedsTime {
+        #[serde(with = "Added::<17>")]
+        name: String,
+        location: String,
+        counted_ms: LogTimeMs,
+    },
+    #[error("no goods are on order under the reference {0:?}")]
+    UnknownOrder(#[serde(with = "Added::<17>")] String),
+    #[error("at most {NAMING_DELIVERIES_MAX} deliveries of {0} can name one order")]
+    TooManyDeliveries(#[serde(with = "Added::<17>")] String),
 }

@@ -77,7 +77,8 @@ impl Correction {
     }
 
     /// The corrected meta record. All other records must have been corrected before.
-    pub(crate) fn meta(&self, meta: Meta) -> Meta {
+    pub(crate) fn meta(&self, mut meta: Meta) -> Meta {
+        Arc::make_mut(&mut meta.locations).times_mut().for_each(|ms| *ms = self.times.event(*ms));
         Meta {
             log_time_ms: self.times.now_ms,
             hash: meta.hash.plus(self.change),
@@ -221,6 +222,9 @@ impl Dated for Item {
         }
         if let Some(known) = self.discrepancies.as_mut().map(Arc::make_mut) {
             known.times_mut().for_each(|ms| *ms = times.event(*ms));
+        }
+        for line in self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines)) {
+            line.arrived_ms = times.event(line.arrived_ms);
         }
         self.updated_ms = times.event(self.updated_ms);
     }

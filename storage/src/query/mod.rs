@@ -9,6 +9,7 @@ mod order_listing;
 mod orders;
 mod papers;
 mod past_orders;
+mod promises;
 mod references;
 mod reservations;
 mod rows;

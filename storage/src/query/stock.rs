@@ -42,8 +42,7 @@ impl View {
         });
         let mut search = StockSearch { shelves: shelves.collect(), ..StockSearch::default() };
         if let Some(fact) = command.stock_fact().filter(|fact| !fact.is_unique) {
-            let doubts =
-                |(_, at): &(_, Arc<str>)| state.locations().doubts_delivery(at, fact.new_goods);
+            let doubts = |(_, at): &(_, Arc<str>)| state.compares_delivery(at, fact);
             question.delivery.take_if(|_| !search.shelves.keys().any(doubts));
             if question.delivery.is_none() && !fact.needs_search() {
                 return Ok(());

@@ -29,6 +29,8 @@ pub struct Stocktake {
     pub lines: BTreeMap<ItemId, Counted>,
     /// The items that it cannot judge, because they have moved while it went on.
     pub recount: BTreeSet<ItemId>,
+    /// Of a booked full count: the items that it has set to 0 without naming them.
+    pub left_out: BTreeSet<ItemId>,
 }
 
 impl Stocktake {
@@ -36,6 +38,18 @@ impl Stocktake {
         let sum = self.lines.entry(item).or_insert(Counted { units: 0, first_ms: ms, last_ms: ms });
         sum.units = sum.units.saturating_add(units);
         (sum.first_ms, sum.last_ms) = (sum.first_ms.min(ms), sum.last_ms.max(ms));
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.lines.is_empty() && self.recount.is_empty()
+    }
+
+    /// Lets the items of this count be as an earlier attempt has booked them.
+    pub fn resume(&mut self, booked: Self) {
+        self.recount.extend(booked.recount);
+        self.recount.retain(|item| !booked.lines.contains_key(item));
+        self.lines.retain(|item, _| !self.recount.contains(item));
+        self.lines.extend(booked.lines);
     }
 
     pub fn first_ms(&self) -> Option<LogTimeMs> {
@@ -63,20 +77,22 @@ impl View {
         self.state.open_counts.version(reference, location)
     }
 
-    /// The items that a reference has counted at a location, and the time of the first.
-    pub fn counted_under(
-        &self,
-        reference: &str,
-        location: &str,
-    ) -> Result<(BTreeSet<ItemId>, Option<LogTimeMs>)> {
-        let (mut items, mut first_ms) = (BTreeSet::new(), LogTimeMs::MAX);
+    /// What a reference has booked at a location.
+    pub fn counted_under(&self, reference: &str, location: &str) -> Result<Stocktake> {
+        let mut count = Stocktake::default();
         self.paper_rows((StockReason::Count, reference), &mut |row| {
             if **row.source.shelf() == *location {
-                items.insert(row.item);
-                first_ms = first_ms.min(row.source.time(row.at_ms));
+                count.lines.remove(&row.item);
+                count.add(row.item, row.counted.unwrap_or(0), row.source.time(row.at_ms));
+                count.left_out.extend(row.is_left_out.then_some(row.item));
             }
         })?;
-        Ok((items, Some(first_ms).filter(|ms| *ms < LogTimeMs::MAX)))
+        self.paper_rows((StockReason::Recount, reference), &mut |row| {
+            if **row.source.shelf() == *location && !count.lines.contains_key(&row.item) {
+                count.recount.insert(row.item);
+            }
+        })?;
+        Ok(count)
     }
 
     /// The rows of a count that has changed their shelves. Each `delta` is without the earlier
@@ -126,7 +142,7 @@ impl View {
         (location, start_ms): (&str, LogTimeMs),
         missing: BTreeSet<ItemId>,
     ) -> Result<()> {
-        let Stocktake { lines, recount } = count;
+        let Stocktake { lines, recount, .. } = count;
         if !missing.is_empty() || lines.values().any(|line| line.first_ms < line.last_ms) {
             self.moves_since(start_ms, &mut |one| {
                 let is_between =

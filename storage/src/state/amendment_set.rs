@@ -103,6 +103,19 @@ impl AmendmentSet {
         added.or(sold.map(|order| (QueuePlace::default(), order)))
     }
 
+    /// The newest orders that have unshipped units in a queue, newest first.
+    pub(crate) fn newest_open(&self, queue: &Queue, limit: usize) -> Vec<OrderId> {
+        let placed = |waits| self.placed(queue, waits).rev().take(limit).map(|(_, order)| order);
+        let mut found: std::collections::BTreeSet<_> = placed(true).chain(placed(false)).collect();
+        if queue.location.is_none() {
+            let waiting = self.waiting.range((queue.item, 0)..=(queue.item, OrderId::MAX));
+            found.extend(waiting.rev().take(limit).map(|(_, order)| *order));
+            let before = |end: &OrderId| self.newest_allocated(queue.item, *end);
+            found.extend(std::iter::successors(before(&OrderId::MAX), before).take(limit));
+        }
+        found.into_iter().rev().take(limit).collect()
+    }
+
     fn newest_allocated(&self, item: ItemId, end: OrderId) -> Option<OrderId> {
         let mut unlisted = self.range(self.listed_below.min(end)..end);
         match unlisted.rfind(|row| allocated_items(row).any(|own| own == item)) {

@@ -143,6 +143,27 @@ impl Holds {
         of_queue(&self.waiting, queue).filter_map(|id| self.all.get(&id))
     }
 
+    /// The newest reservations of a queue, whether they have their units or not. No list has those
+    /// whose goods are in hand, but they last only for a payment, so they are among the newest.
+    pub(crate) fn newest_reserving(&self, queue: &Queue, limit: usize) -> Vec<&Arc<Reservation>> {
+        const SEARCHED_MAX: usize = 10_000;
+        let searched = if queue.location.is_some() { SEARCHED_MAX } else { 0 };
+        let newest = self.all.range(..).rev().take(searched).map(|(_, row)| row);
+        let in_hand = newest.filter(|row| {
+            row.ended.is_none()
+                && row.is_in_hand()
+                && row.lines.iter().any(|line| row.queue(line.item) == *queue)
+        });
+        let waiting =
+            of_queue(&self.waiting, queue.clone()).rev().filter_map(|id| self.all.get(&id));
+        let mut found = Vec::from_iter(self.newest_holding(queue.clone()).take(limit));
+        found.extend(waiting.take(limit).chain(in_hand.take(limit)));
+        found.sort_by_key(|row| std::cmp::Reverse(row.id));
+        found.dedup_by_key(|row| row.id);
+        found.truncate(limit);
+        found
+    }
+
     /// The reservations that have units of a queue on the shelf, newest first.
     pub(crate) fn newest_holding(&self, queue: Queue) -> impl Iterator<Item = &Arc<Reservation>> {
         let listed = of_queue(&self.holding, queue.clone()).rev();

@@ -62,6 +62,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         other_location: None,
         takes_back: false,
         note: None,
+        is_left_out: false,
         source: Default::default(),
     };
     seeds.push(seed(4, &Chunk { first: 1024, rows: vec![Arc::new(row)] }));

@@ -88,10 +88,11 @@ pub(in crate::cli) struct Items {
     /// Print all of that list as a file for `pygmy transfer`
     #[arg(long, requires = "refill_from", conflicts_with_all = ["json", "cursor"])]
     pub(in crate::cli) as_transfer: bool,
-    /// Sort by id, title, price or updated; a leading - reverses the order
-    #[arg(long, default_value = "id", allow_hyphen_values = true)]
+    /// Sort by id, title, price, updated or available; a leading - reverses the order [default: id;
+    /// with --below-zero, available]
+    #[arg(long, allow_hyphen_values = true)]
     #[arg(value_parser = parse_sort)]
-    pub(in crate::cli) sort: String,
+    pub(in crate::cli) sort: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]
@@ -257,7 +258,7 @@ pub(in crate::cli) struct Stock {
     /// No books have the further units yet, so offer them
     #[arg(long, conflicts_with = "dismiss_withheld")]
     pub(in crate::cli) new_goods: bool,
-    /// Ask nothing; withhold the units that a count finds, and refuse a repeated delivery
+    /// Has no effect, because this command asks nothing
     #[arg(long, conflicts_with = "dismiss_withheld")]
     pub(in crate::cli) yes: bool,
     /// Offer the units again that a count has withheld; --location and --happened-at select one

@@ -12,7 +12,6 @@ pub(in crate::cli) enum LocationCommand {
     List(Reading),
     /// Add or change a location
     #[command(after_help = "Examples:
-  pygmy location set main --withhold-found true
   pygmy location set town --title 'High Street'
   pygmy location set van --pooled false
 All stock begins at main, so give a new location its goods with `pygmy transfer`. Waits until a
@@ -39,7 +38,7 @@ pub(in crate::cli) struct SetLocation {
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) pooled: Option<bool>,
     /// Whether it withholds the units that a count finds, and refuses a delivery that another
-    /// location has, unless they are --new-goods [default: unchanged; at first as for main]
+    /// location has, unless they are --new-goods [default: unchanged; at first as for main, true]
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) withhold_found: Option<bool>,

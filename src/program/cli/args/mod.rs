@@ -352,8 +352,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     #[command(after_help = "Examples:
   pygmy stock 5 --delta 20
   pygmy stock sku:RR-1 --delta -1 --reason damaged
-  pygmy stock 5 --set 50 --reason count --reference inventory-7
-At a prompt, from feature level 16, it asks if the books may have the units already.")]
+  pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
     /// Add the units of a delivery to the stock, from a file
     #[command(after_help = "Examples:

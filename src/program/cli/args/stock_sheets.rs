@@ -19,6 +19,10 @@ pub(in crate::cli) struct Receive {
     /// The goods are on order, and have not arrived
     #[arg(long)]
     pub(in crate::cli) expected: bool,
+    /// The order that these goods fulfil; also attaches a delivery that is booked already
+    #[arg(long, value_name = "ORDER", requires = "reference")]
+    #[arg(conflicts_with_all = ["expected", "list", "undo"])]
+    pub(in crate::cli) order: Option<String>,
     /// These are further goods or a share, so book them although the books seem to have them
     #[arg(long, conflicts_with_all = ["list", "undo"])]
     pub(in crate::cli) new_goods: bool,
@@ -51,13 +55,14 @@ pub(in crate::cli) struct Count {
     /// Add up the parts of the count, and book them
     #[arg(long, requires = "reference", conflicts_with = "happened_at")]
     pub(in crate::cli) finish: bool,
-    /// No other location has the found units in its books, as in an opening count, so offer them
+    /// No other location has the found units in its books, as in an opening count, so offer them;
+    /// also if this count is booked already
     #[arg(long, conflicts_with_all = ["part", "list", "undo"])]
     pub(in crate::cli) new_goods: bool,
     /// Discard the parts of an open count, or its one --part
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Ask nothing, and withhold the found units that another location may have
+    /// Do not ask before --full or --undo
     #[arg(long)]
     pub(in crate::cli) yes: bool,
     #[command(flatten)]
@@ -119,7 +124,7 @@ pub(in crate::cli) struct Correction {
     /// Take back all that the reference has
     #[arg(long, requires = "reference")]
     pub(in crate::cli) undo: bool,
-    /// Ask nothing, and refuse a delivery that the books seem to have
+    /// Do not ask before --replace or --undo
     #[arg(long)]
     pub(in crate::cli) yes: bool,
 }

@@ -103,8 +103,7 @@ pub(super) async fn book(store: &Client, url: &str, items: &Path) -> Result<(), 
     say("booking a depot, two branches and their goods");
     store.execute(SetCurrency::new(&body(json!({"currency": "EUR"}))?)).await?;
     for (name, title) in LOCATIONS {
-        let withholds = (name == "main").then_some(true);
-        let location = body(json!({"pooled": true, "title": title, "withhold_found": withholds}))?;
+        let location = body(json!({"pooled": true, "title": title}))?;
         store.execute(SetLocation::new(name, &location)).await?;
     }
     load::store(load::read(items, &FileForm::default())?, store, false).await?;

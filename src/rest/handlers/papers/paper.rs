@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pygmy_client::api::{StockPaper, StockPaperLine, StockPaperPart, StockSheet};
 use pygmy_storage::{
     Result,
-    model::{BookedPaper, CountPart, LogIndex, LogTimeMs, Route, StockReason},
+    model::{BookedPaper, CountPart, LogIndex, LogTimeMs, Route, Shelf, StockReason},
     query::View,
 };
 
@@ -40,16 +40,46 @@ impl Papers<'_> {
     pub(super) fn with_lines(&self, reference: &str) -> Result<Option<StockPaper>> {
         let Some(Sums { mut paper, lines, .. }) = self.add_up(reference)? else { return Ok(None) };
         let most = if self.reason == StockReason::Count { 0 } else { StockSheet::ITEMS_MAX };
-        for ((id, location, to), (quantity, expected)) in lines.into_iter().take(most) {
-            let Some(item) = self.view.item(id) else { continue };
-            let mut line = StockPaperLine::default();
-            (line.item, line.sku) = (id, item.sku.as_deref().map(str::to_owned));
-            (line.title, line.location) = (short_title(item), location.to_string());
-            (line.to, line.quantity, line.expected) =
-                (to.as_deref().map(str::to_owned), quantity, expected);
-            paper.lines.push(line);
+        for (route, (quantity, expected)) in lines.into_iter().take(most) {
+            paper.lines.extend(self.line(&route, quantity, expected));
+        }
+        if self.reason == StockReason::Count {
+            paper.recount = self.to_recount(reference)?;
         }
         Ok(Some(paper))
+    }
+
+    fn line(
+        &self,
+        (id, location, to): &Route,
+        quantity: u64,
+        expected: u64,
+    ) -> Option<StockPaperLine> {
+        let (item, mut line) = (self.view.item(*id)?, StockPaperLine::default());
+        line.item = *id;
+        line.sku = item.sku.as_deref().map(str::to_owned);
+        line.title = short_title(item);
+        line.location = location.to_string();
+        line.to = to.as_deref().map(str::to_owned);
+        line.quantity = quantity;
+        line.expected = expected;
+        Some(line)
+    }
+
+    /// The shelves that a count could not judge, and that were not counted since.
+    fn to_recount(&self, reference: &str) -> Result<Vec<StockPaperLine>> {
+        let mut shelves = BTreeMap::new();
+        self.view.paper_rows((StockReason::Recount, reference), &mut |row| {
+            let location = row.source.shelf();
+            let shelf = self.view.item(row.item).and_then(|item| item.shelf_at(location));
+            let is_counted = |shelf: &Shelf| shelf.counted_ms > row.source.time(row.at_ms);
+            if self.is_here(location) && !shelf.as_ref().is_some_and(is_counted) {
+                let units = shelf.map_or(0, |shelf| shelf.on_hand());
+                shelves.insert((row.item, location.clone(), None), units);
+            }
+        })?;
+        let lines = shelves.iter().filter_map(|(route, units)| self.line(route, *units, 0));
+        Ok(lines.take(StockSheet::ITEMS_MAX).collect())
     }
 
     fn is_here(&self, name: &str) -> bool {
@@ -71,7 +101,12 @@ impl Papers<'_> {
         paper.units = lines.values().fold(0, |sum, (units, _)| sum.saturating_add(*units));
         paper.happened_at = times.first().copied().map(time);
         if paper.status.is_empty() {
-            paper.status = if lines.is_empty() { "undone" } else { "booked" }.to_owned();
+            paper.status = if lines.is_empty() && self.reason != StockReason::Count {
+                "undone"
+            } else {
+                "booked"
+            }
+            .to_owned();
         }
         Ok(Some(sums).filter(|sums| sums.exists || !sums.lines.is_empty()))
     }
@@ -120,7 +155,10 @@ impl Papers<'_> {
     }
 
     fn add_count(&self, reference: &str, sums: &mut Sums) -> Result<()> {
-        let Sums { paper, lines, times, newest, .. } = sums;
+        let Sums { paper, lines, times, newest, exists } = sums;
+        self.view.paper_rows((StockReason::Recount, reference), &mut |row| {
+            *exists |= self.is_here(row.source.shelf());
+        })?;
         let parts = self.view.count_parts();
         for part in parts.filter(|part| part.reference == reference && self.is_here(&part.location))
         {

@@ -43,13 +43,13 @@ pub(super) fn complete(
     if is_plain {
         return Ok(Ok(()));
     }
-    let (booked, booked_ms) = view.counted_under(&reference, &location)?;
-    let (has_lines, is_booked) = (!sheet.request.lines.is_empty(), !booked.is_empty());
+    let earlier = view.counted_under(&reference, &location)?;
+    let (has_lines, is_booked) = (!sheet.request.lines.is_empty(), !earlier.is_empty());
     if let Some(name) = &sheet.steps.part {
         let mut parts =
             view.count_parts().filter(|it| it.reference == reference && *it.location == *location);
-        let earlier = parts.find(|part| part.name == *name || name.is_empty());
-        sheet.report.notes.extend(match (earlier, has_lines) {
+        let replaced = parts.find(|part| part.name == *name || name.is_empty());
+        sheet.report.notes.extend(match (replaced, has_lines) {
             (Some(part), true) => Some(format!(
                 "These lines replace the earlier part {name:?}, which has {} items. To add to it, \
                  give them another name.",
@@ -87,18 +87,24 @@ pub(super) fn complete(
     let (mut count, now_ms) = (Stocktake::default(), wall_clock_ms().max(view.state.log_time_ms()));
     counted(&sheet.request, now_ms).for_each(|(item, units, ms)| count.add(item, units, ms));
     let version = view.add_parts(&mut count, &reference, &location);
-    let times = [count.first_ms(), booked_ms, sheet.request.fact.happened_ms];
+    let times = [count.first_ms(), earlier.first_ms(), sheet.request.fact.happened_ms];
     let start_ms = times.into_iter().flatten().min().unwrap_or(now_ms);
-    let is_missing = |item: &ItemId| !count.lines.contains_key(item) && !booked.contains(item);
-    // The rows of a finished count do not tell which items it has left for a recount.
-    if sheet.steps.is_full && sheet.steps.finishes && !is_open {
-        let note = "This count was finished before, so no further item was set to 0.";
-        sheet.report.notes.push(note.to_owned());
-    } else if sheet.steps.is_full {
-        sheet.steps.missing = view.uncounted(&location, start_ms).filter(is_missing).collect();
+    let steps = &mut sheet.steps;
+    steps.was_finished = steps.finishes && !is_open;
+    if steps.is_full && !steps.was_finished {
+        let is_missing =
+            |item: &ItemId| !count.lines.contains_key(item) && !earlier.lines.contains_key(item);
+        steps.missing = view.uncounted(&location, start_ms).filter(is_missing).collect();
     }
-    view.settle(&mut count, (&location, start_ms), sheet.steps.missing.clone())?;
+    view.settle(&mut count, (&location, start_ms), steps.missing.clone())?;
+    // A repeated `finish` has the lines of its first attempt, and so gets the same answer.
+    if steps.finishes {
+        steps.missing.extend(&earlier.left_out);
+        count.resume(earlier);
+    }
     take_page(sheet, count, version);
+    let is_complete = sheet.steps.is_full && sheet.report.next_cursor.is_none();
+    sheet.steps.full_ms = is_complete.then_some(start_ms);
     Ok(Ok(()))
 }
 

@@ -14,15 +14,16 @@ use axum::{
     extract::{Request, State},
     response::{IntoResponse, Response},
 };
+use http::HeaderMap;
 use pygmy_client::api::{self, WriteOutcome};
 use pygmy_http::{
     endpoints::paths,
     problem::{self, ApiError},
+    request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::level::{FACTS, STOCKROOM},
-    model::{Author, Command, Outcome, Rejection, StockBooked},
+    model::{Author, Command, KeyClaim, Outcome, Rejection, StockBooked},
     query::View,
 };
 use pygmy_table::stock::Purpose;
@@ -47,7 +48,8 @@ use crate::{
     summary = "Adds the units of a delivery to the stock: all lines or none",
     description = "The body is JSON, or the supplier's file. Each item is booked once for the \
         reference, so the request can be repeated at any time. No sale refuses it. `replace` \
-        and `undo` correct it at its own time, and `expected` enters goods that are on order.",
+        and `undo` correct it at its own time. `expected` enters goods that are on order, and \
+        `order` names the order that a delivery fulfils.",
     params(
         openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Replace,
         openapi::Expected, openapi::NewGoods, openapi::Write,
@@ -166,8 +168,7 @@ async fn book(
         Sheet::read(api, (purpose, dry_run), params, &parts, body).await.map_err(not_applied)?;
     let deadline = Instant::now() + api.timeout(&parts.headers).map_err(not_applied)?;
     let before = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    let level = if sheet.needs_stockroom() { STOCKROOM } else { FACTS };
-    api.require_level(level, Some(&before.view)).map_err(not_applied)?;
+    api.require_level(sheet.level(), Some(&before.view)).map_err(not_applied)?;
     let author = api.author(&parts.headers).map_err(not_applied)?;
     let (view, own) = (Arc::clone(&before.view), author.location.clone());
     let resolve = move || (sheet.unknown_location(&view), sheet.resolve(&view, own));
@@ -176,6 +177,7 @@ async fn book(
     let (view, own, sheet) =
         (Arc::clone(&before.view), author.clone(), sheet.map_err(&mut explained)?);
     confine_sheet(&author, &sheet.request).map_err(not_applied)?;
+    let finish = sheet.steps.finishes.then(|| Command::BookStock(sheet.request.clone()));
     let completed =
         read_blocking(move || complete(&view, sheet, &own)).await.map_err(not_applied)?;
     let sheet = completed.map_err(not_applied)?;
@@ -184,10 +186,14 @@ async fn book(
         let previewed = read_blocking(move || preview(&view, sheet, &author)).await;
         return Ok(before.with_headers(previewed.map_err(not_applied)?.map_err(explained)?));
     };
-    // The lines of such a count follow from the state, so those of a retry can differ. Its
-    // reference books each item once.
-    let claim = api.claim(&parts.headers, &command).map_err(not_applied)?;
-    let claim = claim.filter(|_| !sheet.steps.is_paged() && !sheet.steps.is_saved);
+    let claim = match finish {
+        Some(sent) => claim_of_page(api, &parts.headers, &sheet, &sent),
+        // The lines of such a count follow from the state, so those of a retry can differ. Its
+        // reference books each item once.
+        None => (api.claim(&parts.headers, &command))
+            .map(|claim| claim.filter(|_| !sheet.steps.is_full && !sheet.steps.is_saved)),
+    };
+    let claim = claim.map_err(not_applied)?;
     let reply = api.write_within(&parts.headers, claim, command, remaining(deadline)).await?;
     let Outcome::StockBooked(booked) = reply.applied.outcome.clone() else {
         return Ok(match (&reply.applied.outcome, unknown) {
@@ -210,6 +216,21 @@ async fn book(
     Ok(with_write_headers(&reply, response))
 }
 
+/// The claim of a `finish`, as it was `sent`. Each page has a key of its own, because a retry must
+/// not get the outcome of other items.
+fn claim_of_page(
+    api: &Api,
+    headers: &HeaderMap,
+    Resolved { steps, report, .. }: &Resolved,
+    sent: &Command,
+) -> Result<Option<KeyClaim>, ApiError> {
+    let (key, terms) = (write_key(headers)?, api.key_terms(headers)?);
+    Ok(key.map(|key| {
+        let page = format!("{key}\n{:?} {:?} {}", steps.after, report.next_cursor, steps.is_full);
+        terms.applied_to(key, KeyClaim::new(&page, sent))
+    }))
+}
+
 /// Adds what the history says about the reference of a sheet.
 fn complete(
     view: &View,
@@ -224,6 +245,7 @@ fn complete(
         Purpose::Count => count::complete(view, &mut sheet)?,
         _ => sheet.check_correction(view, author)?,
     };
+    sheet.record_coverage(view);
     Ok(checked.map(|()| sheet))
 }
 

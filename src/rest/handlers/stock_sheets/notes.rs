@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use pygmy_client::api::StockReportLine;
 use pygmy_storage::{
     Result,
-    disk::level::STOCKROOM,
+    disk::level::{STOCKROOM, WITHHOLDS_BY_DEFAULT},
     model::{Booking, Item, LogTimeMs, SourceFilter},
     query::View,
 };
@@ -13,7 +13,10 @@ use pygmy_table::stock::Purpose;
 
 use super::resolved::Resolved;
 use crate::{
-    handlers::doubled::{Change, Doubled, NAMED_ROWS_MAX, listed, name},
+    handlers::{
+        doubled::{Change, Doubled, NAMED_ROWS_MAX, listed, name},
+        open_orders,
+    },
     render::wall_clock_ms,
 };
 
@@ -26,8 +29,7 @@ const LEDGER_ROWS: usize = 20;
 
 const HOW_TO_BELIEVE: &str =
     "If the goods are new, as in an opening count, add `new_goods` (--new-goods).";
-const HOW_TO_RESEND: &str = "For many items, take the count back, and send it with its first time, \
-                             `new_goods` and another reference.";
+const FINISHED_BEFORE: &str = "This count was finished before, so no further item was set to 0.";
 
 /// The result for one shelf.
 pub(super) struct Shelved {
@@ -57,8 +59,10 @@ pub(super) fn add(
             if request.reference.is_some() && !request.replaces {
                 doubled.add_delivery(&reference, &changes.collect::<Vec<_>>())?;
             }
-            notes.extend(still_short(after, &reference));
-            notes.extend(beyond_order(&reference, results));
+            notes.extend(still_short(after, request.order.as_ref().unwrap_or(&reference)));
+            notes.extend(beyond_order(after, &reference, results));
+            let arrived = results.iter().filter(|it| it.line.quantity > 0).map(|it| &*it.item);
+            sheet.report.open_orders = open_orders::of(&reference, arrived);
         }
         (Purpose::Count, _) => {
             for change in changes {
@@ -67,7 +71,10 @@ pub(super) fn add(
                     |at: &Arc<str>| request.lines.contains_key(&(id, Some(Arc::clone(at))));
                 doubled.add_count(&change, is_counted);
             }
-            if request.finishes.is_none() {
+            if sheet.steps.was_finished && sheet.steps.is_full && !is_replayed {
+                notes.push(FINISHED_BEFORE.to_owned());
+            }
+            if !sheet.steps.finishes {
                 notes.extend(replaced_count(before, &reference, results)?);
             }
             let is_last = sheet.report.next_cursor.is_none();
@@ -78,8 +85,16 @@ pub(super) fn add(
         _ => {}
     }
     let report = &mut sheet.report;
-    let afterwards = format!("{} {HOW_TO_RESEND}", doubled.how_to_dismiss());
-    let advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
+    let afterwards =
+        match sheet.request.fact.is_unique && after.state.level() >= WITHHOLDS_BY_DEFAULT {
+            true => format!(
+                "If the goods are new, as in an opening count, send the same count again with \
+             `new_goods` (--reference {reference:?} --new-goods)."
+            ),
+            false => doubled.how_to_dismiss(),
+        };
+    let mut advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
+    advice.extend(open_orders::advice(after, &reference, &report.open_orders));
     // An earlier level has none of the remedies.
     if after.state.level() >= STOCKROOM {
         report.advice.extend_from_slice(&advice);
@@ -124,17 +139,18 @@ fn still_short(after: &View, reference: &str) -> Option<String> {
         || format!("All that {order} expects has arrived."),
         |names| {
             format!(
-                "{order} still lacks {names}. Give each further delivery its own reference that \
-                 begins with {order}/. If the rest will not arrive, close it with `expected` \
+                "{order} still lacks {names}. Give each further delivery its own reference, and \
+                 name this `order` (--order). If the rest will not arrive, close it with `expected` \
                  and `undo`."
             )
         },
     ))
 }
 
-fn beyond_order(reference: &str, results: &[Shelved]) -> Option<String> {
+fn beyond_order(after: &View, reference: &str, results: &[Shelved]) -> Option<String> {
     let surplus = results.iter().filter_map(|Shelved { item, .. }| {
-        let ((_, units), (id, name)) = (item.complete_order(reference)?, name(item));
+        let ((_, units), (id, name)) =
+            (item.complete_order(reference, after.state.recent_since_ms(None))?, name(item));
         (units > 0).then(|| (id, format!("{units} of {name}")))
     });
     listed(&surplus.collect()).map(|names| format!("Beyond the order, the books have got {names}."))
@@ -174,7 +190,7 @@ fn list_uncounted(after: &View, sheet: &mut Resolved, results: &[Shelved]) -> Re
         let own = results.iter().filter(|it| it.location == *location);
         let mut counted: BTreeSet<_> = own.map(|it| it.item.id).collect();
         if let Some(reference) = &request.reference {
-            counted.extend(after.counted_under(reference, location)?.0);
+            counted.extend(after.counted_under(reference, location)?.lines.into_keys());
         }
         for item in after.uncounted(location, LogTimeMs::MAX).filter(|it| !counted.contains(it)) {
             count += 1;

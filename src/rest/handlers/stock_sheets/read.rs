@@ -13,7 +13,13 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::model::{Booking, Locations, LogTimeMs};
+use pygmy_storage::{
+    disk::{
+        Level,
+        level::{FACTS, NAMED_ORDERS, STOCKROOM},
+    },
+    model::{Booking, Locations, LogTimeMs},
+};
 use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions, StockRow};
 
 use crate::{
@@ -70,6 +76,7 @@ impl Sheet {
         [steps.replace, steps.expected, steps.full] =
             ["replace", "expected", "full"].map(|name| params.form_flag(name) == Some(true));
         [steps.part, steps.cursor] = ["part", "cursor"].map(|name| params.form_field(name));
+        steps.order = params.form_field("order");
         steps.new_goods = params.form_flag("new_goods");
         params.finish()?;
         let endpoint = endpoints::find(&parts.method, parts.uri.path()).endpoint;
@@ -109,6 +116,7 @@ impl Sheet {
             body.replace |= steps.replace;
             body.expected |= steps.expected;
             body.full |= steps.full;
+            body.order = body.order.take().or(steps.order);
             body.new_goods = body.new_goods.or(steps.new_goods);
             Ok(sheet)
         })
@@ -171,9 +179,15 @@ impl Sheet {
         Ok(())
     }
 
-    /// Whether it asks for more than a plain booking.
-    pub(super) fn needs_stockroom(&self) -> bool {
-        self.has_steps() || self.body.new_goods.is_some()
+    /// The feature level that its fields need.
+    pub(super) fn level(&self) -> Level {
+        if self.body.order.is_some() {
+            NAMED_ORDERS
+        } else if self.has_steps() || self.body.new_goods.is_some() {
+            STOCKROOM
+        } else {
+            FACTS
+        }
     }
 
     fn has_steps(&self) -> bool {
@@ -181,7 +195,7 @@ impl Sheet {
     }
 
     /// The name of each option, whether the sheet has it, and whether it may.
-    fn steps(&self) -> [(&'static str, bool, bool); 6] {
+    fn steps(&self) -> [(&'static str, bool, bool); 7] {
         let StockSheet { replace, undo, expected, ref part, finish, full, .. } = self.body;
         let is = |purpose| self.purpose == purpose;
         let is_booking_count = is(Purpose::Count) && !undo && part.is_none();
@@ -189,6 +203,7 @@ impl Sheet {
             ("replace", replace, (is(Purpose::Delivery) || is(Purpose::Transfer)) && !undo),
             ("undo", undo, !is(Purpose::Safety)),
             ("expected", expected, is(Purpose::Delivery)),
+            ("order", self.body.order.is_some(), is(Purpose::Delivery) && !undo && !expected),
             ("part", part.is_some(), is(Purpose::Count)),
             ("finish", finish, is_booking_count),
             ("full", full, is_booking_count),
@@ -209,6 +224,9 @@ impl Sheet {
         );
         if let Some(part) = &self.body.part {
             validator.check_text(part, 1, REFERENCE_BYTES_MAX, "/part");
+        }
+        if let Some(order) = &self.body.order {
+            validator.check_text(order, 1, REFERENCE_BYTES_MAX, "/order");
         }
         if *undo || *finish {
             validator.check(lines.is_empty(), "/lines", "must be empty with `undo` or `finish`");

@@ -28,7 +28,7 @@ pub(super) fn report(
     let is_part = part(&sheet).is_some();
     let mut results = Vec::new();
     for (shelf, (quantity, counted_ms)) in shelves(before, &sheet, differences.keys()) {
-        let is_doubted = steps.doubted.contains_key(&shelf);
+        let is_undated = steps.undated.contains_key(&shelf);
         let (difference, (id, location)) = (differences.get(&shelf).copied(), shelf);
         let (mut line, item) =
             (StockReportLine::default(), after.item(id).cloned().unwrap_or_default());
@@ -40,11 +40,19 @@ pub(super) fn report(
             Some(ms) => Some(ms) < item.counted_at(&location),
             None => request.replaces && item.counted_at(&location).is_some(),
         };
+        let earlier = before.item(id).filter(|_| !is_replayed);
+        let is_released = request.fact.new_goods == Some(true)
+            && sheet.purpose == Purpose::Count
+            && earlier.is_some_and(|it| it.withholding_counts().ne(item.withholding_counts()));
+        let is_attached = request.order.is_some()
+            && earlier.is_some_and(|it| it.order_of(reference) != item.order_of(reference));
         line.status = String::from(match (difference, &request.booking) {
             _ if is_part => "collected",
-            _ if is_doubted || steps.recount.contains(&id) => "recount",
+            _ if is_undated || steps.recount.contains(&id) => "recount",
             (_, Booking::Expected(())) => "expected",
             (_, Booking::SafetyStock) => "booked",
+            (None, _) if is_released => "released",
+            (None, _) if is_attached => "attached",
             (None, _) => "already_booked",
             (Some(0), Booking::Units) if is_counted => "before_count",
             _ if steps.missing.contains(&id) && location == *usual => "uncounted",
@@ -77,8 +85,8 @@ fn shelves<'a>(
 ) -> BTreeMap<ShelfKey, (u64, Option<u64>)> {
     let mut all = BTreeMap::new();
     all.extend(steps.recount.iter().map(|item| ((*item, Arc::clone(location)), (0, None))));
-    let doubted = steps.doubted.iter().filter(|_| steps.after.is_none());
-    all.extend(doubted.map(|(shelf, units)| (shelf.clone(), (*units, None))));
+    let undated = steps.undated.iter().filter(|_| steps.after.is_none());
+    all.extend(undated.map(|(shelf, units)| (shelf.clone(), (*units, None))));
     if request.replaces {
         all.extend(changed.map(|shelf| (shelf.clone(), (0, request.fact.happened_ms))));
     }

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use pygmy_client::api::{FieldError, StockSheet, StockSheetLine};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
+    disk::level::WITHHOLDS_BY_DEFAULT,
     model::{BookStock, Booking, MAIN, StockChange, StockFact, StockReason},
     query::View,
 };
@@ -73,12 +74,15 @@ impl Sheet {
         let usual_ms = happened_ms.or((!line_times.is_empty()).then(wall_clock_ms));
         let (mut sums, mut times) = (BTreeMap::<LineKey, u64>::new(), BTreeMap::new());
         let (mut unknown, mut left_out) = (Vec::new(), Vec::new());
+        // A replacement can name a line in order to remove it.
+        let keeps_zeros = is_count || self.body.replace && !self.body.expected;
         for (at, line) in
-            self.body.lines.iter().enumerate().filter(|(_, line)| is_count || line.quantity > 0)
+            self.body.lines.iter().enumerate().filter(|(_, line)| keeps_zeros || line.quantity > 0)
         {
             let by_code = line.sku.as_deref().and_then(|code| view.state.item_with_code(code));
             let Some(item) = by_code.or_else(|| view.item(line.item?)) else {
-                if line.optional { &mut left_out } else { &mut unknown }.push((at, line));
+                let is_optional = line.optional || !is_count && line.quantity == 0;
+                if is_optional { &mut left_out } else { &mut unknown }.push((at, line));
                 continue;
             };
             let key = (item.id, locations.get(at).cloned());
@@ -128,10 +132,11 @@ impl Sheet {
         };
         let steps = Steps::of(&self.body)?;
         fact.location = self.body.location;
-        // Programs for 0.6.0 expect a plain count to be believed, and send no other kind.
-        fact.new_goods = self.body.new_goods.or(steps.is_paged().then_some(false));
+        let is_guarded = steps.is_paged() && view.state.level() < WITHHOLDS_BY_DEFAULT;
+        fact.new_goods = self.body.new_goods.or(is_guarded.then_some(false));
         let mut request = BookStock::new(reason, self.body.reference, fact);
         request.booking = if self.body.expected { Booking::Expected(()) } else { self.booking };
+        request.order = self.body.order;
         request.replaces = self.body.replace || self.body.undo && !is_count;
         request.lines.extend(sums.into_iter().map(|(item, units)| (item, change(units))));
         set_times(&mut request, times);

@@ -8,8 +8,10 @@ use std::{
 use pygmy_client::api::{StockReport, StockSheet};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
+    disk::level::{FULL_COUNTS, RECENT_DELIVERIES},
     model::{
-        Author, BookStock, BookedPaper, Booking, Command, CountPart, ItemId, LogTimeMs, StockChange,
+        Author, BookStock, BookedPaper, Booking, Command, CountPart, Coverage, ItemId, LogTimeMs,
+        StockChange,
     },
     query::View,
 };
@@ -39,9 +41,24 @@ impl Resolved {
         if let Some(part) = part(self) {
             return Some(Command::SetCountPart(part));
         }
-        let is_idle = self.request.lines.is_empty() && self.request.finishes.is_none();
+        let is_idle = self.request.lines.is_empty()
+            && self.request.finishes.is_none()
+            && self.request.coverage == Coverage::default();
         let may_be_idle = self.steps.is_paged() || self.steps.is_saved;
         (!is_idle || !may_be_idle).then(|| Command::BookStock(self.request.clone()))
+    }
+
+    /// Lets the log keep which items a count has left out, and which it could not judge.
+    pub(super) fn record_coverage(&mut self, view: &View) {
+        let Self { request, location, steps, .. } = self;
+        if view.state.level() < FULL_COUNTS || steps.was_finished {
+            return;
+        }
+        let has_line = |item: &ItemId| request.lines.contains_key(&(*item, None));
+        request.coverage.left_out = steps.missing.iter().copied().filter(has_line).collect();
+        let moved = steps.recount.iter().map(|item| (*item, Arc::clone(location)));
+        request.coverage.recount = moved.chain(steps.undated.keys().cloned()).collect();
+        request.coverage.full_ms = steps.full_ms;
     }
 
     /// A correction takes all lines of its reference. So it is refused if they are at another place
@@ -62,6 +79,10 @@ impl Resolved {
         } else {
             let mut paper = BookedPaper::default();
             view.paper_rows((*reason, reference), &mut |row| paper.add(row))?;
+            if view.state.level() >= RECENT_DELIVERIES {
+                let named = fact.location.as_deref().map(Arc::from);
+                paper.keep_meant(&self.request, named.as_ref().or(author.location.as_ref()));
+            }
             routes.extend(paper.lines.into_keys().map(|((_, from, to), _)| (from, to)));
         }
         let is_placeless = fact.location.is_none()
@@ -114,14 +135,19 @@ pub(super) struct Steps {
     pub(super) finishes: bool,
     pub(super) is_full: bool,
     pub(super) after: Option<ItemId>,
+    /// Whether an earlier request has finished the count, so that its lines are from the ledger.
+    pub(super) was_finished: bool,
+    /// The beginning of a full count, on its last page.
+    pub(super) full_ms: Option<LogTimeMs>,
     /// The items that a full count sets to 0.
     pub(super) missing: BTreeSet<ItemId>,
     /// The items that stay as they are, because they have moved during the count.
     pub(super) recount: BTreeSet<ItemId>,
     /// Whether its time is only that at which its file was saved.
     pub(super) is_saved: bool,
-    /// The shelves of such a count that stay as they are, with their counted units.
-    pub(super) doubted: BTreeMap<ShelfKey, u64>,
+    /// The shelves of such a count that stay as they are, because a paper without a time was booked
+    /// since, with their counted units.
+    pub(super) undated: BTreeMap<ShelfKey, u64>,
 }
 
 impl Steps {

@@ -31,7 +31,7 @@ struct Line {
     counted_ms: LogTimeMs,
 }
 
-/// Gives the lines their times, and moves those that need a recount to `sheet.steps.doubted`.
+/// Gives the lines their times, and moves those that need a recount to `sheet.steps.undated`.
 pub(super) fn complete(
     view: &View,
     sheet: &mut Resolved,
@@ -54,10 +54,10 @@ pub(super) fn complete(
         if undated.casts_doubt_on(view, line) {
             sheet.request.lines.remove(&line.key);
             times.remove(&line.key);
-            sheet.steps.doubted.insert(line.shelf.clone(), line.units);
+            sheet.steps.undated.insert(line.shelf.clone(), line.units);
         }
     }
-    if sheet.steps.part.is_some() && !sheet.steps.doubted.is_empty() {
+    if sheet.steps.part.is_some() && !sheet.steps.undated.is_empty() {
         let detail = "Goods of this part were booked after its file was saved, and may have been \
                       counted. Nothing was changed. Give the time of the count: --happened-at, or \
                       “Counted at” on the pages.";

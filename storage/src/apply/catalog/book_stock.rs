@@ -6,7 +6,11 @@ use std::{
     sync::Arc,
 };
 
-use super::{correction, count_parts, expected};
+use super::{
+    correction, count_parts, coverage, expected,
+    named_order::Attachment,
+    repeated_delivery::{self, Paper},
+};
 use crate::{
     apply::{
         checks::{
@@ -18,8 +22,8 @@ use crate::{
     disk::level::{REPEATED_LINES, SHORT_COUNTS},
     model::{
         BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
-        ItemId, LISTED_ORDERS_MAX, LocationRefusal, OrderId, Outcome, Rejection, Spot, StockBooked,
-        StockChange, StockFact, StockPast, StockReason, StockSearch,
+        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot, StockBooked, StockChange,
+        StockFact, StockPast, StockReason, StockSearch,
     },
     state::State,
 };
@@ -38,8 +42,15 @@ pub(crate) fn one(
     }
     check(request.precondition, Some(&item))?;
     let (reason, reference) = (request.reason, request.reference.as_deref());
-    let paper = Paper { reason, reference, new_goods: request.fact.new_goods };
-    check_repeated(state, &item, request.change, &at, paper, search)?;
+    let paper = Paper { reason, reference, fact: &request.fact, order: None };
+    repeated_delivery::check(
+        state,
+        &item,
+        request.change.units().unsigned_abs(),
+        &at,
+        paper,
+        search,
+    )?;
     let mut movement = plan(state, &item, past, request.change, request.reason, &request.fact, at)?;
     movement.note = request.fact.note.as_deref().map(Arc::from);
     Books::new(state, &mut item).book(&movement.with_reference(reference.map(Arc::from)));
@@ -66,9 +77,12 @@ pub(crate) fn many(
         lines.push((location, line));
         existing(state, id)?.has_room_for(*moved).then_some(()).ok_or(Rejection::Overflow)
     };
+    let replaced = correction::replaced_lines(state, request, search);
     if request.replaces {
-        search.map_or(Ok(()), |search| check_added_lines(state, request, search))?;
-        for (id, one) in correction::plan(state, request, &name, search.map(|it| &it.paper))? {
+        if let Some(booked) = &replaced {
+            repeated_delivery::check_added_lines(state, request, booked, search)?;
+        }
+        for (id, one) in correction::plan(state, request, &name, replaced.as_ref())? {
             add(id, one.at.location.clone(), Line::Moves(one))?;
         }
     }
@@ -88,14 +102,20 @@ pub(crate) fn many(
             add(*id, location, line)?;
         }
     }
+    let attachment = Attachment::plan(state, request, search, replaced.as_ref())?;
 
     // Nothing is refused from here on.
     let (first_row, first_change) = (state.catalog.ledger().next(), state.changes.next());
+    attachment.book(state, request, &name);
     // The lines of a correction can differ only in their times.
     let differ_in_place = !request.replaces || state.locations().were_several();
     for (id, (_, lines)) in planned {
         book_lines(state, id, lines, differ_in_place, reference.as_ref());
     }
+    if let Some(search) = search {
+        coverage::release_new_goods(state, request, search);
+    }
+    coverage::book(state, &request.coverage, &name);
     request.finishes.into_iter().for_each(|finish| count_parts::finish(state, &name, finish));
     let [waiting, ready] =
         [Event::Waiting, Event::Ready].map(|event| orders_with(state, first_change, event));
@@ -187,8 +207,9 @@ fn plan_line(
 ) -> Result<Option<Line>, Rejection> {
     let (fact, past) = (&request.fact, past_of(item, &at, &request.fact, search)?);
     let is_transfer = matches!(request.booking, Booking::Transfer { .. });
-    let quantity =
-        |change| if is_transfer { units(change).saturating_abs() } else { units(change) };
+    let quantity = |change: StockChange| {
+        if is_transfer { change.units().saturating_abs() } else { change.units() }
+    };
     match (past.booked, &request.booking) {
         (Some(booked), _) if booked == change => Ok(None),
         (Some(booked), _) => Err(Rejection::BookedOtherwise {
@@ -200,96 +221,33 @@ fn plan_line(
             location: at.location,
         }),
         (None, Booking::Units | Booking::Expected(())) => {
-            check_repeated(state, item, change, &at, Paper::of(request), search)?;
-            Ok(Some(Line::Moves(plan(state, item, past, change, request.reason, fact, at)?)))
+            repeated_delivery::check(
+                state,
+                item,
+                change.units().unsigned_abs(),
+                &at,
+                Paper::of(request),
+                search,
+            )?;
+            let movement = plan(state, item, past, change, request.reason, fact, at)?;
+            Ok(Some(Line::Moves(movement.left_out(request.coverage.left_out.contains(&item.id)))))
         }
         (None, Booking::Transfer { to, has_moved }) => {
             let (to, units) = (state.locations().find(to)?, quantity(change).unsigned_abs());
             check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
-            if !has_moved && fact.happened_ms.is_none() {
-                stock::check_removal(state, item, at.shelf(), Some(to), units)?;
+            match (fact.happened_ms, has_moved) {
+                (None, false) => stock::check_removal(state, item, at.shelf(), Some(to), units)?,
+                (None, true) => stock::check_past_transfer(state, item, at.shelf(), to)?,
+                (Some(_), _) => {}
             }
             let to = at.at(Some(to));
             Ok(Some(Line::Moves(Movement::transfer(units, at, to))))
         }
         (None, Booking::SafetyStock) => {
-            let units = units(change).try_into().map_err(|_| Rejection::Overflow)?;
+            let units = change.units().try_into().map_err(|_| Rejection::Overflow)?;
             let before = item.shelf_at(at.shelf()).map_or(0, |shelf| shelf.safety);
             Ok((units != before).then_some(Line::SafetyStock(at, units)))
         }
-    }
-}
-
-/// What a request says about all of its lines.
-#[derive(Clone, Copy)]
-struct Paper<'a> {
-    reason: StockReason,
-    reference: Option<&'a str>,
-    new_goods: Option<bool>,
-}
-
-impl<'a> Paper<'a> {
-    fn of(request: &'a BookStock) -> Self {
-        let (reason, reference) = (request.reason, request.reference.as_deref());
-        Self { reason, reference, new_goods: request.fact.new_goods }
-    }
-}
-
-/// Refuses a doubted delivery that the books seem to have: at another location, under a similar
-/// reference, or in an order that is complete. An order can have a share for each location.
-fn check_repeated(
-    state: &State,
-    item: &Item,
-    change: StockChange,
-    at: &Spot,
-    paper: Paper<'_>,
-    search: Option<&StockSearch>,
-) -> Result<(), LocationRefusal> {
-    let Paper { reason, reference, new_goods } = paper;
-    let is_doubted =
-        reason == StockReason::Received && state.locations().doubts_delivery(at.shelf(), new_goods);
-    let Some((search, own)) = search.filter(|_| is_doubted).zip(reference) else { return Ok(()) };
-    let share = (&**at.shelf(), units(change).unsigned_abs());
-    let shelves = search.delivered.range((item.id, Arc::default())..);
-    for ((_, location), earlier) in shelves.take_while(|((id, _), _)| *id == item.id) {
-        if !item.expects_share(own, share, (location, earlier.single_units())) {
-            return Err(LocationRefusal::Delivered {
-                item: item.id,
-                name: item.name(),
-                location: Arc::clone(location),
-                units: earlier.units,
-                reference: earlier.reference.clone().unwrap_or_else(|| own.into()),
-                has_others: earlier.has_others,
-            });
-        }
-    }
-    item.complete_order(own).map_or(Ok(()), |(order, _)| {
-        Err(LocationRefusal::Arrived { item: item.id, name: item.name(), order: Arc::clone(order) })
-    })
-}
-
-/// The items that a replacement adds to its delivery are doubted by default, because no released
-/// program sends one.
-fn check_added_lines(
-    state: &State,
-    request: &BookStock,
-    search: &StockSearch,
-) -> Result<(), Rejection> {
-    let booked: BTreeSet<_> = search.paper.lines.keys().map(|((item, ..), _)| *item).collect();
-    let new_goods = request.fact.new_goods.or(Some(false));
-    let paper = Paper { new_goods, ..Paper::of(request) };
-    let added = request.lines.iter().filter(|((id, _), _)| !booked.contains(id));
-    for ((id, location), change) in added.filter(|(_, change)| units(**change) > 0) {
-        let at = state.source().spot().at(location.as_ref());
-        check_repeated(state, &*existing(state, *id)?, *change, &at, paper, Some(search))?;
-    }
-    Ok(())
-}
-
-fn units(change: StockChange) -> i64 {
-    match change {
-        StockChange::Delta(units) => units,
-        StockChange::Set(units) => units.try_into().unwrap_or(i64::MAX),
     }
 }
 

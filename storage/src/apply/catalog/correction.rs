@@ -5,19 +5,66 @@
 //! Monday in place of 6, and a count has missed the other 54 on Tuesday. A correction on Wednesday
 //! then explains that count, and does not remove them a second time.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use crate::{
     apply::{
         checks::{facts::check_time, lookup::existing},
         stock::Movement,
     },
+    disk::level::RECENT_DELIVERIES,
     model::{
         BookStock, BookedPaper, Booking, FACT_AGE_DAYS, ItemId, LogTimeMs, PAPER_LINES_MAX,
-        Rejection, Route, Spot, StockChange, StockroomRefusal,
+        Rejection, Route, Spot, StockChange, StockSearch, StockroomRefusal,
     },
     state::State,
 };
+
+/// The booked lines that a request replaces, if it is a correction.
+pub(super) fn replaced_lines(
+    state: &State,
+    request: &BookStock,
+    search: Option<&StockSearch>,
+) -> Option<BookedPaper> {
+    let mut paper = search.filter(|_| request.replaces)?.paper.clone();
+    // The search has stopped reading a longer paper.
+    if state.level() >= RECENT_DELIVERIES && paper.lines.len() <= PAPER_LINES_MAX {
+        let usual = Some(state.source().shelf()).filter(|_| !request.lines.is_empty());
+        paper.keep_meant(request, state.source().location.as_ref().or(usual));
+    }
+    Some(paper)
+}
+
+/// Refuses a replacement that would remove the lines of a location with which it has too little in
+/// common. Say that the depot has got lamps as `1001`, and that a replacement of `1001` has only
+/// mugs in town. Recent lines need the same location or a shared item, and older ones both.
+fn check_related(
+    state: &State,
+    request: &BookStock,
+    booked: &BookedPaper,
+) -> Result<(), Rejection> {
+    let usual = state.source().shelf();
+    let lines = request.lines.keys().map(|(item, own)| (*item, own.as_ref().unwrap_or(usual)));
+    let shelves = BTreeSet::from_iter(lines);
+    let items = BTreeSet::from_iter(shelves.iter().map(|(item, _)| *item));
+    let locations = BTreeSet::from_iter(shelves.iter().map(|(_, location)| *location));
+    let since_ms = state.recent_since_ms(None);
+    let related = booked.lines.keys().filter(|((item, location, _), ms)| {
+        shelves.contains(&(*item, location))
+            || *ms >= since_ms && (items.contains(item) || locations.contains(location))
+    });
+    let related = BTreeSet::from_iter(related.map(|((_, location, _), _)| location));
+    match booked.lines.keys().find(|((_, location, _), _)| !related.contains(location)) {
+        Some(((item, location, _), at_ms)) => {
+            let (name, location) = (existing(state, *item)?.name(), location.to_string());
+            Err(StockroomRefusal::OtherPaper { name, location, at_ms: *at_ms }.into())
+        }
+        None => Ok(()),
+    }
+}
 
 /// The movements of each item, those that take units back first.
 pub(super) fn plan(
@@ -27,9 +74,13 @@ pub(super) fn plan(
     booked: Option<&BookedPaper>,
 ) -> Result<Vec<(ItemId, Movement)>, Rejection> {
     let unknown = || StockroomRefusal::UnknownPaper(reference.to_owned());
-    let booked = &booked.filter(|paper| paper.exists).ok_or_else(unknown)?.lines;
+    let paper = booked.filter(|paper| paper.exists).ok_or_else(unknown)?;
+    let booked = &paper.lines;
     if booked.len() > PAPER_LINES_MAX {
         return Err(StockroomRefusal::LongPaper.into());
+    }
+    if state.level() >= RECENT_DELIVERIES && !request.lines.is_empty() {
+        check_related(state, request, paper)?;
     }
     check_time(state, request.fact.happened_ms, FACT_AGE_DAYS)?;
     let mut differences: BTreeMap<_, i128> =

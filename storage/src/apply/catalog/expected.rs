@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::{checks::lookup::existing, stock::update_item},
+    disk::level::RECENT_DELIVERIES,
     model::{
         BookStock, Event, ExpectedLine, Item, ItemId, PAPER_LINES_MAX, Rejection, StockChange,
         StockSearch, StockroomRefusal,
@@ -46,7 +47,17 @@ pub(super) fn enter(
             }
         };
         let (reference, location) = (Arc::clone(reference), Arc::clone(location));
-        all.entry(*id).or_default().push(ExpectedLine { reference, location, units, arrived });
+        let known = item.expected_lines().iter().find(|line| line.reference == reference);
+        let has_arrived = arrived > 0 && state.level() >= RECENT_DELIVERIES;
+        let first_ms = if has_arrived { state.log_time_ms() } else { 0 };
+        all.entry(*id).or_default().push(ExpectedLine {
+            reference,
+            location,
+            units,
+            arrived,
+            arrived_ms: known.map_or(first_ms, |line| line.arrived_ms),
+            deliveries: known.map(|line| line.deliveries.clone()).unwrap_or_default(),
+        });
     }
     if all.values().map(Vec::len).sum::<usize>() > PAPER_LINES_MAX {
         return Err(StockroomRefusal::LongPaper.into());

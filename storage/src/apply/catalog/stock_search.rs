@@ -8,10 +8,10 @@ use std::{collections::BTreeSet, ops::Range, sync::Arc};
 
 use crate::{
     Result,
-    disk::level::{COMPARED_REPETITIONS, STOCKROOM},
+    disk::level::{COMPARED_REPETITIONS, RECENT_DELIVERIES, STOCKROOM, WITHHOLDS_BY_DEFAULT},
     model::{
         BookStock, Booking, Command, EarlierDelivery, ItemId, LedgerRow, LogIndex, LogTimeMs, MAIN,
-        Order, PAPER_LINES_MAX, StockChange, StockReason, StockSearch,
+        Order, PAPER_LINES_MAX, RECENT_MS, StockChange, StockReason, StockSearch,
         spelling::{covers, spelling},
     },
     packed::{CHUNK_ROWS, ChunkIndex, History, Summaries, chunks_before},
@@ -35,6 +35,8 @@ pub(crate) struct Question<'a> {
     unique: Option<(StockReason, &'a str)>,
     /// The reference of a delivery that the books may have already, and its spelling.
     pub(crate) delivery: Option<(&'a str, String)>,
+    /// The time of that delivery, if it has one.
+    happened_ms: Option<LogTimeMs>,
     /// The change, if it is the only one.
     single: Option<StockChange>,
     /// Whether it needs all that the reference has booked.
@@ -88,6 +90,7 @@ impl<'a> Question<'a> {
             delivery: (reference.as_deref())
                 .filter(|_| reason == StockReason::Received && state.level() >= STOCKROOM)
                 .map(|text| (text, spelling(text))),
+            happened_ms: fact.happened_ms,
             replaces: matches!(command, Command::BookStock(BookStock { replaces: true, .. })),
             count_ms: fact.happened_ms.filter(|_| counts),
         })
@@ -167,6 +170,14 @@ impl<'a> Question<'a> {
         Ok(())
     }
 
+    /// Whether the delivery can repeat a row, by their times. The log time of a proposer's state can
+    /// be behind, so `apply` compares the times again.
+    fn is_recent(&self, state: &State, row: &LedgerRow) -> bool {
+        let row_ms = row.source.time(row.at_ms);
+        state.level() < RECENT_DELIVERIES
+            || self.happened_ms.unwrap_or(state.log_time_ms()).abs_diff(row_ms) <= RECENT_MS
+    }
+
     fn add_row(&self, state: &State, row: &LedgerRow, replay: Replay, search: &mut StockSearch) {
         let is_own = self.unique.is_some()
             && self.unique == row.reference.as_deref().map(|text| (row.reason, text));
@@ -178,7 +189,9 @@ impl<'a> Question<'a> {
             search.paper.add(row);
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
-        if let Some((reference, spelling)) = &self.delivery {
+        if let Some((reference, spelling)) = &self.delivery
+            && self.is_recent(state, row)
+        {
             search.add_delivered(state, row, reference, spelling);
         }
         let Some(past) = search.shelves.get_mut(&shelf) else { return };
@@ -190,6 +203,9 @@ impl<'a> Question<'a> {
                 StockChange::Set(units) => row.counted.is_none_or(|counted| counted == units),
             });
             past.delivered_ms = (!row.is_count()).then(|| row.source.time(row.at_ms));
+            if row.counted.is_some() && state.level() >= WITHHOLDS_BY_DEFAULT {
+                past.booked_count_ms = Some(row.source.time(row.at_ms));
+            }
             past.booked = Some(match (row.counted, past.booked) {
                 (Some(units), _) => StockChange::Set(units),
                 (None, Some(StockChange::Delta(sum))) => {
@@ -274,6 +290,9 @@ impl StockSearch {
         let mut sum = known.unwrap_or_else(first);
         sum.units = sum.units.saturating_add_signed(row.delta);
         sum.has_others |= sum.reference != other;
+        if state.level() >= RECENT_DELIVERIES {
+            sum.at_ms = sum.at_ms.max(Some(row.source.time(row.at_ms)));
+        }
         if sum.units > 0 && self.delivered.len() < most {
             self.delivered.insert(shelf.clone(), sum);
         }

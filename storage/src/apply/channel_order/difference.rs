@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
-    disk::level::{OLD_LINES, STOCKROOM},
+    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, STOCKROOM},
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
         Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
@@ -28,6 +28,8 @@ struct Wanted {
     units: ReportedUnits,
     gone: GoneUnits,
     dated: DatedLines,
+    /// Whether the last report had no line for the item.
+    is_new: bool,
 }
 
 /// Finds the item of a SKU or a code. A booked or held line keeps its item, even after a renaming.
@@ -138,7 +140,8 @@ impl Difference {
         let (mut report, wanted) = resolve(state, last, held, reported, request, is_baseline);
         let now_ms = state.source().time(state.log_time_ms());
         let mut moves = Vec::with_capacity(wanted.len());
-        for ((at, line), Wanted { units, gone, dated }) in (0..).zip(&mut report.lines).zip(wanted)
+        for ((at, line), Wanted { units, gone, dated, is_new }) in
+            (0..).zip(&mut report.lines).zip(wanted)
         {
             if units.quantity.max(line.units.quantity) > UNITS_MAX {
                 return Err(Rejection::Overflow);
@@ -162,7 +165,12 @@ impl Difference {
                     }
                 }
                 let Moves { shipped, unshipped, restocked, arrived, .. } = one;
-                let steps = StepUnits { shipped, unshipped, restocked, arrived };
+                // One entry can book several reports of an order, if a SKU has just got its item.
+                let is_booked = match state.level() >= CORRECTED_UNKNOWN_SKUS {
+                    true => !is_new,
+                    false => line.index < state.index(),
+                };
+                let steps = StepUnits { shipped, unshipped, restocked, arrived, is_booked };
                 one.placement = Placement::of(state, item, line, gone, dated, steps);
             }
             moves.push(one);
@@ -202,7 +210,7 @@ fn resolve(
         };
         let at = *positions.entry(item.id).or_insert_with(|| {
             report.lines.push(new_line(state, item));
-            wanted.push(Default::default());
+            wanted.push(Wanted { is_new: true, ..Wanted::default() });
             wanted.len() - 1
         });
         let line = &mut report.lines[at];

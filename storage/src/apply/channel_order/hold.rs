@@ -10,10 +10,10 @@ use crate::{
         orders::WantedLines,
         reservations::{Holder, check_ttl, expiry, release, reserve_as},
     },
-    disk::level::WHOLE_ERASURES,
+    disk::level::{GOODS_IN_HAND, WHOLE_ERASURES},
     model::{
-        Author, ChannelOrder, Outcome, Pickup, PlaceOrderLine, RefusedLine, Rejection, Reservation,
-        Reserve, tracked_units,
+        Author, ChannelOrder, Item, Outcome, Own, Pickup, PlaceOrderLine, RefusedLine, Rejection,
+        Reservation, Reserve, tracked_units, units_of,
     },
     state::State,
 };
@@ -66,6 +66,13 @@ fn reserve(
         }
     }
     let (places, lines): (Vec<_>, Vec<_>) = lacking.into_iter().unzip();
+    if let Some(pickup) =
+        pickup.as_ref().filter(|it| it.is_in_hand && state.level() >= GOODS_IN_HAND)
+    {
+        for item in lines.iter().filter_map(|line| state.item(line.item)) {
+            backorders.allow_in_hand(item.id, offer_in_hand(state, known, item, &pickup.location));
+        }
+    }
     let named = request.customer.as_deref().filter(|_| !has_erased_customer(state, known));
     let customer = named.map(Arc::from).or_else(|| match &known.order {
         Some(order) => {
@@ -96,6 +103,20 @@ fn reserve(
         }
     };
     held.map_err(|refusal| at_places(refusal, &places))
+}
+
+/// [`Item::offer_in_hand`] for a channel order, whose own promises refuse it nothing.
+fn offer_in_hand(state: &State, known: &Known<'_>, item: &Item, location: &Arc<str>) -> u64 {
+    let units = |row: &Reservation| units_of(&row.lines, item.id);
+    let own = known.hold.as_deref().map_or_else(Own::default, |hold| Own {
+        pickup: hold.pickup.as_ref(),
+        units: units(hold),
+        certain: 0,
+    });
+    let amendment = known.order.as_ref().and_then(|order| state.amendment(order.id));
+    let open = amendment.iter().flat_map(|row| &row.open).filter(|line| line.item == item.id);
+    let unshipped: u64 = open.map(|line| line.allocated + line.waiting).sum();
+    item.offer_in_hand(location, own, unshipped + known.aside.as_deref().map_or(0, units))
 }
 
 /// The shop may still have the name, and a hold must not bring it back.

@@ -33,6 +33,8 @@ pub(super) struct StepUnits {
     pub(super) unshipped: u64,
     pub(super) restocked: u64,
     pub(super) arrived: u64,
+    /// Whether an earlier report has booked the line, so that this one can correct its places.
+    pub(super) is_booked: bool,
 }
 
 /// The units that are still to leave each spot; negative if they are to arrive.
@@ -105,7 +107,7 @@ impl Placement {
         dated: Vec<DatedChange>,
         steps: StepUnits,
     ) -> Self {
-        let StepUnits { shipped, unshipped, restocked, arrived } = steps;
+        let StepUnits { shipped, unshipped, restocked, arrived, is_booked } = steps;
         let place = |name: Option<&Arc<str>>| {
             Spot::default().at(name.map(|it| state.locations().or_main(it)))
         };
@@ -129,10 +131,9 @@ impl Placement {
         unshipped.iter_mut().for_each(|(at, _)| *at = at.or(&earlier));
         let (mut transfers, report) = (Vec::new(), state.source().spot());
         // The units of a baseline have left no shelf of this store.
-        let is_booked = |at: &Spot| line.baseline == 0 || at.happened_ms >= Some(item.created_ms);
-        leaving
-            .units
-            .retain(|at, units| *units != 0 && line.index < state.index() && is_booked(at));
+        let has_left_shelf =
+            |at: &Spot| line.baseline == 0 || at.happened_ms >= Some(item.created_ms);
+        leaving.units.retain(|at, units| *units != 0 && is_booked && has_left_shelf(at));
         for (from, units) in leaving.units.clone().into_iter().filter(|(_, units)| *units > 0) {
             let from = from.or(&earlier.at(report.location.as_ref()));
             let arriving = leaving.units.values().map(|units| (-units).max(0)).sum();

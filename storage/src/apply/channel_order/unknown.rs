@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{Known, Reported, reuse::is_other_order};
 use crate::{
     apply::sales::reservations::still_held,
-    disk::level::SENDERS,
+    disk::level::{CORRECTED_UNKNOWN_SKUS, SENDERS},
     model::{
         ChannelCall, ChannelOrder, Item, Order, OrderId, Outcome, Rejection, Report, ReportedUnits,
         Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
@@ -129,7 +129,9 @@ fn book_steps(
         let mut last = stored(state)?;
         last.unknown.retain(|sku, _| !found.contains_key(&**sku));
         // A line of an earlier step must count as booked, so that this step can correct it.
-        last.lines.iter_mut().for_each(|line| line.index = line.index.min(state.index() - 1));
+        if state.level() < CORRECTED_UNKNOWN_SKUS {
+            last.lines.iter_mut().for_each(|line| line.index = line.index.min(state.index() - 1));
+        }
         let mut is_needed = false;
         for (sku, line) in &step.lines {
             let Some(one) = found.get(&**sku).filter(|one| one.first_step <= at) else { continue };

@@ -53,7 +53,7 @@ pub(crate) fn replace(
             let units = units(&before, item.id);
             let waiting = if held.is_stock_only { held.missing_of(item.id).waiting } else { 0 };
             let own = Own { pickup: stored.pickup.as_ref(), units, certain: units - waiting };
-            return item.offer(pickup, own);
+            return item.offer(pickup, own).max(backorders.in_hand(item.id));
         }
         // A channel asks again to learn whether it may charge, so it must hear of lost units.
         let own = match held.is_stock_only {

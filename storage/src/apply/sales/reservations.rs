@@ -46,7 +46,9 @@ pub(crate) fn reserve_as(
     let expires_ms = expiry(state, request.ttl_ms)?;
     let buyer =
         Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
-    let sellable = |item: &Item| backorders.limited(item).sellable_at(pickup.as_ref());
+    let sellable = |item: &Item| {
+        backorders.limited(item).sellable_at(pickup.as_ref()).max(backorders.in_hand(item.id))
+    };
     let lines = WantedLines { lines: &request.lines, stay_apart: request.separate_lines };
     let plan = plan(state, lines, None, buyer, sellable)?;
     // Nothing is refused from here on.

@@ -2,6 +2,7 @@
 
 use super::{
     departures::check_removal,
+    full_counts::covering_count,
     movement::{Adjustment, Kind, Movement, Shortage},
 };
 use crate::{
@@ -38,6 +39,14 @@ impl Movement {
         self
     }
 
+    /// Says whether a full count has set the shelf to 0 without naming the item.
+    pub(crate) fn left_out(mut self, is_left_out: bool) -> Self {
+        if let Kind::Adjustment(how) = &mut self.kind {
+            how.is_left_out = is_left_out;
+        }
+        self
+    }
+
     pub(crate) fn with_new_goods(mut self, new_goods: Option<bool>) -> Self {
         if let Kind::Adjustment(how) = &mut self.kind {
             how.new_goods = new_goods;
@@ -57,7 +66,9 @@ impl Movement {
     ) -> Result<Self, Rejection> {
         let expected = match at.happened_ms {
             Some(ms) if ms < state.log_time_ms() => {
-                past.shelf.filter(|_| !item.is_counted_since(&at))
+                let is_replaced =
+                    item.is_counted_since(&at) || covering_count(state, item, &at).is_some();
+                past.shelf.filter(|_| !is_replaced)
             }
             _ => Some(item.units_at(at.shelf())),
         };

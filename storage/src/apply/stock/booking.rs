@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use super::{
     books::{Books, update_copy, update_counts},
+    full_counts::cover,
     ledger::{Rows, note_time},
     movement::{Adjustment, Kind, Movement, Returned},
     promises,
 };
 use crate::{
-    disk::level::{ADDED_IN_PLACE, EQUAL_BOOKS, FACTS},
+    disk::level::{ADDED_IN_PLACE, EQUAL_BOOKS, FACTS, RECENT_DELIVERIES},
     model::{Event, Held, Item, ItemId, Queue, RecordedSale, SaleTerms, Spot, StockReason},
     state::State,
 };
@@ -69,6 +70,7 @@ impl Books<'_> {
         let (rows, units) = (movement.rows(), movement.amount());
         let queue = Queue::of(self.item.id, movement.pickup.as_ref());
         let has_shelves = queue.location.is_some() || self.item.needs_shelves(&movement.at);
+        cover(self.state, self.item, &movement.at);
         match movement.kind {
             Kind::Sale { terms, how } => return self.record_sale(movement, &queue, terms, how),
             Kind::AddedSale { terms: Some(terms), held } => {
@@ -110,13 +112,14 @@ impl Books<'_> {
         if delta != 0 || how.is_reported {
             movement.write(self.state, self.item.id, how.reason, |row| {
                 row.counted = how.counted;
+                row.is_left_out = how.is_left_out;
                 if has_shelves {
                     row.source.location = Some(Arc::clone(at.shelf()));
                 }
             });
         }
         if let (StockReason::Received, Some(reference)) = (how.reason, &movement.reference) {
-            self.item.note_arrival(reference, at.shelf(), delta);
+            self.count_for_order(reference, at.shelf(), delta);
         }
         let is_count = how.counted.is_some() || delta != 0 && how.reason == StockReason::Count;
         let count_ms =
@@ -132,6 +135,14 @@ impl Books<'_> {
         }
         if let Some(expected) = expected {
             self.note_count(at, expected, movement.units, how.new_goods);
+        }
+    }
+
+    /// Counts the units of a delivery for the order that expects them, or takes them back.
+    pub(crate) fn count_for_order(&mut self, delivery: &str, location: &str, units: i64) {
+        self.item.note_arrival(delivery, location, units);
+        if units > 0 && self.state.level() >= RECENT_DELIVERIES {
+            self.item.date_arrival(delivery, self.state.log_time_ms());
         }
     }
 
@@ -166,6 +177,7 @@ impl Books<'_> {
         let leaves = self.state.stock_policy().commits && !terms.commits;
         if let Some(location) = &queue.location {
             let at = &sale.at.at(Some(location));
+            cover(self.state, self.item, at);
             if leaves && self.item.is_counted_since(at) {
                 self.hand_over(Rows { at, ..rows }, units);
                 return 0;

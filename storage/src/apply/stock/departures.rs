@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::{
-    model::{Item, LocationRefusal, MAIN, Shelf, Spot, clamped},
+    disk::level::DATED_TRANSFERS,
+    model::{Item, LocationRefusal, MAIN, Shelf, Spot, StockroomRefusal, clamped},
     state::State,
 };
 
@@ -50,6 +51,27 @@ pub(crate) fn check_removal(
             let (name, free) = (item.name(), item.free());
             Err(LocationRefusal::Claimed { item: item.id, name, requested, free })
         }
+    }
+}
+
+/// Refuses a transfer that has happened at an unknown time, if a count may have seen it. Say that
+/// town has sold 2 lamps that its books lacked, and has then counted 0. If their transfer were
+/// booked now, town's empty shelf would have 2.
+pub(crate) fn check_past_transfer(
+    state: &State,
+    item: &Item,
+    from: &str,
+    to: &Arc<str>,
+) -> Result<(), StockroomRefusal> {
+    let known = item.discrepancies.as_ref().filter(|_| state.level() >= DATED_TRANSFERS);
+    let end = item.shelf_at(to).unwrap_or_else(|| Shelf::empty(to, true));
+    match known.and_then(|known| known.witness_of_transfer(from, &end, state.log_time_ms())) {
+        Some((location, counted_ms)) => Err(StockroomRefusal::TransferNeedsTime {
+            name: item.name(),
+            location: location.to_string(),
+            counted_ms,
+        }),
+        None => Ok(()),
     }
 }
 

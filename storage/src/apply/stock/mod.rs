@@ -36,6 +36,7 @@ mod booking;
 mod books;
 mod bound;
 mod departures;
+mod full_counts;
 mod hold_allocation;
 mod ledger;
 mod movement;
@@ -51,7 +52,8 @@ mod withheld;
 pub(super) use self::{
     booking::{book, expect_shelves},
     books::{Books, update_copy, update_item, update_renamed_item},
-    departures::{check_removal, check_units, origins},
+    departures::{check_past_transfer, check_removal, check_units, origins},
+    full_counts::note_recount,
     hold_allocation::{plan_missing, share_all, share_marked, uncertain_units},
     ledger::close_ledger,
     movement::{Movement, OfOrder, Parts, Shortage},

@@ -92,13 +92,23 @@ pub(super) struct Adjustment {
     pub(super) is_reported: bool,
     /// What its fact says about the units that a count finds.
     pub(super) new_goods: Option<bool>,
+    /// See [`LedgerRow::is_left_out`](crate::model::LedgerRow::is_left_out).
+    pub(super) is_left_out: bool,
 }
 
 impl Adjustment {
     /// One that has happened, so that no lack of units refuses it, or one that is only planned.
     pub(super) fn new(reason: StockReason, is_reported: bool) -> Self {
         let shortage = if is_reported { Shortage::Owed } else { Shortage::Refused };
-        Self { reason, shortage, is_total: false, counted: None, is_reported, new_goods: None }
+        Self {
+            reason,
+            shortage,
+            is_total: false,
+            counted: None,
+            is_reported,
+            new_goods: None,
+            is_left_out: false,
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use super::{
     withheld,
 };
 use crate::{
-    model::{Dismissal, Event, Item, LocationRefusal, Rejection, Shelf},
+    model::{Dismissal, Event, Item, LocationRefusal, LogTimeMs, Rejection, Shelf},
     state::State,
 };
 
@@ -18,6 +18,13 @@ const CHANGED_PER_ENTRY: usize = 128;
 impl Books<'_> {
     pub(crate) fn set_safety(&mut self, location: &Arc<str>, units: u32) {
         self.change_shelf(location, |shelf| shelf.safety = units);
+    }
+
+    /// Offers the units that one count withholds, because they are new goods.
+    pub(crate) fn dismiss_count(&mut self, location: &str, counted_ms: LogTimeMs) {
+        if let Some(known) = self.item.discrepancies.as_mut().map(Arc::make_mut) {
+            known.dismiss_count(location, counted_ms);
+        }
     }
 }
 

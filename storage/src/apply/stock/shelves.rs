@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use super::{books::Books, departures::origins, ledger::Rows, movement::Parts};
+use super::{books::Books, departures::origins, full_counts::cover, ledger::Rows, movement::Parts};
 use crate::model::{LogTimeMs, Shelf, Shelves, Source, Spot, StockReason, clamped};
 
 impl Books<'_> {
@@ -39,6 +39,7 @@ impl Books<'_> {
     /// Adds units to a shelf, or removes them. If the last count of that shelf has seen the
     /// movement, the shelf stays as it is, and the count is corrected instead.
     pub(super) fn shift(&mut self, rows: Rows<'_>, units: i128) {
+        cover(self.state, self.item, rows.at);
         let seen = i64::try_from(units).ok().filter(|units| {
             self.item.is_counted_since(rows.at) && self.item.has_room_for(units.unsigned_abs())
         });

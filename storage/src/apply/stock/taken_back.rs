@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     books::{Books, update_item},
+    full_counts::cover,
     movement::{Kind, Movement, Parts, Returned},
 };
 use crate::{
@@ -134,12 +135,14 @@ impl Restocked {
             if item.shelves.is_none() && item.needs_shelves(&self.at) {
                 item.shelves_mut(state.index());
             }
+            cover(state, &mut item, &self.at);
+            let is_counted = item.is_counted_since(&self.at)
+                && Some(self.earliest_ms) < item.counted_at(self.at.shelf());
             self.items.push(TakenBack {
                 item,
                 units: 0,
                 unshipped: 0,
-                is_counted: sold.is_counted_since(&self.at)
-                    && Some(self.earliest_ms) < sold.counted_at(self.at.shelf()),
+                is_counted,
                 pickup: self.pickup.clone(),
             });
             self.items.len() - 1

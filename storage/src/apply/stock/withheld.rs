@@ -52,9 +52,9 @@ impl Books<'_> {
             doubts_found: self.state.locations().doubts(at.shelf(), new_goods),
         };
         let Some(known) = record(self.state, self.item) else { return };
-        known.add_count(&shelf, count);
+        known.add_count(&shelf, count, self.state.level());
         if difference < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
-            known.require_counts_from(shelf.counted_ms);
+            known.require_counts_of_day(shelf.counted_ms, self.state.level());
         }
         // A late departure can be from before an earlier count of this shelf. So only the shelf's
         // first count can say that such a departure has taken new goods.
@@ -70,7 +70,7 @@ impl Books<'_> {
         let Some(known) = record(self.state, self.item) else { return };
         let (at_ms, units) = (at.time(self.state.log_time_ms()), moved.unsigned_abs());
         if moved > 0 {
-            return known.add_arrival(&shelf, at_ms, units);
+            return known.add_arrival(&shelf, at_ms, units, self.state.level());
         }
         let doubts_found = self.state.locations().doubts(at.shelf(), shelf.new_goods);
         let credible = match (shelf.new_goods, is_sale) {
@@ -79,7 +79,7 @@ impl Books<'_> {
             (_, false) => 0,
         };
         let departure = LateDeparture { at_ms, units, credible, doubts_found };
-        let found = known.add_departure(&shelf, departure);
+        let found = known.add_departure(&shelf, departure, self.state.level());
         if found > 0 && shelf.agreed.is_some() {
             self.set_agreed(shelf, credible - found);
         }
@@ -91,18 +91,21 @@ impl Books<'_> {
         if self.item.withheld() > 0
             && let Some(known) = record(self.state, self.item)
         {
-            known.require_counts_from(to.time(self.state.log_time_ms()));
+            known.require_counts_of_day(to.time(self.state.log_time_ms()), self.state.level());
         }
     }
 
     /// Notes a movement that has changed its shelf.
     pub(super) fn note_shift(&mut self, at: &Spot, units: i128) {
-        let ms = at.time(self.state.log_time_ms());
+        let (ms, level) = (at.time(self.state.log_time_ms()), self.state.level());
         if units < 0
-            && self.item.units_at(at.shelf()) <= 0
+            && let left @ ..=0 = self.item.units_at(at.shelf())
             && let Some(known) = record(self.state, self.item)
         {
-            known.require_counts_from(ms);
+            match left < 0 {
+                true => known.require_counts_from(ms),
+                false => known.require_counts_of_day(ms, level),
+            }
         } else if let (1.., Some(known)) = (units, &mut self.item.discrepancies) {
             let known = Arc::make_mut(known);
             known.raise_low(at.shelf(), ms, clamped(units));
@@ -110,7 +113,7 @@ impl Books<'_> {
             // This can be the forgotten delivery without its true time, which the shelf now has
             // twice.
             if known.has_doubted(at.shelf()) {
-                known.require_counts_from(ms);
+                known.require_counts_of_day(ms, level);
             }
         }
     }

@@ -1,6 +1,10 @@
 //! The commands for deliveries, write-offs and counts.
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    sync::Arc,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +44,16 @@ pub enum StockChange {
     Set(u64),
 }
 
+impl StockChange {
+    /// The units of either kind, as far as they fit.
+    pub(crate) fn units(self) -> i64 {
+        match self {
+            Self::Delta(units) => units,
+            Self::Set(units) => units.try_into().unwrap_or(i64::MAX),
+        }
+    }
+}
+
 /// See [`Command::BookStock`].
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,6 +74,27 @@ pub struct BookStock {
     /// The open count with its reference and location, if the lines are from its parts.
     #[serde(with = "Since::<16>")]
     pub finishes: Option<FinishCount>,
+    /// What a count says about the items for which its request had no number.
+    #[serde(with = "Since::<17>")]
+    pub coverage: Coverage,
+    /// The reference of the expected delivery that a delivery fulfils.
+    #[serde(with = "Since::<17>")]
+    pub order: Option<String>,
+}
+
+/// See [`BookStock::coverage`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Coverage {
+    /// The items whose lines set them to 0, because a full count has not named them.
+    pub left_out: BTreeSet<ItemId>,
+    /// The shelves that have no line and stay as they are, because their items have moved during
+    /// the count.
+    pub recount: BTreeSet<(ItemId, Arc<str>)>,
+    /// The beginning of a full count that this entry completes. It has seen no units of all other
+    /// items at the location of the fact.
+    pub full_ms: Option<LogTimeMs>,
 }
 
 /// A long count is booked in several entries.
@@ -91,8 +126,18 @@ pub enum Booking {
 impl BookStock {
     /// A request without lines.
     pub fn new(reason: StockReason, reference: Option<String>, fact: StockFact) -> Self {
-        let (lines, times, replaces, finishes) = Default::default();
-        Self { lines, booking: Booking::Units, reason, reference, fact, times, replaces, finishes }
+        Self {
+            lines: BTreeMap::new(),
+            booking: Booking::Units,
+            reason,
+            reference,
+            fact,
+            times: BTreeMap::new(),
+            replaces: false,
+            finishes: None,
+            coverage: Coverage::default(),
+            order: None,
+        }
     }
 }
 
@@ -170,6 +215,9 @@ pub struct EarlierDelivery {
     pub(crate) units: u64,
     /// Whether further references have some of these units.
     pub(crate) has_others: bool,
+    /// The time of its newest row.
+    #[serde(with = "Since::<17>")]
+    pub(crate) at_ms: Option<LogTimeMs>,
 }
 
 #[doc(hidden)]
@@ -194,6 +242,9 @@ pub(crate) struct StockPast {
     /// The time of the count of this shelf, if it is not that of the fact.
     #[serde(with = "Since::<16>")]
     pub(crate) count_ms: Option<LogTimeMs>,
+    /// The time of `booked`, if that is a count.
+    #[serde(with = "Since::<17>")]
+    pub(crate) booked_count_ms: Option<LogTimeMs>,
 }
 
 /// The outcome of a [`BookStock`].

@@ -5,7 +5,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Discrepancies;
-use crate::model::{LogTimeMs, Shelf};
+use crate::{
+    disk::{Level, level::RECOUNTS},
+    model::{LogTimeMs, RECENT_MS, Shelf},
+};
+
+/// The most differences of one shelf: one for each recent day, and one for all older counts.
+const DIFFERENCES_MAX: usize = 32;
 
 /// What late movements of a shelf can still explain, if they are from before this count.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +73,10 @@ impl CountUnits {
         self.withheld().saturating_add(self.surplus)
     }
 
+    pub(super) fn has_found(self) -> bool {
+        Self { missed: 0, ..self } != Self::default()
+    }
+
     fn add(&mut self, other: Self) {
         add(&mut self.missed, other.missed);
         add(&mut self.debt, other.debt);
@@ -125,12 +135,14 @@ impl Discrepancies {
     }
 
     /// Adds units to the last count of a shelf. `debt_ms` is the time of their debt, if they have
-    /// one. A shelf keeps two differences, so a third one joins the older two.
+    /// one. The old differences of a shelf are joined, while the recent ones stay apart, because a
+    /// recount undoes only a recent loss.
     pub(super) fn add_to_last_count(
         &mut self,
         shelf: &Shelf,
         units: CountUnits,
         debt_ms: LogTimeMs,
+        level: Level,
     ) {
         if units.is_empty() {
             return;
@@ -143,11 +155,17 @@ impl Discrepancies {
             has_earlier: false,
         };
         let own = (0..self.counts.len()).filter(|at| self.counts[*at].location == new.location);
-        match Vec::from_iter(own)[..] {
+        let own = Vec::from_iter(own);
+        let stays_apart = |at: usize| {
+            level >= RECOUNTS
+                && own.len() < DIFFERENCES_MAX
+                && new.at_ms.saturating_sub(self.counts[at].at_ms) <= RECENT_MS
+        };
+        match own[..] {
             [.., last] if self.counts[last].at_ms == new.at_ms => {
                 return self.counts[last].absorb(&new);
             }
-            [first, second] => {
+            [first, second, ..] if !stays_apart(second) => {
                 let oldest = self.counts.remove(first);
                 let next = &mut self.counts[second - 1];
                 next.has_earlier = oldest.units.unexplained() > 0;

@@ -8,7 +8,7 @@ use crate::model::LogTimeMs;
 
 /// A count that withholds units.
 #[doc(hidden)]
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Withholding<'a> {
     pub location: &'a Arc<str>,
     pub at_ms: LogTimeMs,

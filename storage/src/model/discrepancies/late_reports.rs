@@ -1,7 +1,12 @@
 //! A movement that is reported after a count changes what that count has found or missed.
 
+use std::sync::Arc;
+
 use super::{CountUnits, Discrepancies, add, take};
-use crate::model::{LogTimeMs, Shelf};
+use crate::{
+    disk::Level,
+    model::{LogTimeMs, RECENT_MS, Shelf},
+};
 
 /// Units that have left a shelf before its last count, and are reported only now.
 #[derive(Clone, Copy)]
@@ -29,7 +34,13 @@ impl Discrepancies {
     /// Units have arrived before a count. They explain what that count has found, and it has missed
     /// the others. If town has found 2 lamps and a delivery of 3 is now entered, the 2 are released,
     /// and 1 is missed.
-    pub(crate) fn add_arrival(&mut self, shelf: &Shelf, ms: LogTimeMs, mut units: u64) {
+    pub(crate) fn add_arrival(
+        &mut self,
+        shelf: &Shelf,
+        ms: LogTimeMs,
+        mut units: u64,
+        level: Level,
+    ) {
         // An arrival after a debt cannot be its cause, so it explains the believed units first.
         if let Some(next) = self.counts_after(shelf, ms).next().filter(|it| it.debt_ms < ms) {
             units -= take(&mut next.units.believed, units);
@@ -46,7 +57,7 @@ impl Discrepancies {
         }
         let believed = self.explain(shelf, ms, |units| &mut units.believed, units - doubtful);
         let missed = units - doubtful - believed;
-        self.add_to_last_count(shelf, CountUnits { missed, ..CountUnits::default() }, ms);
+        self.add_to_last_count(shelf, CountUnits { missed, ..CountUnits::default() }, ms, level);
         let explained = doubtful.min(self.withheld.saturating_sub(self.withheld_by_counts()));
         add(&mut self.missed, units - believed - take(&mut self.withheld, explained));
     }
@@ -56,7 +67,12 @@ impl Discrepancies {
     /// the 3 are explained, and the count has a debt of 2.
     ///
     /// Returns how many of the credible units the count has found.
-    pub(crate) fn add_departure(&mut self, shelf: &Shelf, departure: LateDeparture) -> u64 {
+    pub(crate) fn add_departure(
+        &mut self,
+        shelf: &Shelf,
+        departure: LateDeparture,
+        level: Level,
+    ) -> u64 {
         let LateDeparture { at_ms, units, credible, doubts_found } = departure;
         let missed = self.explain(shelf, at_ms, |units| &mut units.missed, units);
         // Withheld units may have been released as the other half of these, which was wrong.
@@ -69,11 +85,42 @@ impl Discrepancies {
             doubted,
             ..CountUnits::default()
         };
-        self.add_to_last_count(shelf, further, at_ms);
-        if let withheld @ 1.. = wrongly_released + further.withheld() {
-            add(&mut self.withheld, withheld);
+        self.add_to_last_count(shelf, further, at_ms, level);
+        add(&mut self.withheld, wrongly_released + further.withheld());
+        if wrongly_released + further.debt > 0 {
             self.require_counts_from(shelf.counted_ms);
+        } else if doubted > 0 {
+            self.require_counts_of_day(shelf.counted_ms, level);
         }
         found
+    }
+
+    /// The location and the time of a count that may have seen a transfer: one at its end that has
+    /// found units without an explanation, or a recent one at its start that has missed some. Of
+    /// two such counts it is the earlier one.
+    pub(crate) fn witness_of_transfer<'a>(
+        &'a self,
+        start: &'a str,
+        end: &'a Shelf,
+        now_ms: LogTimeMs,
+    ) -> Option<(&'a Arc<str>, LogTimeMs)> {
+        let newest_first = |location: &'a str| {
+            self.counts.iter().rev().filter(move |count| *count.location == *location)
+        };
+        let is_recent = |ms: LogTimeMs| now_ms.saturating_sub(ms) <= RECENT_MS;
+        let found = newest_first(&*end.location).find(|count| {
+            count.units.withheld() > 0 || count.units.surplus > 0 && is_recent(count.at_ms)
+        });
+        let missed = newest_first(start).find(|count| count.units.missed > 0);
+        // If the end was counted since, and has found nothing, the missed units are not there.
+        let missed = missed.filter(|missed| {
+            let mut since = newest_first(&*end.location).filter(|it| is_recent(it.at_ms));
+            is_recent(missed.at_ms)
+                && (end.counted_ms < missed.at_ms || since.any(|it| it.units.has_found()))
+        });
+        let released = newest_first(&*end.location)
+            .find(|count| missed.is_some() && is_recent(count.at_ms) && count.units.has_found());
+        let witnesses = [found.or(released), missed].into_iter().flatten();
+        witnesses.min_by_key(|count| count.at_ms).map(|count| (&count.location, count.at_ms))
     }
 }

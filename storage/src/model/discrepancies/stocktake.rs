@@ -2,7 +2,10 @@
 //! Otherwise each count that finds a unit would call for new counts of all other shelves.
 
 use super::{CountDifference, Discrepancies, add, take};
-use crate::model::{DAY_MS, Shelf};
+use crate::{
+    disk::{Level, level::RECOUNTS},
+    model::{DAY_MS, RECENT_MS, Shelf},
+};
 
 const STOCKTAKE_MS: u64 = 3 * DAY_MS;
 
@@ -36,15 +39,24 @@ impl Discrepancies {
 
     /// Sets the difference of a recount against the earlier counts of its shelf, and leaves the
     /// rest in `missed` and `found`. After a count of 30 in place of 3, the recount misses 27, and
-    /// that takes the 27 found ones back.
-    pub(super) fn correct_last_counts(&mut self, shelf: &Shelf, missed: &mut u64, found: &mut u64) {
-        let ms = shelf.counted_ms.saturating_sub(STOCKTAKE_MS);
-        *missed -= self.explain(shelf, ms, |units| &mut units.surplus, *missed);
+    /// that takes the 27 found ones back, however old they are. Found units undo only a recent
+    /// loss, because the theft of January must not explain the forgotten transfer of June.
+    pub(super) fn correct_last_counts(
+        &mut self,
+        shelf: &Shelf,
+        missed: &mut u64,
+        found: &mut u64,
+        level: Level,
+    ) {
+        let before = |age_ms: u64| shelf.counted_ms.saturating_sub(age_ms);
+        let found_ms = if level >= RECOUNTS { 0 } else { before(STOCKTAKE_MS) };
+        let missed_ms = before(if level >= RECOUNTS { RECENT_MS } else { STOCKTAKE_MS });
+        *missed -= self.explain(shelf, found_ms, |units| &mut units.surplus, *missed);
         let most = self.withheld.min(*missed);
-        let doubted = self.explain(shelf, ms, |units| &mut units.doubted, most);
+        let doubted = self.explain(shelf, found_ms, |units| &mut units.doubted, most);
         *missed -= take(&mut self.withheld, doubted);
         let most = self.missed.min(*found);
-        let overlooked = self.explain(shelf, ms, |units| &mut units.missed, most);
+        let overlooked = self.explain(shelf, missed_ms, |units| &mut units.missed, most);
         *found -= take(&mut self.missed, overlooked);
     }
 

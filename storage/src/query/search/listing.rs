@@ -102,6 +102,8 @@ pub enum SortBy {
     Price,
     /// The log time of the last change.
     Updated,
+    /// The available units.
+    Available,
 }
 
 /// A sort order.
@@ -115,7 +117,7 @@ pub struct Sort {
 
 impl Sort {
     /// The names of all criteria in the API. The prefix `-` reverses the order.
-    pub const NAMES: [&'static str; 4] = ["id", "title", "price", "updated"];
+    pub const NAMES: [&'static str; 5] = ["id", "title", "price", "updated", "available"];
 
     /// The sort order with this name.
     pub fn parse(name: &str) -> Option<Self> {
@@ -128,6 +130,7 @@ impl Sort {
             "title" => SortBy::Title,
             "price" => SortBy::Price,
             "updated" => SortBy::Updated,
+            "available" => SortBy::Available,
             _ => return None,
         };
         Some(Self { by, descending })
@@ -139,6 +142,7 @@ impl Sort {
             SortBy::Title => SortKey::Text(title_key(&item.title)),
             SortBy::Price => SortKey::Number(item.price_cents),
             SortBy::Updated => SortKey::Number(item.updated_ms),
+            SortBy::Available => SortKey::Number(item.available()),
         }
     }
 
@@ -223,7 +227,7 @@ impl Listing {
     pub fn accepts(&self, position: &Position) -> bool {
         match (&position.key, self.sort.by) {
             (SortKey::Number(number), SortBy::Id) => *number == position.id,
-            (SortKey::Number(_), SortBy::Price | SortBy::Updated) => true,
+            (SortKey::Number(_), SortBy::Price | SortBy::Updated | SortBy::Available) => true,
             (SortKey::Text(_), SortBy::Title) => true,
             (SortKey::Number(_), SortBy::Title) | (SortKey::Text(_), _) => false,
         }

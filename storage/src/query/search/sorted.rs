@@ -24,7 +24,7 @@ impl SortedBy {
         match by {
             SortBy::Price => Some(Self::Price),
             SortBy::Title => Some(Self::Title),
-            SortBy::Id | SortBy::Updated => None,
+            SortBy::Id | SortBy::Updated | SortBy::Available => None,
         }
     }
 }

@@ -62,10 +62,6 @@ impl<'a> Booking<'a> {
         self.parts.extend(file::split(lines).into_iter().map(|part| (route.clone(), part.lines)));
     }
 
-    pub(super) fn set_new_goods(&mut self, answer: Option<bool>) {
-        self.terms.new_goods = answer;
-    }
-
     /// Gives a time to a count that has none. Otherwise a later request would undo the sales since.
     pub(super) fn date_count(&mut self, time: Timestamp) {
         let is_count = self.job.purpose == Purpose::Count && !self.job.terms.finish;
@@ -123,6 +119,7 @@ impl<'a> Booking<'a> {
         }
         let mut nameless = self.terms.clone();
         nameless.reference = None;
+        nameless.order = None;
         for route in BTreeSet::from_iter(self.parts.iter().map(|(route, _)| route.clone())) {
             let own =
                 Vec::from_iter(self.parts.iter().filter(|(other, _)| *other == route).cloned());

@@ -77,8 +77,18 @@ fn papers(all: &[StockPaper]) -> String {
     )
 }
 
-/// The parts of an open count, or the lines of a delivery or a transfer.
-fn details(StockPaper { parts, lines, .. }: &StockPaper) -> Option<String> {
+/// The parts of an open count, the items to count again, or the lines of a delivery or a transfer.
+fn details(StockPaper { parts, lines, recount, .. }: &StockPaper) -> Option<String> {
+    if parts.is_empty() && !recount.is_empty() {
+        let rows = recount.iter().map(|line| {
+            let in_books = line.quantity.to_string();
+            vec![cell(line.sku.as_ref()), line.title.clone(), line.location.clone(), in_books]
+        });
+        let table = show::table(&["sku", "title", "location", "#on hand"], rows);
+        return Some(format!(
+            "These items have moved during the count. Count them again:\n{table}"
+        ));
+    }
     if !parts.is_empty() {
         let rows = parts.iter().map(|it| {
             let [items, units] = [it.items, it.units].map(|number| number.to_string());

@@ -17,7 +17,7 @@ use crate::{
         CommandError, CommandOutput, Exit,
         args::{Correction, Count, Receive, SafetyStock, Sheet, Transfer},
         no,
-        prepare::person::{Prompt, doubts, has_guard, is_at_prompt, is_confirmed},
+        prepare::person::{is_at_prompt, is_confirmed},
     },
     client::{
         Client, ClientError,
@@ -33,40 +33,21 @@ struct Job {
     /// For a transfer: the start and the end of the rows that name none.
     ends: [Option<String>; 2],
     already_moved: bool,
-    asks: Asks,
-}
-
-/// When a person at a terminal is asked before the booking.
-#[derive(Clone, Copy, PartialEq)]
-enum Asks {
-    /// `--yes` has given the safe answer, or the command adds no units.
-    Never,
-    /// If the books may have the units already.
-    IfDoubled,
-    /// The command takes units away.
-    Always,
-}
-
-impl Asks {
-    fn new(takes_units: bool, yes: bool) -> Self {
-        match (yes, takes_units) {
-            (true, _) => Self::Never,
-            (false, false) => Self::IfDoubled,
-            (false, true) => Self::Always,
-        }
-    }
+    /// Whether a person at a prompt confirms it first, because it takes units away.
+    asks: bool,
 }
 
 impl Job {
     fn new(purpose: Purpose, location: Option<String>) -> Self {
         let mut terms = StockSheet::default();
         terms.location = location;
-        Self { purpose, terms, ends: [None, None], already_moved: false, asks: Asks::Never }
+        Self { purpose, terms, ends: [None, None], already_moved: false, asks: false }
     }
 
     fn correct(&mut self, Correction { replace, undo, yes }: Correction) {
-        (self.terms.replace, self.terms.undo, self.asks) =
-            (replace, undo, Asks::new(replace || undo, yes));
+        self.terms.replace = replace;
+        self.terms.undo = undo;
+        self.asks = (replace || undo) && !yes;
     }
 
     /// The lines of each route. Only a transfer has routes.
@@ -112,6 +93,7 @@ pub(in crate::cli) async fn receive(args: Receive) -> Result<CommandOutput, Comm
     let mut job = Job::new(Purpose::Delivery, args.place.location);
     (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
     (job.terms.expected, job.terms.new_goods) = (args.expected, args.new_goods.then_some(true));
+    job.terms.order = args.order;
     job.correct(args.correction);
     match args.listing.list {
         true => list::run(ListPapers::deliveries(), job.terms, args.listing, args.sheet).await,
@@ -123,9 +105,9 @@ pub(in crate::cli) async fn count(args: Count) -> Result<CommandOutput, CommandE
     let mut job = Job::new(Purpose::Count, args.place.location);
     (job.terms.reference, job.terms.happened_at) = (args.reference, args.time.happened_at);
     (job.terms.part, job.terms.finish, job.terms.undo) = (args.part, args.finish, args.undo);
-    (job.terms.full, job.asks) = (args.full, Asks::new(args.full || args.undo, args.yes));
-    // The lines of a full count travel in plain requests, which have another default.
-    job.terms.new_goods = (args.new_goods || args.full).then_some(args.new_goods);
+    job.terms.full = args.full;
+    job.terms.new_goods = args.new_goods.then_some(true);
+    job.asks = (args.full || args.undo) && !args.yes;
     match args.listing.list {
         true => list::run(ListPapers::counts(), job.terms, args.listing, args.sheet).await,
         false => book(job, args.sheet).await,
@@ -199,35 +181,15 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         let time = given_time.clone().or(saved).unwrap_or_else(|| Timestamp::now().to_string());
         job.terms.reference = Some(file::derived_reference(lines, &time));
     }
-    let StockSheet { part, undo, replace, expected, .. } = &job.terms;
-    let may_double = (is_count || purpose == Purpose::Delivery)
-        && part.is_none()
-        && !(undo | replace | expected)
-        && job.terms.new_goods.is_none();
-    if may_double && job.asks == Asks::Never && has_guard(&client).await? {
-        job.terms.new_goods = Some(false);
-    }
     let (mut booking, typed) = (Booking::new(&client, &job, routes)?, Timestamp::now());
-    match (job.asks, Prompt::open().filter(|_| !args.dry_run)) {
-        (Asks::Always, Some(_)) if !args.reading.json && is_at_prompt() => {
-            let preview = booking.run(true).await?;
-            let warnings =
-                String::from_iter(preview.advice.iter().map(|it| it.text.clone() + "\n"));
-            let summary = report::summary(&preview, &job);
-            if !is_confirmed(&format!("{summary}\n{warnings}Book this? [y/N]")).await {
-                return Err(no("nothing was changed".to_owned()));
-            }
-            booking.date_count(typed);
+    if job.asks && !args.dry_run && !args.reading.json && is_at_prompt() {
+        let preview = booking.run(true).await?;
+        let warnings = String::from_iter(preview.advice.iter().map(|it| it.text.clone() + "\n"));
+        let summary = report::summary(&preview, &job);
+        if !is_confirmed(&format!("{summary}\n{warnings}Book this? [y/N]")).await {
+            return Err(no("nothing was changed".to_owned()));
         }
-        (Asks::IfDoubled, Some(prompt)) if may_double => {
-            let preview = booking.run(true).await?;
-            if let Some(warnings) = doubts(&preview.advice) {
-                let text = format!("{}\n{warnings}", report::summary(&preview, &job));
-                booking.set_new_goods(prompt.new_goods(&text, is_count).await?);
-                booking.date_count(typed);
-            }
-        }
-        _ => {}
+        booking.date_count(typed);
     }
     let reference = job.terms.reference.as_deref().unwrap_or_default();
     let mut whole = booking.run(args.dry_run).await.map_err(|mut error| {
@@ -247,7 +209,7 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     let mut notes: Vec<_> = files.iter().flat_map(report::file_notes).collect();
     notes.extend_from_slice(&whole.notes);
     let text = if is_repeated(&whole, &job) {
-        report::repeated(reference, is_derived)
+        report::repeated(&whole, reference, is_derived)
     } else {
         let has_times = files.iter().flat_map(|file| &file.rows).any(|row| row.time.is_some());
         let is_undated = given_time.is_none() && !has_times && !job.terms.finish && !job.terms.undo;

@@ -16,6 +16,8 @@ const SHOWN_MAX: usize = 30;
 pub(super) const UNDATED: &str = "This count is taken as the shelf of now. Sales since the \
                                   counting are kept only with --happened-at.";
 
+const RECOUNT: &str = "Unchanged, because they have moved during the count. Count them again";
+
 const COUNTED_SINCE: &str = "If you book these goods again, give the time of the original with \
                              --happened-at, because a later count has seen them";
 
@@ -32,6 +34,9 @@ pub(super) fn merge(whole: &mut StockReport, part: StockReport) {
     whole.notes.extend(notes);
     let advice: Vec<_> = part.advice.into_iter().filter(|it| !whole.advice.contains(it)).collect();
     whole.advice.extend(advice);
+    let is_new = |order: &String| !whole.open_orders.contains(order);
+    let orders: Vec<_> = part.open_orders.into_iter().filter(is_new).collect();
+    whole.open_orders.extend(orders);
     // The last request knows what all have counted.
     (whole.uncounted_count, whole.uncounted) = (part.uncounted_count, part.uncounted);
     whole.waiting_count += add(&mut whole.waiting_orders, part.waiting_count, part.waiting_orders);
@@ -67,12 +72,24 @@ pub(super) fn dated_by_saving(time: &str) -> String {
 }
 
 /// The text for a file whose items were all booked before.
-pub(super) fn repeated(reference: &str, is_derived: bool) -> String {
+pub(super) fn repeated(report: &StockReport, reference: &str, is_derived: bool) -> String {
     let remedy = match is_derived {
         true => "A new count with the same numbers needs --happened-at.",
         false => "If it is a new one, give it another --reference.",
     };
-    format!("Nothing was changed: this file is already booked as {reference}.\n{remedy}")
+    let text =
+        format!("Nothing was changed: this file is already booked as {reference}.\n{remedy}");
+    [text].into_iter().chain(with_status(report, "recount", RECOUNT)).collect::<Vec<_>>().join("\n")
+}
+
+/// Lists the lines with a status, if there are any.
+fn with_status(report: &StockReport, status: &str, title: &str) -> Option<String> {
+    let lines = || report.lines.iter().filter(|line| line.status == status);
+    let skus = lines().map(|line| {
+        let at = line.location.as_ref().map(|name| format!(" at {name}"));
+        format!("{}{}", name(line), show::cell(at))
+    });
+    list(title, skus, lines().count() as u64)
 }
 
 /// The first line of a result.
@@ -106,7 +123,13 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         false => format!("Booked as {reference}"),
     };
     let part = terms.part.as_ref().map(|name| format!("the part {name} of "));
+    let is_old = |line: &StockReportLine| {
+        ["already_booked", "released", "attached"].contains(&&*line.status)
+    };
     let result = match purpose {
+        _ if !is_correction && !report.lines.is_empty() && report.lines.iter().all(is_old) => {
+            "no unit has moved".to_owned()
+        }
         Purpose::Count if terms.undo => {
             format!("{}the open count {reference} discarded", show::cell(part))
         }
@@ -144,7 +167,6 @@ pub(super) fn name(line: &StockReportLine) -> String {
 }
 
 pub(super) fn summary(report: &StockReport, job: &Job) -> String {
-    let with = |status| report.lines.iter().filter(move |line| line.status == status);
     let mut changed: Vec<_> = report.lines.iter().filter(|line| line.difference != 0).collect();
     let mut texts = vec![headline(report, job)];
     let is_correction = job.terms.replace || job.terms.undo;
@@ -161,13 +183,11 @@ pub(super) fn summary(report: &StockReport, job: &Job) -> String {
         ("already_booked", "Already booked with this reference"),
         ("before_count", "Unchanged, because they were counted later"),
         ("uncounted", "Not counted, and therefore set to 0"),
-        ("recount", "Unchanged, because they have moved during the count. Count them again"),
+        ("recount", RECOUNT),
+        ("released", "Booked before, and now offered as new goods"),
+        ("attached", "Booked before, and now counted for the order"),
     ] {
-        let skus = with(status).map(|line| {
-            let at = line.location.as_ref().map(|name| format!(" at {name}"));
-            format!("{}{}", name(line), show::cell(at))
-        });
-        texts.extend(list(title, skus, with(status).count() as u64));
+        texts.extend(with_status(report, status, title));
     }
     if job.terms.undo && !job.terms.expected && job.purpose != Purpose::Count {
         let counted = || report.lines.iter().filter(|line| line.difference == 0);

@@ -198,7 +198,13 @@ impl Store {
     }
 
     pub(super) fn listing(&mut self) -> (Listing, Option<&'static str>) {
-        self.listing_by(&[SortBy::Id, SortBy::Title, SortBy::Price, SortBy::Updated])
+        self.listing_by(&[
+            SortBy::Id,
+            SortBy::Title,
+            SortBy::Price,
+            SortBy::Updated,
+            SortBy::Available,
+        ])
     }
 
     /// A listing in an order for which the index is sorted.
@@ -252,6 +258,7 @@ pub(super) fn places(state: &State, listing: &Listing, query: Option<&str>) -> V
         SortBy::Title => SortKey::Text(fold(&item.title)),
         SortBy::Price => SortKey::Number(item.price_cents),
         SortBy::Updated => SortKey::Number(item.updated_ms),
+        SortBy::Available => SortKey::Number(item.available()),
     };
     let items = state.catalog.items().values().filter(|item| wanted(item));
     let mut places: Vec<Position> =

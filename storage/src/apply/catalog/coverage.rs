@@ -1,0 +1,49 @@
+//! What a count books besides its lines: the shelves that it could not judge, the time of a full
+//! count, and the release of units when the count is sent again with new goods.
+
+use std::sync::Arc;
+
+use crate::{
+    apply::stock::{self, update_copy},
+    disk::level::WITHHOLDS_BY_DEFAULT,
+    model::{BookStock, Coverage, Event, FullCount, Spot, StockSearch},
+    state::State,
+};
+
+/// Books the [`Coverage`] of a count.
+pub(super) fn book(state: &mut State, coverage: &Coverage, reference: &Arc<str>) {
+    let full_ms = coverage.full_ms.map(|ms| ms.min(state.log_time_ms()));
+    let happened_ms = state.source().happened_ms;
+    for (id, location) in &coverage.recount {
+        let Ok(location) = state.locations().find(location).cloned() else { continue };
+        if state.item(*id).is_none() {
+            continue;
+        }
+        let named = Some(&location).filter(|_| state.locations().were_several());
+        stock::note_recount(state, *id, &Spot { happened_ms, location: named.cloned() }, reference);
+        // A count that is not complete yet may still become a full one.
+        let counted_ms = state.log_time_ms();
+        update_copy(state, *id, Event::StockChanged, |books| {
+            books.exempt_from_full_count(&location, counted_ms)
+        });
+    }
+    if let Some(at_ms) = full_ms {
+        let (location, index) = (Arc::clone(state.source().shelf()), state.index());
+        state.cluster.locations_mut().add_full_count(&location, FullCount { at_ms, index });
+    }
+}
+
+/// Offers the units that the booked lines of a count withhold, if the request has new goods.
+pub(super) fn release_new_goods(state: &mut State, request: &BookStock, search: &StockSearch) {
+    if request.fact.new_goods != Some(true) || state.level() < WITHHOLDS_BY_DEFAULT {
+        return;
+    }
+    for ((id, location), past) in &search.shelves {
+        let Some((item, counted_ms)) = state.item(*id).zip(past.booked_count_ms) else { continue };
+        if item.withholding_counts().any(|it| it.location == location && it.at_ms == counted_ms) {
+            update_copy(state, *id, Event::StockChanged, |books| {
+                books.dismiss_count(location, counted_ms)
+            });
+        }
+    }
+}

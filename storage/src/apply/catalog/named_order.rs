@@ -1,0 +1,78 @@
+//! A delivery that names the order which it fulfils, and keeps the supplier's number as its
+//! reference.
+//!
+//! Say that `PO-7` expects 48 candles, and that they were booked as `DN-88`. If that delivery is
+//! sent again with the order `PO-7`, no candle moves, and the 48 count for `PO-7`.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use crate::{
+    apply::{checks::lookup::existing, stock::update_copy},
+    model::{
+        BookStock, BookedPaper, Event, ItemId, Rejection, StockChange, StockSearch,
+        StockroomRefusal,
+    },
+    state::State,
+};
+
+/// The items for which a delivery begins to count for its order.
+#[derive(Default)]
+pub(super) struct Attachment {
+    /// For each of them, the units that the delivery has booked so far, by location.
+    booked: BTreeMap<ItemId, Vec<(Arc<str>, i64)>>,
+}
+
+impl Attachment {
+    /// `replaced` has the lines that a correction replaces.
+    pub(super) fn plan(
+        state: &State,
+        request: &BookStock,
+        search: Option<&StockSearch>,
+        replaced: Option<&BookedPaper>,
+    ) -> Result<Self, Rejection> {
+        let (Some(order), Some(delivery)) = (&request.order, &request.reference) else {
+            return Ok(Self::default());
+        };
+        if state.items_expecting(order).next().is_none() {
+            return Err(StockroomRefusal::UnknownOrder(order.clone()).into());
+        }
+        let mut booked: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (id, _) in request.lines.keys() {
+            let item = existing(state, *id)?;
+            let is_ordered = item.expected_lines().iter().any(|line| *line.reference == **order);
+            if is_ordered && item.order_of(delivery).is_none_or(|own| **own != **order) {
+                item.check_naming(order)?;
+                booked.entry(*id).or_default();
+            }
+        }
+        let mut add = |id: &ItemId, location: &Arc<str>, units: i64| {
+            booked.entry(*id).and_modify(|all| all.push((Arc::clone(location), units)));
+        };
+        if let Some(paper) = replaced {
+            paper.lines.iter().for_each(|(((id, at, _), _), units)| add(id, at, *units));
+        } else {
+            for ((id, location), past) in search.iter().flat_map(|search| &search.shelves) {
+                if let Some(StockChange::Delta(units)) = past.booked {
+                    add(id, location, units);
+                }
+            }
+        }
+        Ok(Self { booked })
+    }
+
+    /// Precedes the lines of the request.
+    pub(super) fn book(self, state: &mut State, request: &BookStock, delivery: &Arc<str>) {
+        let Some(order) = &request.order else { return };
+        for (id, booked) in self.booked {
+            update_copy(state, id, Event::Edited, |books| {
+                for (location, units) in &booked {
+                    books.count_for_order(delivery, location, units.saturating_neg());
+                }
+                books.item.name_order(delivery, order);
+                for (location, units) in &booked {
+                    books.count_for_order(delivery, location, *units);
+                }
+            });
+        }
+    }
+}

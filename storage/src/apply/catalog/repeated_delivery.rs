@@ -1,0 +1,113 @@
+//! Refuses a delivery that the books seem to have already.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::{
+    apply::checks::lookup::existing,
+    disk::level::{RECENT_DELIVERIES, WITHHOLDS_BY_DEFAULT},
+    model::{
+        BookStock, BookedPaper, Item, LocationRefusal, LogTimeMs, RECENT_MS, Rejection, Spot,
+        StockFact, StockReason, StockSearch,
+    },
+    state::State,
+};
+
+/// What a request says about all of its lines.
+#[derive(Clone, Copy)]
+pub(super) struct Paper<'a> {
+    pub(super) reason: StockReason,
+    pub(super) reference: Option<&'a str>,
+    pub(super) fact: &'a StockFact,
+    /// See [`BookStock::order`].
+    pub(super) order: Option<&'a str>,
+}
+
+impl<'a> Paper<'a> {
+    pub(super) fn of(request: &'a BookStock) -> Self {
+        Self {
+            reason: request.reason,
+            reference: request.reference.as_deref(),
+            fact: &request.fact,
+            order: request.order.as_deref(),
+        }
+    }
+}
+
+#[doc(hidden)]
+impl State {
+    /// Whether a delivery at a location is compared with the earlier ones. A reference that need
+    /// not be unique, such as `ERP`, says nothing, so it is compared only on request.
+    pub fn compares_delivery(&self, location: &str, fact: &StockFact) -> bool {
+        let is_telling =
+            fact.is_unique || fact.new_goods.is_some() || self.level() < RECENT_DELIVERIES;
+        is_telling && self.locations().doubts_delivery(location, fact.new_goods)
+    }
+
+    /// The earliest time of the deliveries that one with this time can repeat.
+    pub fn recent_since_ms(&self, happened_ms: Option<LogTimeMs>) -> LogTimeMs {
+        match self.level() >= RECENT_DELIVERIES {
+            true => happened_ms.unwrap_or(self.log_time_ms()).saturating_sub(RECENT_MS),
+            false => 0,
+        }
+    }
+}
+
+/// Refuses units that a recent delivery has brought: with this reference to another location, under
+/// a similar reference, or for an order that is complete. An order can have a share for each
+/// location.
+pub(super) fn check(
+    state: &State,
+    item: &Item,
+    units: u64,
+    at: &Spot,
+    paper: Paper<'_>,
+    search: Option<&StockSearch>,
+) -> Result<(), LocationRefusal> {
+    let is_compared =
+        paper.reason == StockReason::Received && state.compares_delivery(at.shelf(), paper.fact);
+    let Some((search, own)) = search.filter(|_| is_compared).zip(paper.reference) else {
+        return Ok(());
+    };
+    let (order, since_ms) = (paper.order.unwrap_or(own), state.recent_since_ms(at.happened_ms));
+    let shelves = search.delivered.range((item.id, Arc::default())..);
+    for ((_, location), earlier) in shelves.take_while(|((id, _), _)| *id == item.id) {
+        let is_share =
+            item.expects_share(order, (at.shelf(), units), (location, earlier.single_units()));
+        if !is_share && earlier.at_ms.is_none_or(|ms| ms >= since_ms) {
+            return Err(LocationRefusal::Delivered {
+                item: item.id,
+                name: item.name(),
+                location: Arc::clone(location),
+                units: earlier.units,
+                reference: earlier.reference.clone().unwrap_or_else(|| own.into()),
+                has_others: earlier.has_others,
+                at_ms: earlier.at_ms,
+            });
+        }
+    }
+    item.complete_order(order, since_ms).map_or(Ok(()), |(order, _)| {
+        Err(LocationRefusal::Arrived { item: item.id, name: item.name(), order: Arc::clone(order) })
+    })
+}
+
+/// Checks the items that a replacement adds to the `booked` lines of its delivery.
+pub(super) fn check_added_lines(
+    state: &State,
+    request: &BookStock,
+    booked: &BookedPaper,
+    search: Option<&StockSearch>,
+) -> Result<(), Rejection> {
+    let booked: BTreeSet<_> = booked.lines.keys().map(|((item, ..), _)| *item).collect();
+    let mut fact = StockFact::new(None, request.fact.is_unique);
+    fact.new_goods =
+        request.fact.new_goods.or((state.level() < WITHHOLDS_BY_DEFAULT).then_some(false));
+    let paper = Paper { fact: &fact, ..Paper::of(request) };
+    for ((id, location), change) in request.lines.iter().filter(|((id, _), _)| !booked.contains(id))
+    {
+        if let units @ 1.. = change.units() {
+            let at = state.source().spot().at(location.as_ref());
+            check(state, &*existing(state, *id)?, units.unsigned_abs(), &at, paper, search)?;
+        }
+    }
+    Ok(())
+}

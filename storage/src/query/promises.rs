@@ -1,0 +1,41 @@
+//! The reservations and the orders that have the units of a deduction.
+
+use std::sync::Arc;
+
+use super::View;
+use crate::{
+    Result,
+    model::{FullOrder, ItemId, Queue, Reservation, units_of},
+};
+
+#[doc(hidden)]
+impl View {
+    /// The newest reservations that hold an item in the pool or at a location, with their units.
+    pub fn reservations_holding(
+        &self,
+        item: ItemId,
+        location: Option<&Arc<str>>,
+        limit: usize,
+    ) -> Vec<(&Reservation, u64)> {
+        let rows = self.state.holds.newest_reserving(&Queue::of(item, location), limit);
+        rows.into_iter().map(|row| (&**row, units_of(&row.lines, item))).collect()
+    }
+
+    /// The newest orders with unshipped units of an item in the pool or at a location, with these
+    /// units. May wait for the disk.
+    pub fn orders_committing(
+        &self,
+        item: ItemId,
+        location: Option<&Arc<str>>,
+        limit: usize,
+    ) -> Result<Vec<(FullOrder, u64)>> {
+        let mut found = Vec::new();
+        for id in self.state.orders.amendments().newest_open(&Queue::of(item, location), limit) {
+            let lines = self.state.amendment(id).into_iter().flat_map(|row| &row.open);
+            let own = lines.filter(|line| line.item == item && !line.is_untracked);
+            let units = own.map(|line| line.allocated + line.waiting).sum();
+            found.extend(self.full_order(id)?.map(|order| (order, units)));
+        }
+        Ok(found)
+    }
+}
