@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { browser, faults, isFirefox, page, phone, work } from "./browser.mjs";
+import * as availability from "./steps/availability.mjs";
 import * as channels from "./steps/channels.mjs";
 import * as cluster from "./steps/cluster.mjs";
 import * as files from "./steps/files.mjs";
@@ -121,6 +122,13 @@ const STEPS = [
   layout.phoneShowsSixItems,
   layout.phoneShowsScannedLines,
   layout.tablesFitLaptop,
+  availability.itemShowsItsSum,
+  availability.belowZeroBeginsWithFewestUnits,
+  availability.bookedCountIsReleased,
+  availability.deliveryFindsItsOrder,
+  availability.pastTransferAsksAboutCount,
+  availability.countListsItemsToCountAgain,
+  availability.unrelatedReplacementShowsReason,
   serving.facadeServesPagesWithoutNodes,
 ];
 

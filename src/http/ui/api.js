@@ -117,6 +117,7 @@ const FACTS_LEVEL = 15;
 const WITHHELD_LEVEL = 16;
 const STOCKROOM_LEVEL = 16;
 const SENDERS_LEVEL = 16;
+const NAMED_ORDERS_LEVEL = 17;
 let level = 0;
 
 async function hasLevel(wanted, signal) {
@@ -137,6 +138,8 @@ export const hasWithheld = (signal) => hasLevel(WITHHELD_LEVEL, signal);
 export const hasStockroom = (signal) => hasLevel(STOCKROOM_LEVEL, signal);
 /** Whether it records the reports, refusals and unknown SKUs of each token. */
 export const hasSenders = (signal) => hasLevel(SENDERS_LEVEL, signal);
+/** Whether a delivery can name its order. A clerk cannot read the level, so the store decides. */
+export const hasNamedOrders = async (signal) => isClerk() || hasLevel(NAMED_ORDERS_LEVEL, signal);
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {

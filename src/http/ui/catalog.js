@@ -8,7 +8,13 @@ import { findExactly, findItems } from "./search.js";
 
 const PAGE_ITEMS = 48;
 const LOW_STOCK = 10;
-const SORTS = { "": "Number", title: "Title", price: "Lowest price", "-price": "Highest price" };
+const SORTS = {
+  "": "Number",
+  title: "Title",
+  price: "Lowest price",
+  "-price": "Highest price",
+  available: "Fewest available",
+};
 const LEVELS = {
   "": "Any",
   [LOW_STOCK]: `Below ${LOW_STOCK}`,
@@ -30,6 +36,13 @@ export function parametersOf({ available_below, refill_from, ...others }) {
     ? { ...parameters, [available_below]: true }
     : { ...parameters, available_below };
 }
+
+/** Nodes of earlier versions cannot sort by the available units, and list them by number. */
+const findSorted = (parameters, wanted, signal) =>
+  findItems(parameters, wanted, signal).catch((problem) => {
+    if (problem.status !== 400 || parameters.sort !== "available") throw problem;
+    return findItems({ ...parameters, sort: "" }, wanted, signal);
+  });
 
 /** The chosen topic stays an option without items, or the filter would be invisible. */
 function topicSelect(topics, chosen) {
@@ -69,7 +82,7 @@ export function catalog(context, render, furtherFilter) {
 
   const restart = listing(context, PAGE_ITEMS, async (wanted, more, signal) => {
     const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
-      findItems(parametersOf(valuesOf(form)), wanted, signal),
+      findSorted(parametersOf(valuesOf(form)), wanted, signal),
       get("/v1/topics", {}, signal),
       getMoney(signal).then(storeCurrency),
     ]);

@@ -1,9 +1,9 @@
-// The stock of an item by location, its shelves below zero, and the form for a safety stock.
+// The stock of an item by location, and the forms for a safety stock and for withheld units.
 
 import { prepare, url } from "./api.js";
 import { ask, units } from "./dialog.js";
 import { badge, button, card, h, link, table } from "./dom.js";
-import { count, number, time, withSku } from "./format.js";
+import { count, number, withSku } from "./format.js";
 import { hasLocations, shelvesOf, titleOf } from "./locations.js";
 import { putAside } from "./pickup.js";
 import { usedColumns } from "./source.js";
@@ -24,7 +24,7 @@ function setSafetyStock(item, { location, safety_stock = 0 }) {
   });
 }
 
-function dismissWithheld(item, { location, happened_at, units: found } = {}) {
+export function dismissWithheld(item, { location, happened_at, units: found } = {}) {
   ask({
     action: "Offer again",
     subject: withSku(item),
@@ -35,41 +35,6 @@ function dismissWithheld(item, { location, happened_at, units: found } = {}) {
       prepare("DELETE", url(`/v1/items/${item.id}/withheld`, { location, happened_at })),
     done: ({ title, available }) => `“${title}” has ${count(available, "unit")} available.`,
   });
-}
-
-/** Why the item offers fewer units than its shelves have, and what to do. */
-export function belowZero(item) {
-  const { unbooked, withheld, locations = [] } = item;
-  if (!unbooked && !withheld) return null;
-  const places = locations.filter((shelf) => shelf.unbooked).map((at) => titleOf(at.location));
-  const lacking = [
-    `The books are ${count(unbooked ?? 0, "unit")} below zero`,
-    places.length ? ` at ${places.join(", ")}, so fewer are available. ` : ". ",
-    hasLocations()
-      ? "Enter the forgotten transfer with “Move goods”, or the delivery with “Receive”. " +
-        "If a shelf was counted since, give the true time."
-      : "Enter the forgotten delivery with “Receive”, or use “Count”.",
-  ];
-  const counted = [
-    `The store withholds ${count(withheld ?? 0, "unit")}, because a counted shelf may have got `,
-    "goods from another shelf. Enter that transfer or delivery with its true time, or count the ",
-    "other shelves.",
-  ];
-  function offer(one) {
-    const about = one && `${count(one.units, "unit")} at ${titleOf(one.location)}`;
-    const when = one?.with_earlier ? "from several counts up to" : "counted";
-    return h(
-      "div.row",
-      one && h("span", `${about}, ${when} ${time(one.happened_at)}`),
-      can("stock") && button("Offer again", () => dismissWithheld(item, one), { about }),
-    );
-  }
-  return card(
-    unbooked ? "Below zero" : "Withheld",
-    unbooked && h("p.note.warn", lacking),
-    withheld && h("p.note.warn", counted),
-    withheld && (item.withheld_by ?? [undefined]).map(offer),
-  );
 }
 
 const moveFrom = (shelf) => (location.hash = url("/move", { location: shelf.location }));

@@ -1,6 +1,7 @@
 // One item: its stock, reservations, ledger and prices.
 
 import { find, get, getMoney, list } from "./api.js";
+import { availabilityOf } from "./availability.js";
 import { availability } from "./catalog.js";
 import { chart } from "./chart.js";
 import {
@@ -18,7 +19,7 @@ import {
 } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
 import { itemActions, newerFields } from "./item-actions.js";
-import { belowZero, stockByLocation } from "./item-locations.js";
+import { stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
 import { shelfOf, titleOf } from "./locations.js";
 import { reservationsOf, reserve } from "./reservations.js";
@@ -92,11 +93,12 @@ export function page(context) {
     const item = await find(path, signal);
     ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
-    const [ledger, history, currency, reservations, newer] = await Promise.all([
+    const [ledger, history, currency, reservations, sum, newer] = await Promise.all([
       can("read") ? list(`${path}/ledger`, "rows", chosen(), wanted, signal) : { rows: [] },
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
+      availabilityOf(item, signal),
       newerFields(signal),
     ]);
     const { location, ...others } = chosen();
@@ -140,8 +142,8 @@ export function page(context) {
         "Reorder point": item.reorder_point,
         Incoming: item.incoming,
       }),
-      belowZero(item),
       canAt("stock") && h("div.row", stockActions(item, currency, location)),
+      sum,
       stockByLocation(item),
       h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),
       reservations,

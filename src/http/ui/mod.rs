@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 61] = files![
+static FILES: [File; 64] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -71,6 +71,7 @@ static FILES: [File; 61] = files![
     "catalog.js",
     "shop.js",
     "item.js",
+    "availability.js",
     "item-actions.js",
     "item-locations.js",
     "locations.js",
@@ -96,9 +97,11 @@ static FILES: [File; 61] = files![
     "sheet.js",
     "sheet-draft.js",
     "sheet-place.js",
+    "sheet-questions.js",
     "sheet-report.js",
     "sheet-steps.js",
     "papers.js",
+    "release.js",
     "codes.js",
     "channels.js",
     "file-choice.js",

@@ -1,16 +1,18 @@
 // The deliveries, counts and transfers by their references, and the steps that end or undo them.
 
-import { list, prepare, url } from "./api.js";
+import { hasNamedOrders, list, prepare, url } from "./api.js";
 import { ask, askAfter } from "./dialog.js";
 import { badge, button, card, h, heading, link, linkButton, patch, table } from "./dom.js";
-import { adviceIn, newGoodsBox } from "./doubled.js";
+import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { downloadLink } from "./download.js";
 import { count, number, time } from "./format.js";
 import { listing } from "./listing.js";
 import { hasLocations, titleOf } from "./locations.js";
+import { releaseButton } from "./release.js";
 import { describe } from "./sheet-report.js";
-import { paged } from "./sheet-steps.js";
+import { inSequence, paged } from "./sheet-steps.js";
 import { usedColumns } from "./source.js";
+import { countAt } from "./stock-actions.js";
 import { can, canAt } from "./token.js";
 
 const PAGE_ROWS = 20;
@@ -32,22 +34,36 @@ async function formOf(id, action, body, hint) {
   const sender = (dry_run, more) =>
     paged((cursor) => prepare("POST", url(`/v1/${id}`, { dry_run }), { ...body, ...more, cursor }));
   const reports = hint ? [] : [await sender(true)()];
+  function request(values) {
+    const send = sender(undefined, newGoodsOf(values));
+    if (!body.finish) return send;
+    const repeat = (dry_run) => inSequence([sender(dry_run, { new_goods: true })]);
+    return async () => {
+      const report = await send();
+      const again = { preview: repeat(true), send: repeat(undefined) };
+      return { ...report, release: await releaseButton(body.reference, [report], again) };
+    };
+  }
   return {
     action,
     subject: [body.reference, body.part].filter(Boolean).join(", part "),
     hint: hint ?? "This is a preview.",
     state: !hint && h("div.stack", describe(reports, KINDS[id])),
     fields: adviceIn(reports, "doubled").length > 0 && newGoodsBox(),
-    request: ({ new_goods }) => sender(undefined, new_goods && { new_goods: true }),
-    done: ({ lines }) => {
+    request,
+    done: ({ lines, release }) => {
       const moved = lines.filter(({ status }) => status === "recount");
       const names = moved.map(({ sku, title }) => sku ?? title).join(", ");
-      return [`${action}: “${body.reference}” is done.`, names && ` Count again: ${names}.`];
+      return [
+        `${action}: “${body.reference}” is done.`,
+        names && ` Count again: ${names}.`,
+        release && [" Some units are withheld. ", release],
+      ];
     },
   };
 }
 
-function actions(id, paper) {
+function actions(id, paper, canNameOrder) {
   const { reference, status, locations, to } = paper;
   const step = (action, body, hint) =>
     button(action, () => askAfter(formOf(id, action, { reference, ...body }, hint)));
@@ -75,16 +91,42 @@ function actions(id, paper) {
       status === "booked" && step("Undo", { undo: true }),
     ];
   }
+  // An earlier feature level finds the order by the reference, which must be new for each arrival.
+  const arrival = canNameOrder
+    ? { order: reference, reference: null }
+    : { reference: `${reference}/${new Date().toLocaleString("sv")}` };
   return [
-    // Each item is booked once for a reference, so each arrival needs its own.
-    sheet("Receive", { reference: `${reference}/${new Date().toLocaleString("sv")}` }),
+    sheet("Receive", arrival),
     sheet("Replace the order", { steps: "expected replace" }),
     step("Close short", { expected: true, undo: true }, CLOSE),
   ];
 }
 
-function details(id, paper) {
-  const { reference, parts, lines } = paper;
+const itemColumn = [
+  "Item",
+  (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)],
+  "wide",
+];
+
+/** The shelves that a count has left as they were, and that were not counted since. */
+function recountList(lines) {
+  const countButton = ({ item, title, location }) =>
+    canAt("stock", location) &&
+    button("Count", () => countAt({ id: item }, location), { about: title });
+  const columns = [
+    itemColumn,
+    ["Location", (line) => titles([line.location])],
+    ["In the books", (line) => number(line.quantity), "right"],
+    ["Actions", countButton, "actions"],
+  ];
+  return [
+    h("p.note.warn", "Count these items again. Their stock has changed during the count."),
+    table("Count again", lines, usedColumns(lines, columns)),
+  ];
+}
+
+function details(id, paper, canNameOrder) {
+  const { reference, parts, lines, recount } = paper;
   const discard = ({ name, location }) => {
     const form = () =>
       formOf(id, "Discard", { reference, location, part: name, undo: true }, DISCARD);
@@ -100,7 +142,7 @@ function details(id, paper) {
   const short = ({ expected, quantity }) =>
     expected > quantity && badge(number(expected - quantity), "warn");
   const lineColumns = [
-    ["Item", (line) => [link(`/items/${line.item}`, line.title), h("p.muted", line.sku)], "wide"],
+    itemColumn,
     ["Location", (line) => titles([line.location])],
     ["To", (line) => titles(line.to && [line.to])],
     ["Expected", units("expected"), "right"],
@@ -109,7 +151,8 @@ function details(id, paper) {
   ];
   return card(
     `${reference}: ${count(paper.units, "unit")} of ${count(paper.items, "item")}`,
-    h("div.row", actions(id, paper)),
+    h("div.row", actions(id, paper, canNameOrder)),
+    recount?.length > 0 && recountList(recount),
     parts && table("Parts", parts, partColumns),
     lines && table("Lines", lines, usedColumns(lines, lineColumns)),
   );
@@ -141,16 +184,17 @@ export function page(context) {
   listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     const read = (filter, most) =>
       list(`/v1/${id}`, "papers", { location, ...filter }, most, signal);
-    const [open, booked] = await Promise.all([
+    const [open, booked, canNameOrder] = await Promise.all([
       reference ? { rows: [] } : read({ open: true }, OPEN_MAX),
       read({ reference }, wanted),
+      hasNamedOrders(signal),
     ]);
     const all = new Map([...open.rows, ...booked.rows].map((paper) => [paper.reference, paper]));
     const papers = [...all.values()].map((paper) => ({ ...paper, id: paper.reference }));
     patch(
       view,
       papers.length ? overview(id, papers, location) : h("p.empty", "Nothing is entered yet."),
-      reference && papers.map((paper) => details(id, paper)),
+      reference && papers.map((paper) => details(id, paper, canNameOrder)),
       booked.hasMore && more,
     );
   });

@@ -13,6 +13,8 @@ const NOTES = {
   before_count: "Counted again since",
   uncounted: "Not counted",
   recount: "Has moved: count it again",
+  released: "Booked before, now offered as new goods",
+  attached: "Booked before, now counts for the order",
 };
 
 /** `state` is "waiting" or "ready". An order with several items can be in several reports. */
@@ -55,7 +57,9 @@ export function describe(reports, { unitsLabel, isTransfer }) {
     [`Available${total}`, (line) => number(line.available), "right"],
   ]);
   const doubled = adviceIn(reports, "doubled");
-  const apart = [...doubled, ...adviceIn(reports, "for_programs")];
+  const apart = ["doubled", "for_programs", "open_order"].flatMap((code) =>
+    adviceIn(reports, code),
+  );
   const notes = reports.flatMap((one) => one.notes).filter((note) => !apart.includes(note));
   return [
     doubled.map((note) => h("p.note.warn", note)),

@@ -5,7 +5,11 @@ import { checkbox, field, select } from "./dom.js";
 
 const ARRIVED = { "": "Has arrived", replace: "Replaces the earlier one" };
 const ON_ORDER = { expected: "Is on order", "expected replace": "Replaces the earlier order" };
-const MOVED = { "": "Is new", replace: "Replaces the earlier one" };
+const MOVED = {
+  "": "Is new",
+  already_moved: "Has already happened",
+  replace: "Replaces the earlier one",
+};
 
 export const stepFields = ({ isCount, isTransfer }) =>
   isCount
@@ -25,6 +29,18 @@ export function stepsOf({ steps = "", part = "", full }) {
 }
 
 /**
+ * Returns a function that calls `sends` one after the other, and returns their reports. After a
+ * failure, the function continues with the one that has failed.
+ */
+export function inSequence(sends) {
+  const reports = [];
+  return async () => {
+    while (reports.length < sends.length) reports.push(await sends[reports.length]());
+    return reports;
+  };
+}
+
+/**
  * Returns a function that sends all pages of a request, and joins their reports. `prepareAt` gets
  * the cursor. After a failure, the function continues with the page that has failed.
  */
@@ -37,7 +53,7 @@ export function paged(prepareAt) {
       send = next_cursor && prepareAt(next_cursor);
     }
     const all = (name) => reports.flatMap((one) => one[name] ?? []);
-    const lists = ["lines", "notes", "advice", "waiting_orders", "ready_orders"];
+    const lists = ["lines", "notes", "advice", "open_orders", "waiting_orders", "ready_orders"];
     return { ...reports.at(-1), ...Object.fromEntries(lists.map((name) => [name, all(name)])) };
   };
 }

@@ -3,19 +3,21 @@
 import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./api.js";
 import { units } from "./dialog.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
-import { adviceIn, answer, asksForNewGoods, newGoodsBox } from "./doubled.js";
+import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
 import { columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
 import { refillLines } from "./refill.js";
 import { advises, furtherPallet, messageOf, reword } from "./refusal.js";
+import { releaseButton } from "./release.js";
 import { inTurn, takeScans } from "./scanner.js";
 import { findExactly } from "./search.js";
 import { UNITS, createDraft } from "./sheet-draft.js";
 import { placeOf } from "./sheet-place.js";
+import { countQuestion, orderChoice } from "./sheet-questions.js";
 import { describe } from "./sheet-report.js";
-import { paged, stepsOf } from "./sheet-steps.js";
+import { inSequence, paged, stepsOf } from "./sheet-steps.js";
 import { canAt } from "./token.js";
 import { notify } from "./write.js";
 
@@ -43,7 +45,7 @@ const KINDS = {
     path: "/v1/transfers",
     isTransfer: true,
     title: "Move goods",
-    about: "Moves all lines or none. With a time, a lack of stock does not refuse them.",
+    about: "Moves all lines or none. A lack of stock refuses them, unless they have moved already.",
     referenceLabel: "Reference of the transfer",
     timeLabel: "Already moved at",
     unitsLabel: "Moved",
@@ -91,7 +93,8 @@ function movedWarning(lines) {
 function skippedWarning({ isCount }, reports, { reference, steps }) {
   const lines = reports.flatMap((one) => one.lines);
   const skipped = lines.filter((line) => line.status === "already_booked");
-  if (isCount || steps || !skipped.length) return null;
+  const { replace, expected } = stepsOf({ steps });
+  if (isCount || replace || expected || !skipped.length) return null;
   const names = skipped.slice(0, NAMED_MAX).map(({ sku, title }) => sku ?? title);
   const more = skipped.length > NAMED_MAX && ` and ${skipped.length - NAMED_MAX} more`;
   return [
@@ -136,8 +139,10 @@ export function page({ id, query, signal }) {
   let file, fileTime;
   /** Counts the changes of the input, so that no preview of an earlier input is offered. */
   let edits = 0;
+  /** The answer whether a transfer was before a count. It holds until the lines change. */
+  let moved = null;
   const given = { reference: query.get("reference") ?? undefined, steps: query.get("steps") ?? "" };
-  const draft = createDraft(kind, place, given, invalidate, signal);
+  const draft = createDraft(kind, place, given, onedit, signal);
   const ends = kind.isTransfer && { from: "From", to: "To" };
   const fields = place.at ? { ...FIELDS, location: "Location", ...ends } : FIELDS;
   const columns = columnChooser(fields, check);
@@ -159,7 +164,7 @@ export function page({ id, query, signal }) {
   const outcome = h("div.stack");
   /** Its box appears with the first warning, and stays until the sheet is booked or discarded. */
   const question = h("form", { hidden: true, onchange: check }, newGoodsBox());
-  let asks = false;
+  const order = orderChoice(id === "receive" ? query.get("order") : null, onorder);
   const hasInput = () => Boolean(file) || draft.lines().length > 0;
 
   function show(tone, message, details, [text, action] = []) {
@@ -185,6 +190,17 @@ export function page({ id, query, signal }) {
     showDraft("", [], null, hasInput() ? ["Preview", check] : []);
   }
 
+  function onedit() {
+    moved = null;
+    // Goods on order fulfil no order.
+    if (stepsOf(valuesOf(draft.details)).expected) order.reset();
+    invalidate();
+  }
+
+  function onorder() {
+    if (hasInput()) check();
+  }
+
   function clear() {
     file = fileTime = null;
     columns.reset();
@@ -195,6 +211,9 @@ export function page({ id, query, signal }) {
   function forgetAnswer() {
     question.reset();
     question.hidden = true;
+    order.reset();
+    // A reload must not choose this order for the next delivery.
+    if (query.has("order") && !signal.aborted) setQuery({ location: place.at });
   }
 
   function discard() {
@@ -223,6 +242,7 @@ export function page({ id, query, signal }) {
     if (dropped.hidden) return notify("bad", "Book or discard the lines before you add a file.");
     // A corrected file keeps `fileTime`, or it would undo the sales since the first preview.
     file = chosen;
+    moved = null;
     draft.detach();
     patch(fileName, file.name);
     columns.reset();
@@ -230,20 +250,23 @@ export function page({ id, query, signal }) {
   }
 
   /** A request has one time, so lines that were counted at different times need several. */
-  function requests(dry_run) {
+  function requests(dry_run, goods = newGoodsOf(valuesOf(question))) {
     const values = valuesOf(draft.details);
     const reference = values.reference.trim() || undefined;
     const steps = stepsOf(values);
     // A count since the scans has seen the delivery. One time keeps the delivery in one request.
     const isArrival = !file && !kind.isTransfer && !values.steps;
     const arrivedAt = isArrival && Math.max(...draft.lines().map(({ at }) => at));
-    const timeOf = (own) => stamp(values.happened_at || (kind.isCount ? own : arrivedAt));
-    const goods = answer(asks && !steps.part, valuesOf(question).new_goods);
-    const terms = { reference, ...steps, ...place.fields, ...goods };
+    const timeOf = (own) =>
+      stamp(values.happened_at || moved?.at || (kind.isCount ? own : arrivedAt));
+    const answers = { ...(!steps.part && goods), order: order.value() || undefined };
+    const terms = { reference, ...steps, ...place.fields, ...answers };
     if (file) {
       const times = { happened_at: timeOf(), saved_at: kind.isCount ? stamp(fileTime) : undefined };
       const parameters = { ...terms, ...times, dry_run, map: columns.map() };
-      return [paged((cursor) => prepareFile(kind.path, file, { ...parameters, cursor }))];
+      // A release sends the file after the page has dropped it.
+      const sent = file;
+      return [paged((cursor) => prepareFile(kind.path, sent, { ...parameters, cursor }))];
     }
     const sender = (body) =>
       paged((cursor) => prepare("POST", url(kind.path, { dry_run }), { ...body, cursor }));
@@ -259,7 +282,8 @@ export function page({ id, query, signal }) {
 
   function offer(reports) {
     columns.show(reports[0].columns);
-    if (adviceIn(reports, "doubled").length) question.hidden = false;
+    if (kind.isCount && adviceIn(reports, "doubled").length) question.hidden = false;
+    order.offer(reports);
     const due = reports
       .flatMap((one) => one.lines)
       .filter((one) => !["already_booked", "recount"].includes(one.status));
@@ -268,21 +292,34 @@ export function page({ id, query, signal }) {
     if (!due.length) {
       return show("warn", ["Nothing is left to book.", skipped], details, ["Preview", check]);
     }
+    if (order.isMissing()) {
+      const demand = " Some of these items are on order. Choose the order, or “No order”.";
+      showDraft("This is a preview. ", [demand, skipped], details);
+      return outcome.append(h("div.row.end", button("Discard", discard)));
+    }
     const warning =
       file &&
       kind.isCount &&
       !valuesOf(draft.details).happened_at &&
       ` The file is taken as counted at ${time(fileTime)}, when it was saved. If you have ` +
         "counted earlier, fill in “Counted at”, so that the sales since then are kept.";
-    const moved = kind.isCount && !file && movedWarning(draft.lines());
+    const changed = kind.isCount && !file && movedWarning(draft.lines());
     // The rows of a file can have their own locations.
     const where = due.every((line) => line.location === place.at) ? place.text : "";
     const action = [`Book ${count(due.length, "item")}${where}`, start];
-    showDraft("This is a preview. ", [warning, moved, skipped], details, action);
+    const prefix = ["This is a preview. ", moved && `The goods have moved ${moved.words}. `];
+    showDraft(prefix, [warning, changed, skipped], details, action);
   }
 
   function refuse(problem, suffix) {
     const again = ["Check again", check];
+    const own = edits;
+    const asked = countQuestion(problem, (at, words) => {
+      if (own !== edits) return;
+      moved = { at, words };
+      check();
+    });
+    if (asked) return show("warn", asked.message, asked.buttons, ["Preview", check]);
     if (problem.columns?.length) {
       columns.show(problem.columns);
       const message = [h("strong", "Choose the columns above. "), messageOf(problem, FOR_SELECTS)];
@@ -304,7 +341,6 @@ export function page({ id, query, signal }) {
     show("plain", "Checking…");
     try {
       if (file) fileTime ??= await savedAt(file);
-      asks = !kind.isTransfer && (await asksForNewGoods(kind.isCount, signal));
       for (const send of requests(true)) if (own === edits) reports.push(await send());
       if (own === edits) offer(reports);
     } catch (problem) {
@@ -320,14 +356,30 @@ export function page({ id, query, signal }) {
     show("plain", "Waiting for the last scans…");
     inTurn(() => {
       if (signal.aborted) notify("bad", "Nothing was booked, because the page was left.");
-      else if (own === edits) book(requests(false), []);
+      else if (own === edits) book(requests(false), [], kind.isCount && asNewGoods());
       else if (hasInput()) check();
     });
   }
 
-  /** Continues after the requests that have their `reports`. */
-  async function book(sends, reports) {
-    inputs.inert = question.inert = true;
+  /** The requests that send this count again, and so release the units that it withholds. */
+  function asNewGoods() {
+    const sender = (dry_run) => inSequence(requests(dry_run, { new_goods: true }));
+    return { preview: sender(true), send: sender(false) };
+  }
+
+  /** Adds the button to the result of a count, unless the clerk has begun the next one. */
+  async function offerRelease(reference, reports, again) {
+    const own = edits;
+    function onreleased(replies) {
+      if (own === edits) show("good", `“${reference}” is booked.`, describe(replies, kind));
+    }
+    const release = await releaseButton(reference, reports, again, onreleased);
+    if (release && own === edits) outcome.append(h("div.row.end", release));
+  }
+
+  /** Continues after the requests that have their `reports`. A count has requests for `again`. */
+  async function book(sends, reports, again) {
+    inputs.inert = question.inert = order.element.inert = true;
     status.focus();
     const [lines, values] = [draft.lines(), valuesOf(draft.details)];
     const { reference, part } = values;
@@ -345,20 +397,23 @@ export function page({ id, query, signal }) {
       const [tone, message] = [skipped ? "warn" : "good", [result, skipped]];
       if (signal.aborted) notify(tone, message);
       else show(tone, message, describe(reports, kind));
+      if (again && !signal.aborted) offerRelease(reference, reports, again);
     } catch (problem) {
       if (unmark && !reports.length && problem.outcome === "not_applied") unmark();
       const advice = " Items may be booked already. With the same reference, none is booked twice.";
       const reason = reword(problem, draft.details);
       if (signal.aborted) notify("bad", `“${reference}”: ${reason}${advice}`);
+      const retry = ["Book again", () => book(sends, reports, again)];
       if (problem.status < 500 && !problem.retryable) refuse(problem, reports.length > 0 && advice);
-      else show("warn", problem.message + advice, null, ["Book again", () => book(sends, reports)]);
+      else show("warn", problem.message + advice, null, retry);
     }
-    inputs.inert = question.inert = false;
+    inputs.inert = question.inert = order.element.inert = false;
   }
 
   takeScans(signal, add);
   invalidate();
   const about = [kind.about, kind.isCount && countingRule(signal)];
   const papers = linkButton(url(kind.path.slice("/v1".length), { location: place.at }), "Papers");
-  return [heading(kind.title, about, papers), inputs, h("div.card", status, question, outcome)];
+  const result = h("div.card", status, question, order.element, outcome);
+  return [heading(kind.title, about, papers), inputs, result];
 }

@@ -1,11 +1,12 @@
 // @ts-check
 // The forms that receive, write off, count and price one item.
 
-import { Problem, get, hasFacts, hasShipments, list, prepare, readAt } from "./api.js";
+import { Problem, get, hasFacts, hasShipments, hasWithheld, list, prepare, readAt } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, field, h } from "./dom.js";
-import { answer, asksForNewGoods, newGoodsBox } from "./doubled.js";
+import { newGoodsBox, newGoodsOf } from "./doubled.js";
 import { count, money, number, signed, time, toCents, withSku } from "./format.js";
+import { dismissWithheld } from "./item-locations.js";
 import { MAIN, hasLocations, locationSelect, onHandAt, ownLocation, titleOf } from "./locations.js";
 import { can, canAt } from "./token.js";
 import { notify } from "./write.js";
@@ -65,12 +66,19 @@ const USED_NOTE = {
 /** It sends no version, which each sale would change. The reference prevents a double entry. */
 async function deliveryForm({ id }, place) {
   const path = `/v1/items/${id}`;
-  const [item, asks] = await Promise.all([get(path), asksForNewGoods(false)]);
+  const item = await get(path);
+  const onOrder =
+    item.incoming &&
+    h(
+      "p.note.plain",
+      `On order: ${count(item.incoming, "unit")}. If these goods are for an order, use ` +
+        "“Receive a delivery” on the Stock page, which asks for that order.",
+    );
   return {
     action: "Receive",
     subject: withSku(item),
     hint: describeStock(item),
-    state: await lastMovements(item),
+    state: [onOrder, await lastMovements(item)],
     fields: [
       locationField(item, place),
       units("Received units", "delta", { value: null }),
@@ -78,7 +86,7 @@ async function deliveryForm({ id }, place) {
     ],
     request: ({ delta, reference, location }) => {
       const body = { reason: "received", delta: +delta, reference: reference.trim(), location };
-      return prepare("POST", `${path}/stock`, { ...body, ...answer(asks) });
+      return prepare("POST", `${path}/stock`, body);
     },
     explain: ({ code }) =>
       code in USED_NOTE && `${USED_NOTE[code]} A further pallet needs its own reference.`,
@@ -164,16 +172,26 @@ async function countForm(item, change, place) {
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
-  const asks = await asksForNewGoods(true);
+  const asks = hasLocations() && (await hasWithheld());
   function request({ set, reference, location, new_goods }) {
     const body = { set: Number(set), reason: "count", reference, location };
     if (!at) return change("POST", "/stock", body);
-    const fact = { ...body, happened_at: at, ...answer(asks, new_goods) };
+    const fact = { ...body, happened_at: at, ...newGoodsOf({ new_goods }) };
+    place = location;
     return prepare("POST", `/v1/items/${item.id}/stock`, fact);
   }
-  const withheld = ({ withheld: now = 0 }) =>
-    now > (item.withheld ?? 0) &&
-    ` ${number(now)} withheld, because another location may have them in its books.`;
+  /** This count may have no reference to send again, so a dismissal releases its units. */
+  function withheld(stored) {
+    if ((stored.withheld ?? 0) <= (item.withheld ?? 0)) return null;
+    const own = stored.withheld_by?.find(
+      (one) => one.location === place && Date.parse(one.happened_at) === Date.parse(at || ""),
+    );
+    const release = () => dismissWithheld(stored, own);
+    return [
+      ` ${number(stored.withheld)} withheld, because another location may have them in its books. `,
+      own && can("stock") && button("Release as new goods", release),
+    ];
+  }
   return {
     action: "Count",
     subject: withSku(item),
@@ -182,9 +200,13 @@ async function countForm(item, change, place) {
     advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [locationField(item, place), counted, referenceField(), asks && newGoodsBox()],
     request,
-    done: (stored) => [onHand(stored), withheld(stored), asOf && ` ${asOf}`],
+    done: (stored) => [onHand(stored), asOf && ` ${asOf}`, withheld(stored)],
   };
 }
+
+/** Opens the form that counts an item at the location `place`. */
+export const countAt = ({ id }, place) =>
+  askAbout("item", id, (item, change) => countForm(item, change, place));
 
 function setPrice(item, currency) {
   ask({
@@ -206,7 +228,7 @@ export function stockActions(item, currency, place) {
   return [
     button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
     button("Write off", () => open(writeOffForm), { about }),
-    button("Count", () => open(countForm), { about }),
+    button("Count", () => countAt(item, place), { about }),
     can("stock") && button("Set price", () => setPrice(item, currency), { about }),
   ];
 }

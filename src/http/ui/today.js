@@ -15,7 +15,8 @@ const WORK = [
   ["To ship", "order", { fulfillment: "ready" }, "#/orders?state=ready"],
   ["Waiting for stock", "order", { fulfillment: "waiting" }, "#/orders?state=waiting"],
   ["To reorder", "item", { reorder: true }, "#/stock?available_below=reorder"],
-  ["Below zero", "item", { below_zero: true }, "#/stock?available_below=below_zero"],
+  // The items that will soon refuse customers come first.
+  ["Below zero", "item", { below_zero: true }, "#/stock?available_below=below_zero&sort=available"],
 ];
 
 /** The further work of the token's location. */

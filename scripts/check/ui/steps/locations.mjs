@@ -197,9 +197,9 @@ export async function shelfBelowZeroHasRemedies() {
   await page.getByRole("link", { name: /^Below zero: [1-9]/ }).click();
   await see(page, "tbody tr", /Wall lamp.*3 available.*2 below zero/);
   await page.getByRole("link", { name: "Wall lamp" }).click();
-  await see(page, ".note.warn", /2 units below zero at High Street.*Move goods/);
+  await see(page, ".sum li", /− 2 below zero at town.*the transfer.*Count at High Street/);
   await api("POST", "/v1/items/40002/stock", { set: 0, reason: "count", location: "town" });
-  await see(page, ".note.warn", "withholds 2 units");
+  await see(page, ".sum li", "− 2 withheld after a count at town");
   await see(page, "tr:first-child [data-title='On hand − committed']", /^5$/);
   await see(page, ".row", "2 units at High Street, counted");
   await audit(page);

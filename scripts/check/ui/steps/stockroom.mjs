@@ -46,6 +46,8 @@ export async function unknownScanGetsItsItem() {
   await page.getByRole("link", { name: "Receive", exact: true }).click();
   await see(page, "h1", "Receive a delivery");
   await seeLocations();
+  assert(await page.getByRole("radio", { name: "PO-9" }).isChecked());
+  await fill(page, { "Reference of the delivery": "DN-90" });
   await scan(page, EAN);
   await scan(page, EAN);
   await see(page, ".notice", "ignored 2 times");
@@ -71,7 +73,7 @@ export async function deliveryIsClosedAndUndone() {
   await act(page, "Close short", {}, "is done");
   assert.equal((await api("GET", ITEM)).incoming, undefined);
   await open(page, "/deliveries");
-  await page.getByRole("link", { name: /^PO-9\// }).click();
+  await page.getByRole("link", { name: "DN-90" }).click();
   await act(page, "Undo", {}, "is done");
   assert.equal(await inTown(), 0);
 }
