@@ -193,6 +193,7 @@ def finds_what_the_new_defaults_concern() -> None:
     orders.append("with-address")
     sale = json.loads(run("pygmy buy 1 --reference with-address --metadata street=High --json"))
     run("pygmy policy set commit_until_shipped=true")
+    run("pygmy location set town --withhold-found false", "pygmy location remove town")
     unerased = documented("select(.customer == null")
     assert run(unerased).split() == [str(sale["id"])]
     run(f"pygmy erase-order {sale['id']} --reference=false")

@@ -38,7 +38,7 @@ class Rush:
         self.cluster.run("owner", "import coats.csv")
         for name, units in FIRST_UNITS.items():
             write_table("note.csv", "SKU,Quantity", [(sku, units) for sku in COATS])
-            self.cluster.run("ada", f"receive note.csv --reference coats --location {name}")
+            self.cluster.run("ada", f"receive note.csv --reference coats/{name} --location {name}")
             for sku in COATS:
                 self.shelves[name].move(sku, units)
 
