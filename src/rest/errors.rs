@@ -131,8 +131,8 @@ pub(super) const DECIDE_SHIPPING: &str = "if you report each shipment, run `pygm
 const DOUBLED_DELIVERY: &str = " Do not enter the same goods again. Those that were passed on from \
     another location need only their transfer. To correct or move the first entry, send all lines \
     of its reference, of any item, with `replace` (pygmy receive --replace). If that reference is \
-    wrong, take it back with `undo` (--undo) first. Further goods need a reference of their own, \
-    such as DN-7/2 after DN-7/1, or `new_goods` (--new-goods).";
+    wrong, take it back with `undo` first. Further goods need a reference of their own, \
+    such as DN-7/2 after DN-7/1, or `new_goods`.";
 const REPLACE_DELIVERY: &str = "A further delivery needs another reference. If the first one was a \
                                 mistake, send all of its lines again with `replace`.";
 const REPEATED_DELIVERY: &str = "Only a further delivery needs another reference, such as PO-7/2 \
@@ -197,7 +197,7 @@ pub(super) fn detail(rejection: &Rejection) -> String {
         ),
         Rejection::Stockroom(StockroomRefusal::TransferNeedsTime { counted_ms, .. }) => &format!(
             " Nothing was changed. That count was at {}. If the goods have moved before it, give \
-             `happened_at` (--happened-at) as {}, or as their true time. If they have moved since, \
+             `happened_at` as {}, or as their true time. If they have moved since, \
              give the present time (--happened-at now).",
             time(*counted_ms),
             time(before(*counted_ms))
@@ -319,7 +319,9 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
             " Check the reference. A delivery that is only on order needs `expected`."
         }
         StockroomRefusal::UnknownOrder(_) => " `pygmy receive --list` shows the open orders.",
-        StockroomRefusal::TooManyDeliveries(_) => " Close the order, and enter its rest anew.",
+        StockroomRefusal::TooManyDeliveries(_) => {
+            " Close the order, and enter its rest as a new one."
+        }
         StockroomRefusal::LongPaper => " Give the further lines another reference.",
         StockroomRefusal::TooManyExpected { .. } => {
             " Close those that will not arrive, with `expected` and `undo`."

@@ -1,6 +1,7 @@
 //! Tests of the REST interface without a listener, on a single-node cluster.
 
 mod amendments;
+mod availability;
 mod backup;
 mod batch;
 mod bodies;
@@ -36,6 +37,7 @@ mod journal;
 mod legacy;
 mod limits;
 mod locations;
+mod named_orders;
 mod new_goods;
 mod openapi;
 mod order_search;

@@ -111,6 +111,34 @@ fn stockroom_has_golden_bytes() {
 }
 
 #[test]
+fn full_counts_and_named_orders_have_golden_bytes() {
+    use pygmy_storage::model::{BookStock, Locations, StockFact, StockroomRefusal};
+    let mut sheet = BookStock::new(StockReason::Recount, None, StockFact::default());
+    sheet.coverage.left_out.insert(1);
+    sheet.coverage.recount.insert((2, "t".into()));
+    sheet.coverage.full_ms = Some(9);
+    sheet.order = Some("o".to_owned());
+    check_sealed(&sheet, "1100000d00000000000000000000010101020174010901016f");
+    let expected = codec::decode_form(
+        Level::new(17),
+        b"\x01\x01r\x01t\x05\x02\x09\x01\x01d",
+        "an expected line",
+    );
+    let discrepancies = codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09", "a recount");
+    let (expected, discrepancies) = (Some(expected.unwrap()), Some(discrepancies.unwrap()));
+    check_sealed(
+        &Item { expected, discrepancies, ..item() },
+        "110101540158020300050101060507fb2c01000000000000000000000000000000000100000000000101740901010172017405020901016400",
+    );
+    let locations: Locations =
+        codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09\x07", "locations").unwrap();
+    check_sealed(&locations, "1100000000000101740907");
+    let (name, location) = ("n".to_owned(), "t".to_owned());
+    let undated = StockroomRefusal::TransferNeedsTime { name, location, counted_ms: 9 };
+    check_sealed(&Rejection::Stockroom(undated), "11320b016e017409");
+}
+
+#[test]
 fn skipped_downtime_has_golden_bytes() {
     check_sealed(&Command::SkipDowntime(7), "102d07");
 }
@@ -178,6 +206,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             shelf: None,
             other_location: None,
             takes_back: false,
+            is_left_out: false,
             note: None,
             source: Default::default(),
         },
@@ -483,6 +512,7 @@ fn chunk_summaries_have_golden_bytes() {
         shelf: None,
         other_location: None,
         takes_back: false,
+        is_left_out: false,
         note: None,
         source: Default::default(),
     };

@@ -1,7 +1,7 @@
-//! The questions that a person at a terminal gets, and that change nothing for a script.
+//! A person at a terminal confirms some commands. No answer changes what a command books.
 
 use std::{
-    io::{BufRead, BufReader, Read, Write},
+    io::Write,
     process::{Child, Command, Output, Stdio},
 };
 
@@ -11,7 +11,7 @@ use pygmy_harness::{
     process::pygmy_ok,
     skipped,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Gives a command a job of its own, as a prompt does.
 const PROMPT: &str = "set -m;";
@@ -82,134 +82,51 @@ async fn offered(cluster: &Cluster) -> Value {
     vases.json()["items"][0]["available"].clone()
 }
 
-/// Waits for a question that a script need not answer. Returns the output so far.
-fn until_question(command: &mut Child) -> String {
-    let (mut output, mut text) = (BufReader::new(command.stdout.as_mut().unwrap()), String::new());
-    while !text.contains("Without an answer") && output.read_line(&mut text).unwrap() > 0 {}
-    text
+/// Runs a command at a terminal, with a line for any question. Returns its output.
+fn typed(cluster: &Cluster, before: &str, line: &str, answer: &str) -> Option<String> {
+    let line = format!("{line} --url {}", cluster.facade(""));
+    let command = start("consent", before, &line)?;
+    Some(String::from_utf8(finish(command, answer).stdout).unwrap())
 }
 
-/// The shell's words, the line, the answer if it must ask, a part of its output, and the vases that
-/// are offered then.
-type Step<'a> = (&'a str, String, Option<&'a str>, &'a str, u64);
-
-async fn run(cluster: &Cluster, test: &str, steps: &[Step<'_>]) {
-    for (before, line, answer, says, available) in steps {
-        let line = format!("{line} --url {}", cluster.facade(""));
-        let Some(mut command) = start(test, before, &line) else { return };
-        let mut output = until_question(&mut command);
-        assert_eq!(output.contains("Without an answer"), answer.is_some(), "{line}: {output}");
-        output += &String::from_utf8(finish(command, answer.unwrap_or("")).stdout).unwrap();
-        assert!(output.contains(says), "{line}: {output}");
-        assert_eq!(offered(cluster).await, *available, "{line}: {output}");
-    }
-}
-
+/// Town's count finds one more vase each time, which the depot's books may still have.
 #[tokio::test]
-async fn first_location_offers_the_guard() {
-    let steps = [
-        ("", "stock sku:V --delta 10".into(), None, "Vase", 10),
-        (PROMPT, "location set town".into(), Some("n"), "can offer them twice", 10),
-        ("", "location remove town".into(), None, "Removed", 10),
-        (PROMPT, "location set town".into(), Some(""), "now withhold", 10),
-        ("", "stock sku:V --set 3 --location town".into(), None, "are withheld", 10),
-        ("", "location set main --withhold-found false".into(), None, "main", 10),
-        (PROMPT, "location set port".into(), None, "can offer them twice", 10),
-    ];
-    run(&branches(&[]).await, "first_location_offers_the_guard", &steps).await;
-}
-
-#[tokio::test]
-async fn delivery_is_doubled_only_after_consent() {
-    let (one, town) = ("stock sku:V --delta 10 --reference", "--location town");
-    let (sheet, nothing) = ("receive --sku V:10 --reference", "nothing was changed");
-    let steps = [
-        (PROMPT, format!("{one} DN"), None, "Vase", 10),
-        (PROMPT, format!("{one} DN"), None, "already", 10),
-        (PROMPT, "stock sku:V --delta 9 --reference DN".into(), None, "another quantity", 10),
-        (PROMPT, format!("{one} DN {town}"), Some(""), nothing, 10),
-        (PROMPT, format!("{sheet} dn"), Some(""), nothing, 10),
-        ("", format!("{one} DN --yes"), None, "already", 10),
-        ("", format!("{sheet} DN {town} --yes"), None, "to main already", 10),
-        (PROMPT, format!("{sheet} DN {town}"), Some("new"), "Vase", 20),
-        (PROMPT, format!("{one} DN --new-goods"), None, "already", 20),
-        ("", format!("{one} DN"), None, "already", 20),
-        ("", format!("{one} DN --unique-reference=false"), None, "a second time", 30),
-    ];
-    run(&branches(&["town"]).await, "delivery_is_doubled_only_after_consent", &steps).await;
-}
-
-#[tokio::test]
-async fn found_units_are_offered_only_after_consent() {
+async fn count_has_one_result_wherever_it_runs() {
+    let cluster = branches(&["town"]).await;
+    let url = cluster.facade("");
+    pygmy_ok(&["receive", "--sku", "V:20", "--reference", "DN", "--url", &url]).await;
     let piped = format!("{PROMPT} printf 'SKU,Counted\\nV,3\\n' |");
-    let (town, withheld) = ("--location town", "are withheld");
-    let steps = [
-        (PROMPT, "count --sku V:20".into(), None, "Vase", 20),
-        (PROMPT, format!("count --sku V:1 {town}"), Some("n"), "nothing was changed", 20),
-        (PROMPT, format!("stock sku:V --set 1 {town}"), Some(""), withheld, 20),
-        ("", format!("count --sku V:2 {town} --yes"), None, withheld, 20),
-        (&piped, format!("count - {town}"), Some(""), withheld, 20),
-        (PROMPT, format!("count --sku V:4 {town} --json"), Some("y"), withheld, 20),
-        ("", format!("count --sku V:5 {town} --full"), None, withheld, 20),
-        (PROMPT, format!("count --sku V:6 {town}"), Some("new"), "Vase", 21),
-        (PROMPT, format!("count --sku V:7 {town}"), Some("x\nx\nx\nquit"), "is no answer", 21),
-        (PROMPT, format!("stock sku:V --set 7 {town} --new-goods"), None, "Vase", 22),
-        ("", format!("stock sku:V --set 8 {town}"), None, "offered twice", 23),
-        ("exec", format!("count --sku V:9 {town}"), None, "offered twice", 24),
-        ("", "location set main --withhold-found true".into(), None, "main", 24),
-        ("", format!("count --sku V:10 {town}"), None, withheld, 24),
-    ];
-    run(&branches(&["town"]).await, "found_units_are_offered_only_after_consent", &steps).await;
+    for (before, line, answer) in [
+        (PROMPT, "count --sku V:1", "new"),
+        (PROMPT, "stock sku:V --set 2", ""),
+        (&piped, "count -", ""),
+        ("", "count --sku V:4", ""),
+        ("exec", "count --sku V:5 --yes", ""),
+        (PROMPT, "count --sku V:6 --full", "y"),
+    ] {
+        let line = format!("{line} --location town");
+        let Some(output) = typed(&cluster, before, &line, answer) else { return };
+        assert!(output.contains("are withheld"), "{line}: {output}");
+        assert_eq!(offered(&cluster).await, 20, "{line}: {output}");
+    }
+    let item = pygmy_ok(&["item", "sku:V", "--url", &url]).await;
+    assert!(item.contains("-  6 withheld after a count at town"), "{item}");
+    assert!(item.contains("Count this item at main,"), "{item}");
 }
 
-/// Each count finds 2 vases, and 1 is sold while it asks.
 #[tokio::test]
-async fn count_keeps_the_sales_during_its_question() {
+async fn no_answer_books_a_delivery_twice() {
     let cluster = branches(&["town"]).await;
     let url = cluster.facade("");
     pygmy_ok(&["receive", "--sku", "V:10", "--reference", "DN", "--url", &url]).await;
-    let sold = json!([{ "sku": "V", "quantity": 1 }]);
-    let sale =
-        json!({ "already_sold": true, "handed_over": true, "location": "town", "lines": sold });
-    for (count, available) in [("count --sku V:2", 11), ("stock sku:V --set 3", 12)] {
-        let line = format!("{count} --location town --url {url}");
-        let test = "count_keeps_the_sales_during_its_question";
-        let Some(mut command) = start(test, PROMPT, &line) else { return };
-        assert!(until_question(&mut command).contains("offered twice"));
-        assert_eq!(cluster.http.post(&cluster.facade("/v1/orders"), &sale, None).await.status, 201);
-        assert!(finish(command, "new").status.success());
-        assert_eq!(offered(&cluster).await, available, "{count}");
+    for (line, answer, says) in [
+        ("receive --sku V:10 --reference DN --location town", "no, do not book this", "already"),
+        ("stock sku:V --delta 10 --reference dn", "", "already"),
+        ("receive --sku V:20 --reference DN --replace", "no, do not book this", "nothing was"),
+        ("receive --sku V:20 --reference DN --replace", "\u{4}", "nothing was"),
+    ] {
+        let Some(output) = typed(&cluster, PROMPT, line, answer) else { return };
+        assert!(output.contains(says), "{line}: {output}");
+        assert_eq!(offered(&cluster).await, 10, "{line}: {output}");
     }
-}
-
-/// To the program, a sourced script looks like a person.
-#[tokio::test]
-async fn unanswered_commands_book_like_those_of_a_script() {
-    let cluster = branches(&["town"]).await;
-    let (url, test) = (cluster.facade(""), "unanswered_commands_book_like_those_of_a_script");
-    pygmy_ok(&["receive", "--sku", "V:10", "--reference", "DN", "--url", &url]).await;
-    let lines = [
-        "count --sku V:3 --location town",
-        "stock sku:V --delta 10 --reference dn --location main",
-    ];
-    for command in lines.map(|line| start(test, PROMPT, &format!("{line} --url {url}"))) {
-        let (Some(mut command), mut output) = (command, String::new()) else { return };
-        command.stdout.as_mut().unwrap().read_to_string(&mut output).unwrap();
-        assert!(command.wait().unwrap().success(), "{output}");
-        assert!(output.contains("Without an answer"), "{output}");
-    }
-    assert_eq!(offered(&cluster).await, 23);
-
-    // The shell has read one line, and the next one is not for the program.
-    let line = format!("count --sku V:4 --location town --url {url}; read next; echo \"<$next>\"");
-    let command = start(test, &format!("read first; {PROMPT}"), &line).unwrap();
-    let output = String::from_utf8(finish(command, "one\ntwo").stdout).unwrap();
-    assert!(output.contains("<two>"), "{output}");
-    assert_eq!(offered(&cluster).await, 24);
-
-    let mut command = start(test, PROMPT, &line.replace("V:4", "V:5")).unwrap();
-    assert!(until_question(&mut command).contains("Without an answer"));
-    let output = String::from_utf8(finish(command, "pygmy count later.csv").stdout).unwrap();
-    assert!(output.contains("<pygmy count later.csv>"), "{output}");
-    assert_eq!(offered(&cluster).await, 25);
 }

@@ -6,7 +6,7 @@ use super::{
         Conditional, Confirm, Extend, Page, ReadNumber, Release, ReplaceLines, Reservations,
         Reserve,
     },
-    orders::{finish_single, show_new_order},
+    orders::show_new_order,
     prepare::{charges, pending_write::PendingWrite},
     text::show::{self, more},
 };
@@ -21,15 +21,13 @@ use crate::{
 pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let (separate_lines, lines) = (args.cart.separate_lines, args.cart.into_lines());
-    let is_single = lines.len() == 1;
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
     (wanted.separate_lines, wanted.channel) = (separate_lines, args.sales.channel);
     wanted.pickup_location = args.pickup.pickup_location;
     let held = write.send(request::Reserve::new(&wanted)).await;
-    // The store's message names all refused lines.
-    let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
+    let held = write.finish(held)?;
     let id = held.id;
     let next = format!("`pygmy confirm {id}` sells the units, `pygmy release {id}` releases them.");
     let note = (!args.writing.reading.json).then_some(next);

@@ -143,3 +143,37 @@ async fn differences_lack_what_was_explained_since() {
     let row = counted.text().lines().nth(1).unwrap().to_owned();
     assert!(row.contains(",main,7,0,-7,"), "{row}");
 }
+
+#[tokio::test]
+async fn retried_finish_gets_its_first_answer() {
+    let store = shelf().await;
+    ok(&store, part("aisle", "S1,6")).await;
+    after_last_change(&store, 3).await;
+    ok(&store, file("/v1/deliveries?reference=DN", "SKU,Quantity\nS3,1\n")).await;
+    let finish = || step(json!({ "finish": true, "full": true }));
+    let first = ok(&store, finish().key("k")).await;
+    let expected = ["S1 booked -4", "S2 uncounted -1", "S3 recount 0"];
+    assert_eq!(table(&first["lines"], "sku status difference"), expected);
+    assert_eq!(ok(&store, finish().key("k")).await, first);
+
+    let again = ok(&store, finish()).await;
+    assert_eq!(table(&again["lines"], "status"), ["already_booked", "already_booked", "recount"]);
+    let listed = async || ok(&store, get("/v1/counts?reference=c")).await["papers"][0].clone();
+    assert_eq!(table(&listed().await["recount"], "sku"), ["S3"]);
+    after_last_change(&store, 3).await;
+    ok(&store, file("/v1/counts?reference=again", "SKU,Counted\nS3,1\n")).await;
+    assert_eq!(listed().await["recount"], Value::Null);
+}
+
+/// S3 has no units in the books, and S2 is left for a recount.
+#[tokio::test]
+async fn full_count_covers_items_without_units() {
+    let store = shelf().await;
+    let counted = format!("/v1/counts?reference=C&full=true&happened_at={}", minutes_ago(10));
+    ok(&store, file("/v1/deliveries?reference=since", "SKU,Quantity\nS2,1\n")).await;
+    assert_eq!(book(&store, &counted, "S1,10").await, ["S1 booked 0 10", "S2 recount 0 2"]);
+    let late = format!("/v1/deliveries?reference=DN&happened_at={}", minutes_ago(20));
+    let lines = book(&store, &late, "SKU,Quantity\nS2,3\nS3,3\n").await;
+    assert_eq!(lines, ["S2 booked 3 5", "S3 before_count 0 0"]);
+    assert_consistent(&store);
+}

@@ -17,9 +17,10 @@ fn withhold_found(name: &str, is_on: bool) -> TestRequest {
     put(&format!("/v1/locations/{name}"), &json!({ "pooled": true, "withhold_found": is_on }))
 }
 
-async fn doubting_lamps() -> Store {
+/// A store that has switched `withhold_found` off.
+pub(super) async fn believing_lamps() -> Store {
     let store = lamps().await;
-    ok(&store, withhold_found("main", true)).await;
+    ok(&store, withhold_found("main", false)).await;
     store
 }
 
@@ -58,7 +59,7 @@ async fn request_overrules_location_on_found_units() {
             change_in_town(json!({ "set": 5, "reason": "count", "new_goods": new_goods })),
             file(&format!("/v1/counts?reference=N&location=town{query}"), "SKU,Counted\nL,5\n"),
         ] {
-            let store = if doubts { doubting_lamps().await } else { lamps().await };
+            let store = if doubts { lamps().await } else { believing_lamps().await };
             ok(&store, count).await;
             assert_eq!(available(&store).await, offer, "{doubts} {new_goods:?}");
         }
@@ -66,8 +67,8 @@ async fn request_overrules_location_on_found_units() {
 }
 
 #[tokio::test]
-async fn full_count_and_parts_withhold_by_default() {
-    for (new_goods, offer) in [(None, 8), (Some(true), 10)] {
+async fn full_count_and_parts_offer_like_other_counts() {
+    for (doubts, new_goods, offer) in [(true, None, 8), (true, Some(true), 10), (false, None, 10)] {
         let finish = json!({
             "reference": "N", "location": "town", "finish": true, "new_goods": new_goods,
         });
@@ -75,7 +76,7 @@ async fn full_count_and_parts_withhold_by_default() {
             vec![sheet("counts", "town", 5, json!({ "full": true, "new_goods": new_goods }))],
             vec![sheet("counts", "town", 5, json!({ "part": "a" })), post("/v1/counts", &finish)],
         ] {
-            let store = lamps().await;
+            let store = if doubts { lamps().await } else { believing_lamps().await };
             for step in steps {
                 ok(&store, step).await;
             }
@@ -86,7 +87,7 @@ async fn full_count_and_parts_withhold_by_default() {
 
 #[tokio::test]
 async fn new_goods_settle_a_debt() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     ok(&store, till("town", 5)).await;
     let report = ok(&store, sheet("counts", "town", 4, json!({ "new_goods": true }))).await;
     assert_eq!((available(&store).await, &report["advice"]), (json!(9), &Value::Null));
@@ -94,11 +95,11 @@ async fn new_goods_settle_a_debt() {
 
 #[tokio::test]
 async fn report_says_what_to_do_about_found_units() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     for (path, new_goods, warning, remedy) in [
         ("counts?dry_run=true", None, "offered twice", "--withhold-found true"),
         ("counts?dry_run=true", Some(false), "are withheld", "--new-goods"),
-        ("counts", Some(false), "are withheld", "--dismiss-withheld"),
+        ("counts", Some(false), "count these items at main and outlet", "\"N\" --new-goods"),
     ] {
         let report = ok(&store, sheet(path, "town", 5, json!({ "new_goods": new_goods }))).await;
         assert_eq!(table(&report["advice"], "code"), ["doubled", "for_programs"]);
@@ -121,7 +122,7 @@ async fn change_of_one_item_warns_like_a_sheet() {
         (delivery("N"), &["main has this delivery of L", "--withhold-found true"]),
         (delivery("O"), &[]),
     ] {
-        let store = lamps().await;
+        let store = believing_lamps().await;
         ok(&store, sheet("deliveries", "main", 6, json!({}))).await;
         let send = || ok(&store, change_in_town(change.clone()).key("k"));
         let item = send().await;
@@ -138,7 +139,7 @@ async fn change_of_one_item_warns_like_a_sheet() {
 
 #[tokio::test]
 async fn retry_of_believed_count_is_not_told_to_dismiss_earlier_units() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     ok(&store, sheet("counts", "outlet", 6, json!({ "new_goods": false }))).await;
     let count = || ok(&store, change_in_town(json!({ "set": 4, "reason": "count" })).key("k"));
     let item = count().await;
@@ -148,7 +149,7 @@ async fn retry_of_believed_count_is_not_told_to_dismiss_earlier_units() {
 
 #[tokio::test]
 async fn second_quantity_of_a_delivery_is_told_to_replace_the_first() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     let deliver = |units| {
         let unique = json!({
             "delta": units, "reason": "received", "reference": "N", "unique_reference": true,
@@ -165,7 +166,7 @@ async fn second_quantity_of_a_delivery_is_told_to_replace_the_first() {
 
 #[tokio::test]
 async fn corrected_delivery_can_be_booked_at_another_location() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     for (delta, reason) in [(6, "received"), (-6, "correction")] {
         let change = json!({ "delta": delta, "reason": reason, "reference": "N" });
         ok(&store, change_in_town(change)).await;
@@ -175,8 +176,9 @@ async fn corrected_delivery_can_be_booked_at_another_location() {
 }
 
 #[tokio::test]
-async fn reference_that_need_not_be_unique_is_compared_with_other_locations() {
-    for (store, new_goods) in [(doubting_lamps().await, None), (lamps().await, Some(false))] {
+async fn reference_that_need_not_be_unique_is_compared_on_request() {
+    let new_goods = Some(false);
+    for store in [lamps().await, believing_lamps().await] {
         let single = |location, new_goods| {
             let change = json!({
                 "delta": 1, "reason": "received", "reference": "N", "location": location,
@@ -192,14 +194,14 @@ async fn reference_that_need_not_be_unique_is_compared_with_other_locations() {
             let detail = refused(&store, again, Code::WrongState).await;
             assert!(detail.contains("has brought 2 of L to main already"), "{detail}");
         }
-        ok(&store, single("town", Some(true))).await;
+        ok(&store, single("town", None)).await;
         assert_eq!(shelves(&store).await, "main 7, outlet 4, town 4");
     }
 }
 
 #[tokio::test]
 async fn locations_follow_main_until_they_get_a_setting() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     for step in [withhold_found("town", false), location("town", true), location("main", true)] {
         ok(&store, step).await;
     }
@@ -217,7 +219,7 @@ async fn locations_follow_main_until_they_get_a_setting() {
 
 #[tokio::test]
 async fn delivery_that_another_location_has_is_refused() {
-    for (store, new_goods) in [(doubting_lamps().await, None), (lamps().await, Some(false))] {
+    for (store, new_goods) in [(lamps().await, None), (believing_lamps().await, Some(false))] {
         let deliver = |place| sheet("deliveries", place, 6, json!({ "new_goods": new_goods }));
         ok(&store, deliver("main")).await;
         let single = json!({
@@ -246,7 +248,7 @@ async fn delivery_that_another_location_has_is_refused() {
 
 #[tokio::test]
 async fn delivery_can_be_split_moved_and_entered_again() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     ok(&store, sheet("deliveries", "main", 6, json!({}))).await;
     let both = "SKU,Quantity,Location\nL,6,main\nL,2,town\n";
     ok(&store, file("/v1/deliveries?reference=N", both)).await;
@@ -259,7 +261,7 @@ async fn delivery_can_be_split_moved_and_entered_again() {
 
 #[tokio::test]
 async fn location_gets_the_share_that_it_expects() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     let order = "SKU,Quantity,Location\nL,6,main\nL,4,town\n";
     ok(&store, file("/v1/deliveries?reference=N&expected=true", order)).await;
     ok(&store, sheet("deliveries", "main", 6, json!({}))).await;
@@ -274,7 +276,7 @@ async fn late_sale_meets_what_its_count_has_said() {
         [(true, true, 4, 5, 9), (false, false, 3, 2, 6)]
     {
         for sale_comes_first in [true, false] {
-            let store = if is_doubting { doubting_lamps().await } else { lamps().await };
+            let store = if is_doubting { lamps().await } else { believing_lamps().await };
             let said = json!({ "new_goods": new_goods, "happened_at": minutes_ago(10) });
             let mut steps = [sheet("counts", "town", counted, said), late_sale(sold)];
             steps.rotate_left(usize::from(sale_comes_first));
@@ -288,7 +290,7 @@ async fn late_sale_meets_what_its_count_has_said() {
 
 #[tokio::test]
 async fn part_of_an_unsplit_order_is_no_share() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     ok(&store, sheet("deliveries", "main", 10, json!({ "expected": true }))).await;
     ok(&store, sheet("deliveries", "town", 5, json!({}))).await;
     refused(&store, sheet("deliveries", "main", 5, json!({})), Code::WrongState).await;
@@ -310,7 +312,7 @@ async fn dismissal_releases_the_units_of_one_count() {
     let dismiss = |query: &str| request("DELETE", &format!("/v1/items/1/withheld?{query}"));
     // Town has got 3 lamps from the depot, and the later count finds 2 new ones.
     for (place, counted, offer) in [("town", 8, 10), ("outlet", 6, 8)] {
-        let store = doubting_lamps().await;
+        let store = lamps().await;
         ok(&store, count("a", "town", 6, json!({ "happened_at": minutes_ago(10) }))).await;
         ok(&store, count("b", place, counted, json!({}))).await;
         refused(&store, dismiss(""), Code::WrongState).await;
@@ -329,7 +331,7 @@ async fn dismissal_releases_the_units_of_one_count() {
 
 #[tokio::test]
 async fn token_dismisses_the_count_of_its_location() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     ok(&store, count("a", "town", 5, json!({}))).await;
     let token = json!({ "name": "t", "scopes": ["stock"], "location": "outlet" });
     let created = ok(&store, post("/v1/tokens", &token)).await;
@@ -341,20 +343,20 @@ async fn token_dismisses_the_count_of_its_location() {
 }
 
 #[tokio::test]
-async fn sum_of_several_counts_is_marked() {
-    let store = doubting_lamps().await;
+async fn recent_counts_are_listed_apart() {
+    let store = lamps().await;
     for (counted, minutes) in [(4, 30), (6, 20), (7, 10)] {
         let time = json!({ "happened_at": minutes_ago(minutes) });
         ok(&store, count(&minutes.to_string(), "town", counted, time)).await;
     }
     let counts = &store.item(1).await["withheld_by"];
-    assert_eq!(table(counts, "units with_earlier"), ["3 true", "1 null"]);
+    assert_eq!(table(counts, "units with_earlier"), ["1 null", "2 null", "1 null"]);
     refused(&store, request("DELETE", "/v1/items/1/withheld?location=Twn"), Code::Invalid).await;
 }
 
 #[tokio::test]
 async fn counts_with_one_time_are_marked() {
-    let (store, time) = (doubting_lamps().await, json!({ "happened_at": minutes_ago(10) }));
+    let (store, time) = (lamps().await, json!({ "happened_at": minutes_ago(10) }));
     for (reference, counted) in [("a", 4), ("b", 6)] {
         ok(&store, count(reference, "town", counted, time.clone())).await;
     }
@@ -363,7 +365,7 @@ async fn counts_with_one_time_are_marked() {
 
 #[tokio::test]
 async fn units_of_a_removed_location_are_dismissed_last() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     let moved = json!({ "reference": "T", "from": "van", "to": "town" });
     for step in [
         count("a", "van", 2, json!({})),
@@ -381,9 +383,9 @@ async fn units_of_a_removed_location_are_dismissed_last() {
 
 #[tokio::test]
 async fn retry_of_a_count_keeps_its_advice() {
-    let overdrawn = lamps().await;
+    let overdrawn = believing_lamps().await;
     ok(&overdrawn, till("town", 5)).await;
-    for store in [lamps().await, doubting_lamps().await, overdrawn] {
+    for store in [believing_lamps().await, lamps().await, overdrawn] {
         let send = || ok(&store, count("a", "town", 5, json!({})).key("k"));
         let advice = send().await["advice"].clone();
         assert_eq!((&advice[0]["code"], &send().await["advice"]), (&json!("doubled"), &advice));
@@ -392,7 +394,7 @@ async fn retry_of_a_count_keeps_its_advice() {
 
 #[tokio::test]
 async fn only_an_opening_count_vouches_for_late_sales() {
-    let store = doubting_lamps().await;
+    let store = lamps().await;
     ok(&store, count("a", "town", 3, json!({ "happened_at": minutes_ago(10) }))).await;
     ok(&store, count("b", "town", 4, json!({ "new_goods": true }))).await;
     ok(&store, late_sale(2)).await;
@@ -401,7 +403,7 @@ async fn only_an_opening_count_vouches_for_late_sales() {
 
 #[tokio::test]
 async fn count_is_taken_back_and_sent_as_new_goods() {
-    let (store, time) = (doubting_lamps().await, minutes_ago(10));
+    let (store, time) = (lamps().await, minutes_ago(10));
     ok(&store, count("a", "town", 5, json!({ "happened_at": time }))).await;
     ok(&store, till("town", 1)).await;
     take_back(&store, "a").await;
@@ -414,7 +416,7 @@ async fn count_is_taken_back_and_sent_as_new_goods() {
 #[tokio::test]
 async fn count_that_is_taken_back_explains_nothing() {
     for (wrong, minutes) in [(0, 20), (4, 20), (0, 5), (4, 5)] {
-        let store = doubting_lamps().await;
+        let store = lamps().await;
         let mut counts = [
             count("wrong", "main", wrong, json!({ "happened_at": minutes_ago(minutes) })),
             count("true", "town", 5, json!({ "happened_at": minutes_ago(10) })),
@@ -433,7 +435,7 @@ async fn count_that_is_taken_back_explains_nothing() {
 
 #[tokio::test]
 async fn new_goods_need_a_booking() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     let safety = post("/v1/safety-stocks", &of(1, json!({ "new_goods": true })));
     for request in [safety, sheet("counts", "town", 1, json!({ "part": "a", "new_goods": true }))] {
         refused(&store, request, Code::Invalid).await;
@@ -442,7 +444,7 @@ async fn new_goods_need_a_booking() {
 
 #[tokio::test]
 async fn transfer_corrects_guessed_shelf_of_late_sale() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     ok(&store, sheet("counts", "town", 1, json!({ "happened_at": minutes_ago(10) }))).await;
     let sold_at = minutes_ago(20);
     let sale = json!({ "already_sold": true, "handed_over": true, "happened_at": sold_at });
@@ -452,4 +454,34 @@ async fn transfer_corrects_guessed_shelf_of_late_sale() {
     ok(&store, post("/v1/transfers", &of(2, back))).await;
     assert_eq!(available(&store).await, 6);
     assert_eq!(shelves(&store).await, "main 5, outlet 4, town 1");
+}
+
+#[tokio::test]
+async fn count_is_sent_again_as_new_goods() {
+    let store = lamps().await;
+    let status = async |fields| ok(&store, count("a", "town", 5, fields)).await["lines"][0].clone();
+    assert_eq!(status(json!({})).await["available"], 8);
+    ok(&store, till("town", 1)).await;
+    for expected in ["released 0 9", "already_booked 0 9"] {
+        let line = status(json!({ "new_goods": true })).await;
+        assert_eq!(table(&json!([line]), "status difference available"), [expected]);
+    }
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn past_transfer_is_told_the_time_of_its_count() {
+    let store = lamps().await;
+    ok(&store, till("town", 5)).await;
+    ok(&store, count("a", "town", 0, json!({}))).await;
+    let mut moved =
+        json!({ "reference": "T", "from": "main", "to": "town", "already_moved": true });
+    let undated = || post("/v1/transfers", &of(2, moved.clone()));
+    assert!(refused(&store, undated(), Code::WrongState).await.contains("count of L at town"));
+    let advice = store.send(undated()).await.json()["advice"][0].clone();
+    assert_eq!(advice["code"], "before_count");
+    moved["happened_at"] = advice["text"].clone();
+    ok(&store, post("/v1/transfers", &of(2, moved))).await;
+    assert_eq!(shelves(&store).await, "main 3, outlet 4");
+    assert_eq!(store.item(1).await["withheld"], Value::Null);
 }

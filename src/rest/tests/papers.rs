@@ -185,3 +185,28 @@ async fn arrived_units_count_for_each_line_of_an_order() {
         assert_eq!(store.item(1).await["incoming"], incoming);
     }
 }
+
+#[tokio::test]
+async fn replacement_leaves_an_unrelated_delivery() {
+    let store = lamps().await;
+    ok(&store, patch("/v1/items/2", &json!({ "sku": "M" }))).await;
+    ok(&store, deliver("1001", 6, json!({}))).await;
+    let path = "/v1/deliveries?reference=1001&replace=true";
+    let mugs = "SKU,Quantity,Location\nM,4,town\n";
+    assert!(refused(&store, file(path, mugs), Code::WrongState).await.contains("L at main"));
+    ok(&store, file(path, &format!("{mugs}L,0,main\n"))).await;
+    assert_eq!(shelves(&store).await, "main 5, outlet 4, town 3");
+}
+
+#[tokio::test]
+async fn old_delivery_is_neither_compared_nor_replaced() {
+    let store = lamps().await;
+    ok(&store, deliver("1001", 6, json!({ "happened_at": minutes_ago(300 * 24 * 60) }))).await;
+    ok(&store, deliver("1001", 4, json!({ "location": "town" }))).await;
+    let again = deliver("1001", 4, json!({ "location": "outlet" }));
+    assert!(refused(&store, again, Code::WrongState).await.contains("That was on 20"));
+    ok(&store, deliver("1001", 3, json!({ "location": "town", "replace": true }))).await;
+    assert_eq!(shelves(&store).await, "main 11, outlet 4, town 6");
+    ok(&store, post("/v1/deliveries", &json!({ "reference": "1001", "undo": true }))).await;
+    assert_eq!(shelves(&store).await, "main 11, outlet 4, town 3");
+}

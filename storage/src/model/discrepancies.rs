@@ -11,7 +11,7 @@
 //! | step | function |
 //! |---|---|
 //! | the transfer is entered with a time before the count | [`Discrepancies::add_arrival`] |
-//! | town counts again, and has only 3 | [`Discrepancies::correct_last_counts`] |
+//! | town counts again, and has only 3 | [`Discrepancies::cancel_found`] |
 //! | every shelf that may have too many is counted | [`Discrepancies::needs_count`] |
 //! | the office knows that the 2 are new | [`Discrepancies::dismiss_count`] |
 
@@ -86,6 +86,11 @@ impl Discrepancies {
     /// The withheld units and these further ones, less those that counts have missed elsewhere.
     pub(crate) fn unmatched(&self, further: u64) -> u64 {
         self.withheld.saturating_add(further).saturating_sub(self.missed)
+    }
+
+    /// Whether units are withheld because a shelf has been below zero.
+    pub(crate) fn has_debt(&self) -> bool {
+        self.sum_since(0).debt > 0
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -165,13 +170,16 @@ impl Discrepancies {
         if doubts_found && found > 0 {
             self.withhold_again(shelf, found);
         }
+        let mut released = 0;
         if has_new_goods || doubts_found || self.has_doubted(&shelf.location) {
-            self.correct_last_counts(shelf, &mut missed, &mut found, level);
+            self.cancel_found(shelf, &mut missed, level);
+            released = self.undo_missed(shelf, &mut found, level);
         }
         let doubted = if doubts_found { std::mem::take(&mut found) } else { 0 };
         let mut room = elsewhere.saturating_sub(self.withheld);
         let mut units = CountUnits {
             missed,
+            released,
             debt: take(&mut room, debt),
             doubted: take(&mut room, doubted),
             ..CountUnits::default()

@@ -245,6 +245,7 @@ mod tests {
             shelf: None,
             other_location: None,
             takes_back: false,
+            is_left_out: false,
             note: None,
             source: Default::default(),
         })

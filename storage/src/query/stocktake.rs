@@ -8,7 +8,7 @@ use std::{
 use super::View;
 use crate::{
     Result,
-    model::{CountPart, ItemId, LedgerRow, LogTimeMs, StockReason},
+    model::{CountPart, Item, ItemId, LedgerRow, LogTimeMs, StockReason},
     packed::{CHUNK_ROWS, chunks_before},
     state::OpenCounts,
 };
@@ -129,6 +129,25 @@ impl View {
             let shelf = item.shelf_at(location)?;
             (shelf.units != 0 && shelf.counted_ms < since_ms).then_some(item.id)
         })
+    }
+
+    /// The items that a full count has to answer for, although it does not name them: those that the
+    /// books have at its location now, or had there at its beginning. May wait for the disk.
+    pub fn expected_by_count(
+        &self,
+        location: &str,
+        start_ms: LogTimeMs,
+    ) -> Result<BTreeSet<ItemId>> {
+        let mut moved: BTreeMap<ItemId, i128> = BTreeMap::new();
+        self.moves_since(start_ms, &mut |one| {
+            if !one.is_deleted && **one.location == *location {
+                *moved.entry(one.item).or_default() += one.units;
+            }
+        })?;
+        let is_uncounted =
+            |item: &Arc<Item>| !item.is_untracked && item.counted_at(location) < Some(start_ms);
+        moved.retain(|id, units| *units != 0 && self.item(*id).is_some_and(is_uncounted));
+        Ok(self.uncounted(location, start_ms).chain(moved.into_keys()).collect())
     }
 
     /// Completes a count that has begun at a time, and sets the `missing` items to 0.

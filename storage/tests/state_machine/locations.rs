@@ -92,10 +92,11 @@ fn reference_of_all_deliveries_is_compared_with_the_newest_of_an_item() {
     for command in first.into_iter().chain((0..20 * CHUNK_ROWS).map(|_| deliver(2, "main"))) {
         m.run(command);
     }
-    m.run(withhold_found("main"));
     let mut m = m.restarted();
     for (item, is_refused) in [(1, true), (2, false)] {
-        let mut command = deliver(item, "main");
+        let Command::BookStock(mut doubted) = deliver(item, "main") else { unreachable!() };
+        doubted.fact.new_goods = Some(false);
+        let mut command = Command::BookStock(doubted);
         m.view().search_reference(&mut command).unwrap();
         assert_eq!(matches!(m.run(command), Outcome::Rejected(_)), is_refused, "item {item}");
     }

@@ -15,7 +15,7 @@ use crate::{
     api,
     client::{
         OrderFilter, OrderQuery, SourceFilter,
-        request::{self, GetOrder, ListOrders, RequestError},
+        request::{self, GetOrder, ListOrders},
     },
 };
 
@@ -45,7 +45,7 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     (order.channel, order.happened_at) = (args.sales.channel, args.time.happened_at);
     (order.location, order.pickup_location) = (args.place.location, args.pickup.pickup_location);
     let placed = write.send(request::PlaceOrder::new(&order)).await;
-    let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
+    let placed = write.finish(placed)?;
     Ok(show_new_order(&placed, args.writing.reading.json))
 }
 
@@ -106,21 +106,3 @@ pub(super) fn show_order(order: &api::OrderDetails, json: bool) -> CommandOutput
     if json { CommandOutput::json(order, Exit::Ok) } else { CommandOutput::ok(show::order(order)) }
 }
 
-/// Replaces the message of the most frequent refusal of a single line by a shorter one.
-pub(super) fn finish_single<T>(
-    write: &PendingWrite,
-    result: Result<T, RequestError>,
-) -> Result<T, CommandError> {
-    let message = match result.as_ref().err().and_then(RequestError::refusal) {
-        Some(problem) if problem.code == "out_of_stock" => {
-            let counts = problem.item.zip(problem.requested).zip(problem.available);
-            counts.map(|((item, requested), available)| {
-                format!("item {item} is out of stock: {requested} requested, {available} available")
-            })
-        }
-        _ => None,
-    };
-    let shortened =
-        |error: CommandError| CommandError { message: message.unwrap_or(error.message), ..error };
-    write.finish(result).map_err(shortened)
-}

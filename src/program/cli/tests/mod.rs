@@ -279,7 +279,7 @@ async fn negative_replies_exit_with_1() {
             "this is not_found `pygmy items`, `pygmy orders` and `pygmy reservations` list what \
              exists.",
         ),
-        (&["buy", "5", "--quantity", "2"], "item 5 is out of stock: 2 requested, 1 available"),
+        (&["buy", "5", "--quantity", "2"], "this is out_of_stock"),
         (&put, "this is version_mismatch"),
     ] {
         let ran = pygmy(&mock.url, line).await;

@@ -94,7 +94,8 @@ pub(super) fn complete(
     if steps.is_full && !steps.was_finished {
         let is_missing =
             |item: &ItemId| !count.lines.contains_key(item) && !earlier.lines.contains_key(item);
-        steps.missing = view.uncounted(&location, start_ms).filter(is_missing).collect();
+        steps.missing = view.expected_by_count(&location, start_ms)?;
+        steps.missing.retain(is_missing);
     }
     view.settle(&mut count, (&location, start_ms), steps.missing.clone())?;
     // A repeated `finish` has the lines of its first attempt, and so gets the same answer.

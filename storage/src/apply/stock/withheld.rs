@@ -91,7 +91,11 @@ impl Books<'_> {
         if self.item.withheld() > 0
             && let Some(known) = record(self.state, self.item)
         {
-            known.require_counts_of_day(to.time(self.state.log_time_ms()), self.state.level());
+            let ms = to.time(self.state.log_time_ms());
+            match known.has_debt() {
+                true => known.require_counts_from(ms),
+                false => known.require_counts_of_day(ms, self.state.level()),
+            }
         }
     }
 

@@ -54,8 +54,8 @@ pub(super) struct CountUnits {
     pub(super) doubted: u64,
     /// They would be withheld if the other shelves had as many.
     pub(super) surplus: u64,
-    /// They were withheld, and are offered again. If a late report explains them, that releases no
-    /// other units.
+    /// They were withheld and are offered again, or they have undone a loss of this shelf. If a late
+    /// report explains them, that releases no other units.
     pub(super) released: u64,
 }
 

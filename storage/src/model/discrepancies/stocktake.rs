@@ -37,27 +37,42 @@ impl Discrepancies {
         }
     }
 
-    /// Sets the difference of a recount against the earlier counts of its shelf, and leaves the
-    /// rest in `missed` and `found`. After a count of 30 in place of 3, the recount misses 27, and
-    /// that takes the 27 found ones back, however old they are. Found units undo only a recent
-    /// loss, because the theft of January must not explain the forgotten transfer of June.
-    pub(super) fn correct_last_counts(
-        &mut self,
-        shelf: &Shelf,
-        missed: &mut u64,
-        found: &mut u64,
-        level: Level,
-    ) {
-        let before = |age_ms: u64| shelf.counted_ms.saturating_sub(age_ms);
-        let found_ms = if level >= RECOUNTS { 0 } else { before(STOCKTAKE_MS) };
-        let missed_ms = before(if level >= RECOUNTS { RECENT_MS } else { STOCKTAKE_MS });
-        *missed -= self.explain(shelf, found_ms, |units| &mut units.surplus, *missed);
+    /// Sets the units that a recount misses against those that earlier counts of its shelf have
+    /// found, however old these counts are. After a count of 30 in place of 3, the recount misses
+    /// 27, and that takes the 27 found ones back. Leaves the other units in `missed`.
+    pub(super) fn cancel_found(&mut self, shelf: &Shelf, missed: &mut u64, level: Level) {
+        let ms = if level >= RECOUNTS { 0 } else { shelf.counted_ms.saturating_sub(STOCKTAKE_MS) };
+        // A surplus alone withholds nothing, as after an opening count. The missed units then stay
+        // on record, because a late sale may explain them.
+        if level < RECOUNTS || self.has_doubted(&shelf.location) {
+            *missed -= self.explain(shelf, ms, |units| &mut units.surplus, *missed);
+        }
         let most = self.withheld.min(*missed);
-        let doubted = self.explain(shelf, found_ms, |units| &mut units.doubted, most);
+        let doubted = self.explain(shelf, ms, |units| &mut units.doubted, most);
         *missed -= take(&mut self.withheld, doubted);
+    }
+
+    /// Sets the units that a recount finds against those that recent counts of its shelf have
+    /// missed, and leaves the others in `found`. Older losses do not count, because the theft of
+    /// January must not explain the forgotten transfer of June.
+    ///
+    /// Returns the units that the recount keeps as released ones, because late reports may still
+    /// show that the loss and the find had other causes.
+    pub(super) fn undo_missed(&mut self, shelf: &Shelf, found: &mut u64, level: Level) -> u64 {
         let most = self.missed.min(*found);
-        let overlooked = self.explain(shelf, missed_ms, |units| &mut units.missed, most);
-        *found -= take(&mut self.missed, overlooked);
+        if level < RECOUNTS {
+            let ms = shelf.counted_ms.saturating_sub(STOCKTAKE_MS);
+            let overlooked = self.explain(shelf, ms, |units| &mut units.missed, most);
+            *found -= take(&mut self.missed, overlooked);
+            return 0;
+        }
+        let recent = self.counts_after(shelf, shelf.counted_ms.saturating_sub(RECENT_MS));
+        let lost = recent.fold(0, |lost: u64, count| {
+            lost.saturating_add(count.units.missed).saturating_sub(count.units.released)
+        });
+        let overlooked = take(&mut self.missed, lost.min(most));
+        *found -= overlooked;
+        overlooked
     }
 
     /// The most units to withhold after a stocktake that has doubted some: those that it has not

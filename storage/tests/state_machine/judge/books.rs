@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use pygmy_storage::{
-    disk::{Level, level::FACTS},
+    disk::{
+        Level,
+        level::{FACTS, FULL_COUNTS},
+    },
     model::{
-        Booking, ChangeOrder, ChannelCall, Command, EditOrder, Item, LineName, OrderChange,
-        Outcome, PlaceOrder, RecordedSale, RefundAmounts, Rejection, ReportedUnits, StockChange,
-        StockFact,
+        Booking, ChangeOrder, ChannelCall, Command, EditOrder, Item, LineName, Location, NewCodes,
+        OrderChange, Outcome, PlaceOrder, PutItem, RecordedSale, RefundAmounts, Rejection,
+        ReportedUnits, StockChange, StockFact,
     },
 };
 
@@ -20,9 +23,10 @@ pub(in super::super) const PLACES: [&str; 4] = ["main", "town", "port", "van"];
 pub(super) const VAN: usize = 3;
 const ITEM: u64 = 1;
 const SKU: &str = "SKU 1";
-const EVENT_MS: u64 = 1000;
-/// Longer than any story.
-const HOLD_MS: u64 = 100 * EVENT_MS;
+/// A text that no item has until the office makes it a code.
+const TYPO: &str = "TYPO";
+/// More events than any history has.
+const HOLD_EVENTS: u64 = 70;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Parcel {
@@ -42,25 +46,71 @@ pub(super) struct Ask {
 /// `id` is the world's number of an order.
 #[derive(Debug, Clone)]
 pub(super) enum Fact {
-    Delivery { at: usize, units: u64 },
-    Transfer { from: usize, to: usize, units: u64 },
-    Count { at: usize, units: u64 },
-    Correction { wrong: Box<Fact>, right: Option<Box<Fact>> },
-    Receipt { id: usize, at: usize, units: u64 },
-    Parcel { id: usize, parcel: Parcel },
-    ChannelOrder { id: usize, open: u64, pickup: Option<usize>, parcels: Vec<Parcel> },
+    Delivery {
+        at: usize,
+        units: u64,
+    },
+    Transfer {
+        from: usize,
+        to: usize,
+        units: u64,
+    },
+    Count {
+        at: usize,
+        units: u64,
+    },
+    /// A count of all items that sees none of this one.
+    FullCount {
+        at: usize,
+    },
+    /// The office gives the item the code [`TYPO`].
+    Code,
+    /// The leader books the sales of unknown SKUs that an item has now.
+    CatchUp {
+        id: usize,
+    },
+    /// A till's report of a sale under that code.
+    Typo {
+        id: usize,
+        revision: u64,
+        at: usize,
+        units: u64,
+    },
+    Correction {
+        wrong: Box<Fact>,
+        right: Option<Box<Fact>>,
+    },
+    Receipt {
+        id: usize,
+        at: usize,
+        units: u64,
+    },
+    Parcel {
+        id: usize,
+        parcel: Parcel,
+    },
+    ChannelOrder {
+        id: usize,
+        open: u64,
+        pickup: Option<usize>,
+        parcels: Vec<Parcel>,
+    },
 }
 
 pub(super) struct Books {
     m: Machine,
     /// The number of the present event.
     pub(super) now: u64,
+    /// The time between two events.
+    pub(super) event_ms: u64,
+    /// How long the present event has lasted.
+    pub(super) within_ms: u64,
     /// The store's number of each order, or of its reservation.
     numbers: BTreeMap<usize, u64>,
 }
 
 impl Books {
-    pub(super) fn new(level: Level, places: usize, units: u64) -> Self {
+    pub(super) fn new(level: Level, places: usize, units: u64, event_ms: u64) -> Self {
         let mut m = Machine::memory();
         m.run(Command::RaiseLevel(level));
         // The judge also shows the faults of earlier levels, which had another default.
@@ -70,11 +120,36 @@ impl Books {
         }
         (1..places).for_each(|at| drop(m.run(locations::set(PLACES[at], at != VAN))));
         m.run(channel_orders::put_with_sku(ITEM, units));
-        Self { m, now: 1, numbers: BTreeMap::new() }
+        let mut policy = m.state().policy().clone();
+        policy.reservation_ttl_max_ms = HOLD_EVENTS * event_ms;
+        m.run(Command::SetPolicy(policy));
+        Self { m, now: 1, event_ms, within_ms: 0, numbers: BTreeMap::new() }
     }
 
-    pub(super) fn withhold_found(&mut self, at: usize) {
-        self.m.run(locations::withhold_found(PLACES[at]));
+    pub(super) fn set_withholding(&mut self, is_on: bool) {
+        let mut main = Location::default();
+        main.is_pooled = true;
+        main.withholds_found = Some(is_on);
+        self.m.run(Command::SetLocation { name: PLACES[0].to_owned(), location: Some(main) });
+    }
+
+    pub(super) fn withholds_found(&self) -> bool {
+        self.m.state().locations().withholds_found(PLACES[0])
+    }
+
+    /// Whether the item's own sum leads to the units that it offers.
+    pub(super) fn explains_offer(&self) -> bool {
+        let deducted: u64 = self.item().deductions().iter().map(|one| one.units).sum();
+        self.item().on_hand().saturating_sub(deducted) == self.on_offer()
+    }
+
+    /// Asks whether a customer may take units that they hold, and lets them go again.
+    pub(super) fn allows_in_hand(&mut self, at: usize, units: u64) -> bool {
+        let (id, ask) = (usize::MAX, Ask { pickup: Some(at), is_in_hand: true });
+        let is_allowed = self.hold(id, true, units, ask);
+        let release = ChannelCall::Hold { lines: Vec::new(), ttl_ms: 1 };
+        self.run(channel_orders::call(id as u64, release)).unwrap();
+        is_allowed
     }
 
     fn item(&self) -> &Item {
@@ -109,7 +184,7 @@ impl Books {
 
     /// Lets the remaining holds expire.
     pub(super) fn close(&mut self) {
-        self.now += HOLD_MS;
+        self.now += HOLD_EVENTS + 1;
         self.run(Command::Tick).unwrap();
         self.m.assert_consistent();
     }
@@ -118,7 +193,7 @@ impl Books {
         if self.m.state().reference_index().needs_search(&command, self.m.state().level()) {
             self.m.view().search_reference(&mut command).unwrap();
         }
-        match self.m.apply(&at(self.now * EVENT_MS, command)).outcome {
+        match self.m.apply(&at(self.now * self.event_ms + self.within_ms, command)).outcome {
             Outcome::Rejected(reason) => Err(reason),
             outcome => Ok(outcome),
         }
@@ -138,14 +213,14 @@ impl Books {
 
     /// Asks whether an order may have these units in all.
     pub(super) fn hold(&mut self, id: usize, is_channel: bool, units: u64, ask: Ask) -> bool {
-        let place = ask.pickup.map(|at| PLACES[at]);
-        let call = ChannelCall::Hold { lines: vec![(SKU.to_owned(), units)], ttl_ms: HOLD_MS };
+        let (place, ttl_ms) = (ask.pickup.map(|at| PLACES[at]), HOLD_EVENTS * self.event_ms);
+        let call = ChannelCall::Hold { lines: vec![(SKU.to_owned(), units)], ttl_ms };
         let command = match is_channel {
             true => bound::with(channel_orders::call(id as u64, call), |call| {
                 call.pickup_location = self.has_pickups().then(|| place.map(Into::into));
                 call.is_in_hand = ask.is_in_hand;
             }),
-            false => bound::put_aside(ITEM, place, units, HOLD_MS),
+            false => bound::put_aside(ITEM, place, units, ttl_ms),
         };
         self.run_for(id, command).is_ok()
     }
@@ -179,7 +254,8 @@ impl Books {
 
     /// Reports what has happened at a time.
     pub(super) fn enter(&mut self, fact: &Fact, time: u64) -> Result<(), String> {
-        let (reference, happened_ms) = (Some(format!("event {time}")), Some(time * EVENT_MS));
+        let (reference, happened_ms) =
+            (Some(format!("event {time}")), Some(time * self.event_ms + self.within_ms));
         let sheet = |at: usize, change, booking| {
             let mut sheet = locations::sheet(ITEM, PLACES[at], change, booking);
             (sheet.reference, sheet.fact) = (reference.clone(), StockFact::new(happened_ms, true));
@@ -208,6 +284,37 @@ impl Books {
             }
             Fact::Count { at, units } => {
                 self.run(sheet(at, StockChange::Set(units), Booking::Units))
+            }
+            Fact::FullCount { at } => {
+                let Command::BookStock(mut count) = sheet(at, StockChange::Set(0), Booking::Units)
+                else {
+                    unreachable!()
+                };
+                let (view, counted_ms) = (self.m.view(), time * self.event_ms);
+                // If the store asks for a recount, the clerk confirms the 0.
+                let expected = view.expected_by_count(PLACES[at], counted_ms).unwrap();
+                count.lines.retain(|_, _| expected.contains(&ITEM));
+                count.fact.location = Some(PLACES[at].to_owned());
+                count.coverage.full_ms = happened_ms.filter(|_| view.state.level() >= FULL_COUNTS);
+                self.run(Command::BookStock(count))
+            }
+            Fact::Code => {
+                let Command::PutItem(put) = channel_orders::put_with_sku(ITEM, 0) else {
+                    unreachable!()
+                };
+                let codes = Some(NewCodes::Only(vec![TYPO.to_owned()]));
+                self.run(Command::PutItem(PutItem { stock: None, codes, ..put }))
+            }
+            Fact::CatchUp { id } => self.run(Command::BookUnknownSkus(self.numbers[&id])),
+            Fact::Typo { id, revision, at, units } => {
+                let lines = [(TYPO.to_owned(), ReportedUnits::new(units, units, 0))].into();
+                let call = ChannelCall::Report { revision, lines, is_baseline: false };
+                let report = bound::with(channel_orders::call(id as u64, call), |call| {
+                    let gone = [(PLACES[at].into(), i32::try_from(units).unwrap())].into();
+                    call.gone.insert(TYPO.to_owned(), gone);
+                    call.happened_ms = happened_ms;
+                });
+                self.run_for(id, report)
             }
             Fact::Receipt { id, at, units } => {
                 let sale = PlaceOrder {
@@ -251,14 +358,14 @@ impl Books {
         let sums = [open + shipped, shipped, parcels.iter().map(|one| one.returned).sum()];
         let mut command = channel_orders::report(id as u64, time, &[(ITEM, sums)].into(), false);
         let Command::ChannelOrder(request) = &mut command else { unreachable!() };
-        request.happened_ms = Some(time * EVENT_MS);
+        request.happened_ms = Some(time * self.event_ms);
         for one in parcels {
             let [out, back] = [one.shipped, one.returned].map(|it| i32::try_from(it).unwrap());
             let gone = request.gone.entry(SKU.to_owned()).or_default();
             *gone.entry(PLACES[one.at].into()).or_default() += out - back;
             if self.m.state().level() > FACTS {
                 let units = ReportedUnits::new(0, one.shipped, one.returned);
-                request.add_dated(SKU, Some(PLACES[one.at]), one.time * EVENT_MS, units);
+                request.add_dated(SKU, Some(PLACES[one.at]), one.time * self.event_ms, units);
             }
         }
         command

@@ -13,6 +13,19 @@ pub(super) enum Act {
     },
     Steal,
     Count,
+    /// A count of all items, which names this one only if the shelf has some.
+    FullCount,
+    /// Units turn up that no paper has, and all shelves are counted, beginning with `first`.
+    Stocktake {
+        first: usize,
+    },
+    /// A customer brings units to a till, and puts them back.
+    AskAtTill,
+    /// A till sells under a text that the item gets later. Its first report names `place`, and its
+    /// second one the right location.
+    SellAsTypo {
+        place: usize,
+    },
     SellAtTill {
         is_channel: bool,
     },
@@ -60,6 +73,19 @@ pub(super) enum Late {
     Transfers,
 }
 
+/// The store at the beginning of a history.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Setup {
+    pub(super) places: usize,
+    pub(super) units: u64,
+    /// The time between two events.
+    pub(super) event_ms: u64,
+    /// `None` for the default.
+    pub(super) withholds_found: Option<bool>,
+}
+
+const DAY_MS: u64 = 86_400_000;
+
 #[derive(Default)]
 struct Order {
     is_channel: bool,
@@ -99,32 +125,38 @@ pub(super) struct World {
     /// If found units are withheld, the time of the first such count. Present units then surprise
     /// only if they have moved since, so that two counts can have met them.
     withholds_until: Option<u64>,
+    /// Whether a shop has given units up before their sale was reported. Its hold then keeps them
+    /// until it expires.
+    has_idle_hold: bool,
+    /// The times of all counts.
+    counts: Vec<u64>,
     orders: Vec<Order>,
     mail: Vec<Letter>,
+    /// What a customer was refused without a reason.
+    complaint: Option<String>,
 }
 
 impl World {
-    pub(super) fn new(level: Level, late: Late, places: usize, units: u64) -> Self {
-        let (books, stolen) = (Books::new(level, places, units), vec![0; places]);
-        let shelves = [&[units], &stolen[1..]].concat();
-        let (stolen_in_all, van, has_surprise, withholds_until, orders, mail) = Default::default();
+    pub(super) fn new(level: Level, late: Late, setup: Setup) -> Self {
+        let mut books = Books::new(level, setup.places, setup.units, setup.event_ms);
+        setup.withholds_found.into_iter().for_each(|is_on| books.set_withholding(is_on));
+        let mut shelves = vec![0; setup.places];
+        shelves[0] = setup.units;
         Self {
+            withholds_until: books.withholds_found().then_some(u64::MAX),
             books,
             late,
             shelves,
-            stolen,
-            stolen_in_all,
-            van,
-            has_surprise,
-            withholds_until,
-            orders,
-            mail,
+            stolen: vec![0; setup.places],
+            stolen_in_all: 0,
+            van: [0; 2],
+            has_surprise: false,
+            has_idle_hold: false,
+            counts: Vec::new(),
+            orders: Vec::new(),
+            mail: Vec::new(),
+            complaint: None,
         }
-    }
-
-    pub(super) fn withhold_found(&mut self) {
-        (0..self.shelves.len()).for_each(|at| self.books.withhold_found(at));
-        self.withholds_until = Some(u64::MAX);
     }
 
     /// Errors: the verdict on a wrong story.
@@ -135,8 +167,12 @@ impl World {
                 self.post(&fact, &event.delays);
             }
             self.deliver_mail(self.books.now);
+            if self.mail.is_empty() {
+                self.judge_shelves()?;
+            }
             self.judge_promises()?;
             self.judge_branches()?;
+            self.judge_refusals()?;
         }
         // A return waits for its parcel, so it may need a second attempt.
         self.deliver_mail(u64::MAX);
@@ -187,26 +223,114 @@ impl World {
         Ok(())
     }
 
-    fn judge_books(&mut self) -> Result<(), String> {
-        let real = Vec::from_iter(self.shelves.iter().zip(&self.stolen).map(|(a, b)| a + b));
-        let booked = Vec::from_iter((0..real.len()).map(|at| self.books.shelf(at)));
-        if !real.iter().map(|units| i128::from(*units)).eq(booked.iter().copied()) {
-            return Err(format!("the shelves have {real:?}, and the books {booked:?}"));
+    /// The units of each shelf as far as true reports can tell.
+    fn known_units(&self) -> Vec<u64> {
+        self.shelves.iter().zip(&self.stolen).map(|(units, stolen)| units + stolen).collect()
+    }
+
+    /// The units that are promised to nobody: in the pool, and at each place.
+    fn unpromised(&self, promised: fn(&Order) -> u64) -> (u64, Vec<u64>) {
+        let real = self.known_units();
+        // The van keeps the units that its own customers do not need.
+        let spare = |at: usize| real[at].saturating_sub(self.promised(Some(at), promised));
+        let in_van = if real.len() > VAN { spare(VAN) } else { 0 };
+        let in_all: u64 = self.orders.iter().map(promised).sum();
+        let in_pool = (real.iter().sum::<u64>() - in_van).saturating_sub(in_all);
+        let at_place = |at| if at == VAN { in_van } else { spare(at).min(in_pool) };
+        (in_pool, (0..real.len()).map(at_place).collect())
+    }
+
+    fn offers(&self) -> (u64, Vec<u64>) {
+        let at_places = (0..self.shelves.len()).map(|at| self.books.on_offer_at(at));
+        (self.books.on_offer(), at_places.collect())
+    }
+
+    /// Once all reports have arrived, each unit that exists and is promised to nobody is on offer.
+    fn judge_refusals(&mut self) -> Result<(), String> {
+        self.complaint.take().map_or(Ok(()), Err)?;
+        if !self.books.explains_offer() {
+            return Err("the deductions do not add up to the offer".to_owned());
         }
+        let (unpromised, offers) = (self.unpromised(|it| it.held + it.open), self.offers());
+        let is_less = |(offer, units): (&u64, &u64)| offer < units;
+        let withholds = offers.0 < unpromised.0 || offers.1.iter().zip(&unpromised.1).any(is_less);
+        match withholds && self.mail.is_empty() && !self.has_idle_hold {
+            true => Err(format!("{unpromised:?} are promised to nobody, and {offers:?} on offer")),
+            false => Ok(()),
+        }
+    }
+
+    fn judge_shelves(&self) -> Result<(), String> {
+        let real = self.known_units();
+        let booked = Vec::from_iter((0..real.len()).map(|at| self.books.shelf(at)));
+        match real.iter().map(|units| i128::from(*units)).eq(booked.iter().copied()) {
+            true => Ok(()),
+            false => Err(format!("the shelves have {real:?}, and the books {booked:?}")),
+        }
+    }
+
+    fn judge_books(&mut self) -> Result<(), String> {
+        self.judge_shelves()?;
         self.books.close();
         let sold = self.orders.iter().map(|order| order.open).sum();
-        // The van keeps the units that its own customers do not need.
-        let spare = |at: usize| real[at].saturating_sub(self.promised(Some(at), |it| it.open));
-        let in_van = if real.len() > VAN { spare(VAN) } else { 0 };
-        let unsold = (real.iter().sum::<u64>() - in_van).saturating_sub(sold);
-        let at_places =
-            (0..real.len()).map(|at| if at == VAN { in_van } else { spare(at).min(unsold) });
-        let expected = (sold, unsold, Vec::from_iter(at_places));
-        let offers = (0..real.len()).map(|at| self.books.on_offer_at(at)).collect();
-        match (self.books.committed(), self.books.on_offer(), offers) {
+        let expected = (sold, self.unpromised(|order| order.open));
+        match (self.books.committed(), self.offers()) {
             shown if shown == expected => Ok(()),
             shown => Err(format!("{expected:?} are to ship and for sale, not {shown:?}")),
         }
+    }
+
+    /// Counts a shelf, and notes whether the count meets what no store can know.
+    fn count(&mut self, at: usize) -> Fact {
+        let now = self.books.now;
+        let arrives = |one: &&Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
+        if let Some(last) = self.mail.iter().filter(arrives).map(|one| one.written).max() {
+            self.has_surprise |=
+                self.stolen[at] > 0 || self.shelves[at] > 0 && Some(last) > self.withholds_until;
+            self.withholds_until = self.withholds_until.min(Some(now));
+        }
+        // A transfer between two counts of one day must be entered, because both may have met it.
+        let of_day = self.counts.iter().find(|time| (now - **time) * self.books.event_ms <= DAY_MS);
+        let is_between = |one: &Letter| {
+            matches!(one.fact, Fact::Transfer { .. }) && of_day.is_some_and(|it| *it < one.written)
+        };
+        self.has_surprise |= self.shelves[at] > 0 && self.mail.iter().any(is_between);
+        self.counts.push(now);
+        self.stolen[at] = 0;
+        Fact::Count { at, units: self.shelves[at] }
+    }
+
+    fn take_stock(&mut self, first: usize) {
+        let places = self.shelves.len();
+        for at in (first..first + places).map(|at| at % places) {
+            self.books.within_ms += self.books.event_ms / 10;
+            let count = self.count(at);
+            self.books.enter(&count, self.books.now).unwrap();
+        }
+        self.books.within_ms = 0;
+    }
+
+    fn ask_at_till(&mut self, at: usize, units: u64) {
+        let is_of_order =
+            |one: &Letter| matches!(one.fact, Fact::ChannelOrder { .. } | Fact::Parcel { .. });
+        let has_promises = self.orders.iter().any(|order| order.held + order.open > 0)
+            || self.mail.iter().any(is_of_order)
+            || self.has_idle_hold;
+        if !self.books.allows_in_hand(at, units) && !has_promises {
+            self.complaint = Some(format!("{units} units in hand are refused for nobody's sake"));
+        }
+    }
+
+    /// The first report arrives at once, and the other three steps in any sequence.
+    fn sell_as_typo(&mut self, at: usize, wrong: usize, units: u64, event: &Event) -> Fact {
+        let (id, now) = (self.orders.len(), self.books.now);
+        self.orders.push(Order::default());
+        self.shelves[at] -= units;
+        self.books.enter(&Fact::Typo { id, revision: 1, at: wrong, units }, now).unwrap();
+        let delay = event.order as u64;
+        self.post(&Fact::Code, &[delay]);
+        self.post(&Fact::CatchUp { id }, &[delay + event.units]);
+        Fact::Typo { id, revision: 2, at, units }
     }
 
     /// Returns what there is to report.
@@ -252,16 +376,23 @@ impl World {
                 self.stolen_in_all += present?;
                 None
             }
-            Act::Count => {
-                let arrives =
-                    |one: &&Letter| matches!(one.fact, Fact::Transfer { to, .. } if to == at);
-                if let Some(last) = self.mail.iter().filter(arrives).map(|one| one.written).max() {
-                    self.has_surprise |= self.stolen[at] > 0
-                        || self.shelves[at] > 0 && Some(last) > self.withholds_until;
-                    self.withholds_until = self.withholds_until.min(Some(self.books.now));
-                }
-                self.stolen[at] = 0;
-                Some(Fact::Count { at, units: self.shelves[at] })
+            Act::Count => Some(self.count(at)),
+            Act::FullCount => Some(match self.count(at) {
+                Fact::Count { units: 0, .. } => Fact::FullCount { at },
+                named => named,
+            }),
+            Act::Stocktake { first } => {
+                self.mail.is_empty().then_some(())?;
+                self.shelves[at] += units;
+                self.take_stock(first);
+                None
+            }
+            Act::AskAtTill => {
+                self.ask_at_till(at, present?);
+                None
+            }
+            Act::SellAsTypo { place } => {
+                Some(self.sell_as_typo(at, place % self.shelves.len(), present?, event))
             }
             Act::SellAtTill { is_channel } if self.late == Late::Transfers => {
                 let is_in_hand = is_channel && self.books.has_pickups();
@@ -326,6 +457,9 @@ impl World {
 
     /// The office does not know the parcels whose reports are in the mail, so it may cancel them.
     fn edit(&mut self, id: usize, &Event { act, units, .. }: &Event) -> Option<Fact> {
+        let is_own =
+            |one: &Letter| matches!(one.fact, Fact::ChannelOrder { id: own, .. } if own == id);
+        self.has_idle_hold |= act != Act::AddUnits && self.mail.iter().any(is_own);
         let (order, books) = (&mut self.orders[id], &mut self.books);
         let open = order.open;
         let sold = order.open + order.parcels.iter().map(|one| one.shipped).sum::<u64>();

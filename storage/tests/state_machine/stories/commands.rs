@@ -99,7 +99,7 @@ fn setting(line: &Line) -> Option<Command> {
 
 fn fact(line: &Line, clock: &mut Clock) -> Option<Command> {
     Some(match line {
-        Line::Deliver { units, at, time, day, reference, new_goods } => {
+        Line::Deliver { units, at, time, day, reference, new_goods, order, replace } => {
             let mut sheet = dated(at, StockChange::Delta((*units).into()), clock.date(*time, *day));
             if reference.is_some() {
                 sheet.reason = StockReason::Received;
@@ -107,10 +107,32 @@ fn fact(line: &Line, clock: &mut Clock) -> Option<Command> {
             }
             sheet.reference.clone_from(reference);
             sheet.fact.new_goods = *new_goods;
+            sheet.order.clone_from(order);
+            sheet.replaces = *replace;
+            Command::BookStock(sheet)
+        }
+        Line::Undo { reference } => {
+            let fact = StockFact::new(None, true);
+            let mut sheet = BookStock::new(StockReason::Received, Some(reference.clone()), fact);
+            sheet.replaces = true;
+            Command::BookStock(sheet)
+        }
+        Line::Expect { units, reference } => {
+            let change = StockChange::Delta((*units).into());
+            let mut sheet = sheet(LAMP, "main", change, Booking::Expected(()));
+            sheet.reference = Some(reference.clone());
+            Command::BookStock(sheet)
+        }
+        Line::FullCount { at, time } => {
+            let happened_ms = clock.date(Some(*time), None);
+            let mut sheet = BookStock::new(StockReason::Count, None, StockFact::default());
+            sheet.fact.location = Some(at.clone());
+            sheet.coverage.full_ms = happened_ms;
             Command::BookStock(sheet)
         }
         Line::Count { units, at, time, day, reference, new_goods } => {
             let mut sheet = dated(at, StockChange::Set(*units), clock.date(*time, *day));
+            sheet.fact.is_unique = reference.is_some();
             sheet.reference.clone_from(reference);
             sheet.fact.new_goods = *new_goods;
             Command::BookStock(sheet)

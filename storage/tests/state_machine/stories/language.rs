@@ -55,7 +55,33 @@ pub(super) enum Line {
         reference: Option<String>,
         #[arg(key)]
         new_goods: Option<bool>,
+        #[arg(key)]
+        order: Option<String>,
+        #[arg(key, optional)]
+        replace: bool,
     },
+    /// Takes a delivery back.
+    Undo {
+        #[arg(key)]
+        reference: String,
+    },
+    /// The units are on order.
+    Expect {
+        units: u32,
+        #[arg(key)]
+        reference: String,
+    },
+    /// A count of all items that sees no lamp, while the books have none there.
+    FullCount {
+        #[arg(key)]
+        at: String,
+        #[arg(key)]
+        time: Time,
+    },
+    /// Counts the shelves that the lamp's deductions name, and finds what the books have.
+    TakeSteps,
+    Explain,
+    Incoming,
     Count {
         units: u64,
         #[arg(key)]

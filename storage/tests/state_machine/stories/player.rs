@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use pygmy_storage::model::{Command, Item, Outcome, StockChange};
+use pygmy_storage::model::{Command, Deduction, Item, Outcome, StockChange};
 
 use super::{
     commands::{Clock, LAMP, START_MS, command, dated, set_location},
@@ -90,9 +90,14 @@ impl Store {
             let outcome = self.apply(command);
             return self.describe(line, outcome);
         }
+        if matches!(line, Line::TakeSteps) {
+            self.take_steps();
+        }
         let lamp = self.lamp();
         match line {
-            Line::Store { .. } | Line::Restart => self.offer(),
+            Line::Store { .. } | Line::Restart | Line::TakeSteps => self.offer(),
+            Line::Explain => self.explanation(),
+            Line::Incoming => format!("incoming={}", lamp.incoming(None)),
             Line::Wait { span } => {
                 self.clock.now_ms += span.ms;
                 "ok".to_owned()
@@ -110,6 +115,26 @@ impl Store {
             Line::NextExpiry => self.expiry(self.machine.state().next_expiry_ms().unwrap()),
             _ => unreachable!("each other line is a command"),
         }
+    }
+
+    fn take_steps(&mut self) {
+        let deductions = self.lamp().deductions();
+        for location in deductions.iter().flat_map(|deduction| &deduction.count_at) {
+            let units = self.lamp().shelf_at(location).map_or(0, |shelf| shelf.on_hand());
+            self.set_up(Command::BookStock(dated(location, StockChange::Set(units), None)));
+        }
+    }
+
+    fn explanation(&self) -> String {
+        let mut text = format!("on_hand={}", self.lamp().on_hand());
+        for Deduction { kind, units, location, count_at } in self.lamp().deductions() {
+            let at = location.map(|name| format!("@{name}")).unwrap_or_default();
+            text += &format!(" - {}{at}={units}", kind.as_str());
+            if !count_at.is_empty() {
+                text += &format!(" (count {})", count_at.join(", "));
+            }
+        }
+        format!("{text} = {}", self.lamp().available())
     }
 
     fn describe(&mut self, line: &Line, outcome: Outcome) -> String {
