@@ -128,7 +128,8 @@ fn full_counts_and_named_orders_have_golden_bytes() {
     let (expected, discrepancies) = (Some(expected.unwrap()), Some(discrepancies.unwrap()));
     check_sealed(
         &Item { expected, discrepancies, ..item() },
-        "110101540158020300050101060507fb2c01000000000000000000000000000000000100000000000101740901010172017405020901016400",
+        "110101540158020300050101060507fb2c0100000000000000000000000000000000\
+         0100000000000101740901010172017405020901016400",
     );
     let locations: Locations =
         codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09\x07", "locations").unwrap();

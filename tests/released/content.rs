@@ -158,6 +158,12 @@ fn expect_contains(found: &Value, expected: &Value, place: &str) {
                 expect_contains(found, expected, &format!("{place} [{row}]"));
             }
         }
+        // The first sentence of a warning says what has happened. Its remedy follows the version.
+        (Value::String(found), Value::String(expected))
+            if place.contains(" advice [") || place.contains(" notes [") =>
+        {
+            assert_eq!(found.split(". ").next(), expected.split(". ").next(), "{place}");
+        }
         _ => {
             let (found, expected) = (without_zeros(found), without_zeros(expected));
             assert_eq!(found, expected, "{place}, as found and as expected");

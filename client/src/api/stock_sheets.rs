@@ -36,7 +36,8 @@ pub struct StockSheet {
     pub location: Option<String>,
     /// `true`: no books have its further units yet. `false`, the default unless the location has
     /// switched `withhold_found` off: units that a count finds are withheld, and a delivery that
-    /// the books seem to have is refused. A count that is sent again with `true` releases its units.
+    /// the books seem to have is refused. A count that is sent again with `true` releases its
+    /// units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_goods: Option<bool>,
     /// For a delivery: the lines replace all that the reference has, at the time of the original.

@@ -405,6 +405,23 @@ export interface paths {
         patch: operations["patch_item"];
         trace?: never;
     };
+    "/v1/items/{id}/availability": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Explains why an item has fewer units available than on hand */
+        get: operations["get_item_availability"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/items/{id}/codes": {
         parameters: {
             query?: never;
@@ -1160,6 +1177,26 @@ export interface components {
              */
             restorable_time?: string | null;
         };
+        /** @description `GET /v1/items/{id}/availability`. */
+        Availability: {
+            /**
+             * Format: int64
+             * @description The rest, or 0 if the deductions exceed `on_hand`.
+             */
+            available: number;
+            /** @description The units that are subtracted from them. */
+            deductions: components["schemas"]["Deduction"][];
+            /**
+             * Format: int64
+             * @description The item number.
+             */
+            item: number;
+            /**
+             * Format: int64
+             * @description The units on all shelves.
+             */
+            on_hand: number;
+        };
         /** @description `GET /buy/{n}/`: the item after the sale. Empty if the item does not exist. */
         Bought: {
             /** @description The price in whole units: `12` or `12.50`. */
@@ -1707,6 +1744,28 @@ export interface components {
             name: string;
             /** @description The value for `Authorization: Bearer`. The store cannot show it again. */
             secret: string;
+        };
+        /** @description Units of an item that are not available. */
+        Deduction: {
+            /** @description The locations whose counts end this deduction. */
+            count_at?: string[];
+            /** @description `reserved`, `committed`, `unpooled`, `safety_stock`, `unbooked` or `withheld`. */
+            kind: string;
+            /** @description Their location. Missing for the promises of the pool, and for withheld units. */
+            location?: string | null;
+            /** @description The newest 20 orders that have the units. Only for the scope `read`. */
+            orders?: components["schemas"]["PromisedUnits"][];
+            /** @description The newest 20 reservations that hold the units. Only for the scope `read`. */
+            reservations?: components["schemas"]["PromisedUnits"][];
+            /** @description The step that ends this deduction, for people. Missing if customers have the units. */
+            step?: string | null;
+            /** @description What these units are, for people, such as `reserved at town`. */
+            text: string;
+            /**
+             * Format: int64
+             * @description The units.
+             */
+            units: number;
         };
         /**
          * @description `POST /v1/orders/{id}/edit`.
@@ -3758,6 +3817,21 @@ export interface components {
             /** @description `about:blank#<code>`: a stable name of the kind of problem. */
             type: string;
         };
+        /** @description The units of one item that a reservation or an open order has. */
+        PromisedUnits: {
+            /**
+             * Format: int64
+             * @description The number of the reservation or the order.
+             */
+            id: number;
+            /** @description Its reference. */
+            reference?: string | null;
+            /**
+             * Format: int64
+             * @description The units.
+             */
+            units: number;
+        };
         /** @description The reply to `POST /v1/cluster/purge`. */
         Purge: {
             /**
@@ -3844,7 +3918,7 @@ export interface components {
             pooled: boolean;
             /** @description Its name for people, and in the files of other systems. At most 200 bytes in UTF-8. */
             title?: string | null;
-            /** @description Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`. */
+            /** @description Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`, which at first is `true`. */
             withhold_found?: boolean | null;
         };
         /** @description `POST /v1/orders/{id}/refund`. */
@@ -4202,6 +4276,8 @@ export interface components {
             missing?: number;
             /** @description The parts of an open count, oldest first. */
             parts?: components["schemas"]["StockPaperPart"][];
+            /** @description If the request names the `reference` of a count: the first 10,000 shelves that it has left as they were, and that were not counted since. Their `quantity` is that of the books. */
+            recount?: components["schemas"]["StockPaperLine"][];
             /** @description The reference. */
             reference: string;
             /** @description `booked`; `undone`; `expected`, while units are incoming; `open`, while a count collects parts; or `booking`, if such a count is booked in part. */
@@ -4281,7 +4357,7 @@ export interface components {
         };
         /** @description What a delivery or a count has changed, or would change. */
         StockReport: {
-            /** @description The `notes` that need a decision: `doubled`, if another location may have the units. */
+            /** @description The `notes` that need a decision: `doubled`, if another location may have the units, and `open_order`, if there are `open_orders`. */
             advice?: components["schemas"]["Advice"][];
             /** @description For a file: its columns, and what they were taken for. */
             columns: components["schemas"]["ImportColumn"][];
@@ -4293,6 +4369,8 @@ export interface components {
             next_cursor?: string | null;
             /** @description How a file was read, and warnings. */
             notes: string[];
+            /** @description For a delivery: the open orders that lack some of its items, although it counts for no order of these items. At most 10. */
+            open_orders?: string[];
             /**
              * Format: int64
              * @description The number of orders that have got their last units.
@@ -4334,7 +4412,7 @@ export interface components {
             difference: number;
             /**
              * Format: int64
-             * @description The units that the expected delivery with this reference still lacks. Missing if there are none.
+             * @description The units that the delivery's order still lacks. Missing if there are none.
              */
             incoming?: number;
             /**
@@ -4356,7 +4434,7 @@ export interface components {
             quantity: number;
             /** @description The item's SKU. */
             sku?: string | null;
-            /** @description `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; or `recount`, if it has moved during the count and stays as it is. */
+            /** @description `booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; `recount`, if it has moved during the count and stays as it is; `released`, if a booked count now offers its units; or `attached`, if a booked delivery now counts for its `order`. */
             status: string;
             /** @description The first 60 characters of its title. */
             title: string;
@@ -4380,8 +4458,10 @@ export interface components {
             lines: components["schemas"]["StockSheetLine"][];
             /** @description Where it has happened; by default at the token's location. */
             location?: string | null;
-            /** @description `true`: no books have its further units yet. `false`: units that a count finds are withheld, and a delivery that the books seem to have is refused. By default `false` with `withhold_found`, `finish` or `full`. */
+            /** @description `true`: no books have its further units yet. `false`, the default unless the location has switched `withhold_found` off: units that a count finds are withheld, and a delivery that the books seem to have is refused. A count that is sent again with `true` releases its units. */
             new_goods?: boolean | null;
+            /** @description For a delivery: the reference of the expected delivery that it fulfils. A delivery that is booked already can be sent again with it. At most 200 bytes in UTF-8. */
+            order?: string | null;
             /** @description For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8. */
             part?: string | null;
             /** @description The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8. */
@@ -4483,7 +4563,7 @@ export interface components {
         };
         /** @description `POST /v1/transfers`. */
         Transfer: {
-            /** @description `true`: the goods have moved, so no lack of stock refuses it. */
+            /** @description `true`: the goods have moved, so no lack of stock refuses it. If a count may have seen that, it needs `happened_at`. */
             already_moved?: boolean;
             /** @description The location that gives the units. */
             from: string;
@@ -4584,6 +4664,7 @@ export interface components {
 }
 export type Advice = components['schemas']['Advice'];
 export type ArchiveStatus = components['schemas']['ArchiveStatus'];
+export type Availability = components['schemas']['Availability'];
 export type Bought = components['schemas']['Bought'];
 export type CancelOrder = components['schemas']['CancelOrder'];
 export type Change = components['schemas']['Change'];
@@ -4608,6 +4689,7 @@ export type ConfirmedLine = components['schemas']['ConfirmedLine'];
 export type Consistency = components['schemas']['Consistency'];
 export type CreateToken = components['schemas']['CreateToken'];
 export type CreatedToken = components['schemas']['CreatedToken'];
+export type Deduction = components['schemas']['Deduction'];
 export type EditOrder = components['schemas']['EditOrder'];
 export type EraseCustomer = components['schemas']['EraseCustomer'];
 export type EraseOrder = components['schemas']['EraseOrder'];
@@ -4691,6 +4773,7 @@ export type PreviewRow = components['schemas']['PreviewRow'];
 export type Price = components['schemas']['Price'];
 export type Prices = components['schemas']['Prices'];
 export type Problem = components['schemas']['Problem'];
+export type PromisedUnits = components['schemas']['PromisedUnits'];
 export type Purge = components['schemas']['Purge'];
 export type PurgeStatus = components['schemas']['PurgeStatus'];
 export type PutItem = components['schemas']['PutItem'];
@@ -5371,6 +5454,8 @@ export interface operations {
                 replace?: boolean;
                 /** @description For a file: the field `expected`. */
                 expected?: boolean;
+                /** @description For a file: the field `order`. */
+                order?: string;
                 /** @description For a file: the field `new_goods`. */
                 new_goods?: boolean;
             };
@@ -5538,7 +5623,7 @@ export interface operations {
                 /** @description Only items with fewer available units: those to be ordered again. */
                 available_below?: number;
                 /** @description The sort key. A leading `-` sorts in descending order. */
-                sort?: "id" | "-id" | "title" | "-title" | "price" | "-price" | "updated" | "-updated";
+                sort?: "id" | "-id" | "title" | "-title" | "price" | "-price" | "updated" | "-updated" | "available" | "-available";
                 /** @description The maximum number of rows on the page. */
                 limit?: number;
                 /** @description The `next_cursor` of the previous page. */
@@ -5714,6 +5799,39 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Item"];
+                };
+            };
+        };
+    };
+    get_item_availability: {
+        parameters: {
+            query?: {
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path: {
+                /**
+                 * @description The item number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The sum */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Availability"];
                 };
             };
         };

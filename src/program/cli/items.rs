@@ -26,11 +26,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
         topic: args.topic,
         q: args.q,
         in_stock: (args.in_stock || args.sold_out).then_some(args.in_stock),
-        // The items that are about to refuse customers come first.
-        sort: args
-            .sort
-            .or(args.below_zero.then(|| "available".to_owned()))
-            .filter(|sort| sort != "id"),
+        sort: Some(args.sort).filter(|sort| sort != "id"),
         limit: Some(limit.into()),
         cursor,
     };

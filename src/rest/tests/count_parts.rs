@@ -38,7 +38,8 @@ async fn parts_add_up_and_replace_themselves() {
     let report = ok(&store, step(json!({ "finish": true }))).await;
     assert_eq!(table(&report["lines"], "sku status difference"), ["S1 booked 2"]);
     assert_eq!((&report["uncounted_count"], &report["uncounted"]), (&json!(1), &json!(["S2"])));
-    assert_eq!(ok(&store, step(json!({ "finish": true }))).await["lines"], json!([]));
+    let again = ok(&store, step(json!({ "finish": true }))).await;
+    assert_eq!(table(&again["lines"], "sku status difference"), ["S1 already_booked 0"]);
     refused(&store, part("late", "S2,1"), Code::WrongState).await;
     let booked = ok(&store, get("/v1/counts")).await;
     assert_eq!(table(&booked["papers"], "reference status units found"), ["c booked 12 2"]);

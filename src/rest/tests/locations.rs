@@ -31,6 +31,14 @@ pub(super) async fn lamps() -> Store {
     store
 }
 
+/// The same store with `withhold_found` switched off.
+pub(super) async fn believing_lamps() -> Store {
+    let store = lamps().await;
+    let believing = json!({ "pooled": true, "withhold_found": false });
+    ok(&store, put("/v1/locations/main", &believing)).await;
+    store
+}
+
 pub(super) fn location(name: &str, pooled: bool) -> TestRequest {
     put(
         &format!("/v1/locations/{name}"),
@@ -263,7 +271,7 @@ async fn leader_carries_change_to_all_items() {
 
 #[tokio::test]
 async fn count_of_several_places_moves_no_order() {
-    let (store, path) = (lamps().await, "/v1/counts?reference=r");
+    let (store, path) = (believing_lamps().await, "/v1/counts?reference=r");
     let sheet = |rows| file(path, &format!("SKU,Location,Counted\n{rows}"));
     ok(&store, buy(1, 8)).await;
     assert!(refused(&store, sheet("L,A-3,1\n"), Code::Invalid).await.contains("row 2"));

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{
     edits::assert_consistent,
     facts::{minutes_ago, of, table},
-    locations::{lamps, location, refused, shelves, till},
+    locations::{believing_lamps, lamps, location, refused, shelves, till},
     shipping::ok,
     stock_sheets::file,
 };
@@ -15,13 +15,6 @@ use crate::fixtures::store::{Store, TestRequest, get, post, put, request};
 
 fn withhold_found(name: &str, is_on: bool) -> TestRequest {
     put(&format!("/v1/locations/{name}"), &json!({ "pooled": true, "withhold_found": is_on }))
-}
-
-/// A store that has switched `withhold_found` off.
-pub(super) async fn believing_lamps() -> Store {
-    let store = lamps().await;
-    ok(&store, withhold_found("main", false)).await;
-    store
 }
 
 fn sheet(path: &str, location: &str, quantity: u64, mut fields: Value) -> TestRequest {

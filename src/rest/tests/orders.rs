@@ -126,7 +126,7 @@ async fn refusal_lists_every_refused_line() {
         let reply = store.send(request).await;
         let problem = reply.problem(Code::PriceChanged, NOT_APPLIED);
         assert_eq!((problem.line, problem.item), (Some(2), Some(2)));
-        assert!(problem.detail.contains("item 99") && problem.detail.contains("item 3"));
+        assert!(problem.detail.contains("item 99") && problem.detail.contains("Item 3"));
         let body = reply.json();
         assert_eq!(body["price_cents"], 200);
         assert_eq!(

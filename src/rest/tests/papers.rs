@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{
     edits::assert_consistent,
     facts::{minutes_ago, of, table},
-    locations::{lamps, refused, shelves, till},
+    locations::{believing_lamps, lamps, refused, shelves, till},
     shipping::{ids, ok, patch},
     stock_sheets::file,
 };
@@ -39,7 +39,7 @@ async fn listed(store: &Store, path: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn replacement_moves_a_delivery_to_its_location() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     ok(&store, deliver("DN", 6, json!({}))).await;
     let twice = ok(&store, deliver("DN", 6, json!({ "location": "town" }))).await;
     assert!(twice["notes"][0].as_str().unwrap().starts_with("main has this delivery of L"));
@@ -91,7 +91,7 @@ async fn transfer_is_rerouted_and_undone() {
 
 #[tokio::test]
 async fn expected_delivery_arrives_in_parts() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     ok(&store, patch("/v1/items/1", &json!({ "reorder_point": 10 }))).await;
     assert_eq!(ids(&store, "/v1/items?reorder=true").await, [1]);
     ok(&store, deliver("PO", 10, json!({ "expected": true }))).await;
@@ -152,7 +152,7 @@ async fn stock_at_a_time_has_late_reports_and_deleted_items() {
 
 #[tokio::test]
 async fn undo_at_one_place_keeps_the_others() {
-    let store = lamps().await;
+    let store = believing_lamps().await;
     for location in ["town", "outlet"] {
         ok(&store, deliver("DN", 1, json!({ "location": location }))).await;
     }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{
     edits::assert_consistent,
     facts::of,
-    locations::{lamps, refused, shelves},
+    locations::{believing_lamps, lamps, refused, shelves},
     shipping::ok,
 };
 use crate::fixtures::store::{Store, TestRequest, post, put};
@@ -21,7 +21,7 @@ fn doubted(reference: &str, location: &str, units: u64) -> TestRequest {
 }
 
 async fn with_order(units: u64) -> Store {
-    let (store, order) = (lamps().await, json!({ "reference": "PO", "expected": true }));
+    let (store, order) = (believing_lamps().await, json!({ "reference": "PO", "expected": true }));
     ok(&store, post("/v1/deliveries", &of(units, order))).await;
     store
 }
@@ -35,7 +35,7 @@ fn warning(reply: &Value) -> &str {
 async fn similar_reference_is_refused_or_named() {
     for (first, again) in [("DN-7", "dn-7"), ("DN-7", "DN-7 "), ("DN 007", "DN7"), ("D5/a", "D5")] {
         for place in ["main", "town"] {
-            let (store, quoted) = (lamps().await, format!("{first:?}"));
+            let (store, quoted) = (believing_lamps().await, format!("{first:?}"));
             ok(&store, doubted(first, "main", 6)).await;
             let detail = refused(&store, doubted(again, place, 6), Code::WrongState).await;
             assert!(detail.contains(&format!("{quoted} has brought 6 of L to main")), "{detail}");
@@ -57,7 +57,10 @@ async fn store_with_one_location_compares_references() {
         });
         post("/v1/items/1/stock", &change)
     };
-    ok(&store, single("DN-7", Some(false))).await;
+    ok(&store, single("DN-7", None)).await;
+    refused(&store, single("dn-7", None), Code::WrongState).await;
+    let believing = json!({ "pooled": true, "withhold_found": false });
+    ok(&store, put("/v1/locations/main", &believing)).await;
     refused(&store, single("dn-7", Some(false)), Code::WrongState).await;
     assert!(warning(&ok(&store, single("dn-7", None)).await).contains("\"DN-7\""));
     assert_eq!(ok(&store, single("dn 7", Some(true))).await["advice"], Value::Null);

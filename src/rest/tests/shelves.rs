@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{
     edits::{assert_consistent, clothes, some},
     facts::{minutes_ago, of, table},
-    locations::{at, lamps, location, shelves, till, transfer},
+    locations::{at, believing_lamps, lamps, location, shelves, till, transfer},
     shipping::{ok, patch, units},
 };
 use crate::fixtures::store::{Store, TestRequest, buy, post, put, request};
@@ -153,7 +153,7 @@ async fn items_with_and_without_shelves_answer_alike() {
 #[tokio::test]
 async fn count_names_withheld_and_believed_units() {
     for (found, expected) in [(0, [true, false]), (4, [true, true])] {
-        let store = lamps().await;
+        let store = believing_lamps().await;
         let sale = json!({ "revision": 1, "lines": [line("town", 5, [5, 0])] });
         ok(&store, put("/v1/channel-orders/1", &sale)).await;
         let count = of(found, json!({ "reference": "c", "location": "town" }));

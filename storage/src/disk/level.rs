@@ -151,7 +151,7 @@ pub(crate) const CORRECTED_UNKNOWN_SKUS: Level = Level(17);
 /// Goods in a customer's hand are refused only for the sake of another customer's promise.
 pub(crate) const GOODS_IN_HAND: Level = Level(17);
 /// A recount corrects older counts of its shelf, and a count vouches for its shelf for a day.
-pub(crate) const RECOUNTS: Level = Level(17);
+pub(crate) const SETTLED_COUNTS: Level = Level(17);
 /// A delivery is compared only with recent ones, and a correction leaves other deliveries with its
 /// reference alone.
 #[doc(hidden)]

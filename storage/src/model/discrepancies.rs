@@ -28,10 +28,11 @@ use self::differences::{CountDifference, CountUnits, add, take};
 pub use self::dismissal::Withholding;
 pub(crate) use self::late_reports::LateDeparture;
 use super::{DAY_MS, LogTimeMs, Shelf, clamped};
-use crate::disk::{Level, Since, level::RECOUNTS};
+use crate::disk::{Level, Since, level::SETTLED_COUNTS};
 
-/// How long a count vouches for its shelf, unless some shelf falls below zero.
-const VOUCHES_FOR_MS: u64 = DAY_MS;
+/// A count vouches for its shelf if it is at most this much older than the find that raises the
+/// question, unless some shelf has fallen below zero in between.
+const VOUCHING_AGE_MS: u64 = DAY_MS;
 
 #[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,9 +52,10 @@ pub struct Discrepancies {
     /// By location. An arrival lifts a shelf above zero even if it is not the forgotten one, and
     /// only the next count shows which it was.
     lows: BTreeMap<Arc<str>, Low>,
-    /// By location, the time of a full count that could not judge the shelf.
+    /// By location, when a count has last left the shelf as it was, because the item had moved
+    /// during that count.
     #[serde(with = "Since::<17>")]
-    recounts: BTreeMap<Arc<str>, LogTimeMs>,
+    unjudged: BTreeMap<Arc<str>, LogTimeMs>,
 }
 
 /// How far a shelf has been below zero since its last count, and when.
@@ -70,7 +72,7 @@ pub(crate) struct NewCount {
     pub(crate) expected: i128,
     /// The units that it has found beyond the expected ones; negative if it has missed some.
     pub(crate) difference: i128,
-    /// The units on the item's other shelves. No more than these can be in the books twice.
+    /// The units on the item's other shelves. The count withholds no more than these.
     pub(crate) elsewhere: u64,
     /// Whether its request says that no other shelf has the found units, not even those of a debt.
     pub(crate) has_new_goods: bool,
@@ -97,7 +99,7 @@ impl Discrepancies {
         self.withheld == 0
             && self.counts.is_empty()
             && self.lows.is_empty()
-            && self.recounts.is_empty()
+            && self.unjudged.is_empty()
     }
 
     /// Whether a shelf may have the withheld units in its books, because it has units and no count
@@ -112,31 +114,31 @@ impl Discrepancies {
     }
 
     /// Units may have changed shelves unnoticed until this time, but no shelf below zero shows it.
-    /// Then the counts of the day before still vouch for their shelves, because otherwise the last
+    /// Then the counts of the 24 hours before still vouch for their shelves, because otherwise the last
     /// count of each stocktake would call for a further one. If `main` is counted at 9:00 and town
     /// finds 2 lamps at 11:00, they are offered.
-    pub(crate) fn require_counts_of_day(&mut self, ms: LogTimeMs, level: Level) {
-        match level >= RECOUNTS {
-            true => self.require_counts_from(ms.saturating_sub(VOUCHES_FOR_MS).max(1)),
+    pub(crate) fn require_recent_counts(&mut self, ms: LogTimeMs, level: Level) {
+        match level >= SETTLED_COUNTS {
+            true => self.require_counts_from(ms.saturating_sub(VOUCHING_AGE_MS).max(1)),
             false => self.require_counts_from(ms),
         }
     }
 
-    /// Notes that the full count of a time could not judge a shelf.
-    pub(crate) fn add_recount(&mut self, location: &Arc<str>, ms: LogTimeMs) {
-        let known = self.recounts.entry(Arc::clone(location)).or_default();
+    /// Notes that a count could not judge a shelf.
+    pub(crate) fn add_unjudged(&mut self, location: &Arc<str>, ms: LogTimeMs) {
+        let known = self.unjudged.entry(Arc::clone(location)).or_default();
         *known = ms.max(*known);
     }
 
-    /// Whether a full count from this time on could not judge a shelf.
-    pub(crate) fn has_recount(&self, location: &str, since_ms: LogTimeMs) -> bool {
-        self.recounts.get(location).is_some_and(|ms| *ms >= since_ms)
+    /// Whether a count from this time on could not judge a shelf.
+    pub(crate) fn is_unjudged(&self, location: &str, since_ms: LogTimeMs) -> bool {
+        self.unjudged.get(location).is_some_and(|ms| *ms >= since_ms)
     }
 
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut LogTimeMs> {
         let counts = self.counts.iter_mut().flat_map(|one| [&mut one.at_ms, &mut one.debt_ms]);
         let lows = self.lows.values_mut().map(|low| &mut low.at_ms);
-        counts.chain(lows).chain(self.recounts.values_mut()).chain([&mut self.vouching_ms])
+        counts.chain(lows).chain(self.unjudged.values_mut()).chain([&mut self.vouching_ms])
     }
 
     /// Notes that a shelf is below zero. After an upgrade it is unknown since when.
@@ -160,7 +162,7 @@ impl Discrepancies {
     /// that another shelf may have.
     pub(crate) fn add_count(&mut self, shelf: &Shelf, count: NewCount, level: Level) {
         let NewCount { expected, difference, elsewhere, has_new_goods, doubts_found } = count;
-        self.recounts.retain(|location, ms| *location != shelf.location || *ms > shelf.counted_ms);
+        self.unjudged.retain(|location, ms| *location != shelf.location || *ms > shelf.counted_ms);
         self.raise_low(&shelf.location, shelf.counted_ms, clamped(difference));
         let low = self.lows.get_mut(&shelf.location).filter(|low| low.at_ms <= shelf.counted_ms);
         let low = low.map_or(Low { units: 0, at_ms: shelf.counted_ms }, std::mem::take);
@@ -201,7 +203,7 @@ impl Discrepancies {
             if debt > 0 && self.vouching_ms == 0 {
                 self.require_counts_from(shelf.counted_ms);
             } else if doubted > 0 {
-                self.require_counts_of_day(shelf.counted_ms, level);
+                self.require_recent_counts(shelf.counted_ms, level);
             }
         }
     }
@@ -210,7 +212,7 @@ impl Discrepancies {
     pub(crate) fn retain(&mut self, is_reachable: impl Fn(&str, LogTimeMs) -> bool) {
         self.counts.retain(|it| !it.units.is_empty() && is_reachable(&it.location, it.at_ms));
         self.lows.retain(|location, low| low.units > 0 && is_reachable(location, low.at_ms));
-        self.recounts.retain(|location, ms| is_reachable(location, *ms));
+        self.unjudged.retain(|location, ms| is_reachable(location, *ms));
     }
 
     /// Withholds at most these units, and offers the others again. As many missed units are taken

@@ -2,9 +2,13 @@
 //!
 //! ```text
 //! spare[l]     = units[l] - bound[l]
-//! free         = sum of pooled spare + sum of negative unpooled spare - unbound - withheld
-//! available[l] = min(spare[l], free) if l is pooled, else spare[l]; at least 0
+//! unpromised   = sum of pooled spare + sum of negative unpooled spare
+//!                - the reserved and unshipped units of the pool - withheld
+//! available[l] = min(spare[l], unpromised) if l is pooled, else spare[l]; at least 0
 //! ```
+//!
+//! A hold for goods in hand gets the higher of [`Item::offer`] and [`Item::offer_in_hand`]. The
+//! first is the rule of all levels, and the second lets a till sell what the books lack.
 
 use std::sync::Arc;
 
@@ -41,7 +45,7 @@ impl Item {
         self.reserved.saturating_add(self.of_shelves(|all| all.in_holds))
     }
 
-    /// `free` in the formulas. Negative if promises lack units.
+    /// See the formulas. Negative if promises lack units.
     pub(crate) fn unpromised(&self) -> i128 {
         let claimed = [self.reserved, self.owed, self.uncertain()].map(i128::from);
         i128::from(self.stock) - claimed.iter().sum::<i128>()
@@ -62,29 +66,33 @@ impl Item {
 
     /// The same for a promise that gives up its `own` units.
     pub(crate) fn offer(&self, pickup: Option<&Pickup>, own: Own<'_>) -> u64 {
-        let (free, returned) = self.without(own);
+        let (unpromised, returned) = self.without(own);
         let units = match pickup {
-            Some(pickup) => self.offer_at(pickup, own, (free, returned)),
+            Some(pickup) => self.offer_at(pickup, own, (unpromised, returned)),
             None => {
-                let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(clamped(-free));
-                let offered = (free - i128::from(self.kept())).max(returned.min(free));
+                let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(clamped(-unpromised));
+                let offered = (unpromised - i128::from(self.kept())).max(returned.min(unpromised));
                 clamped(offered).saturating_add(beyond)
             }
         };
         units.min(self.countable().saturating_add(own.units))
     }
 
-    /// `free` after a promise has ended, and the units that the pool gains by that.
+    /// The unpromised units after a promise has ended, and the units that the pool gains by that.
     fn without(&self, own: Own<'_>) -> (i128, i128) {
-        let (free, units) = (self.unpromised(), i128::from(own.units));
+        let (unpromised, units) = (self.unpromised(), i128::from(own.units));
         let Some(shelf) = own.pickup.and_then(|pickup| self.shelf_at(&pickup.location)) else {
-            return (free + units, own.certain.into());
+            return (unpromised + units, own.certain.into());
         };
         let spared = (shelf.spare() + units).max(0) - shelf.spare().max(0);
-        if shelf.is_pooled { (free + units, spared) } else { (free + units - spared, 0) }
+        if shelf.is_pooled {
+            (unpromised + units, spared)
+        } else {
+            (unpromised + units - spared, 0)
+        }
     }
 
-    fn offer_at(&self, pickup: &Pickup, own: Own<'_>, (free, returned): (i128, i128)) -> u64 {
+    fn offer_at(&self, pickup: &Pickup, own: Own<'_>, (unpromised, returned): (i128, i128)) -> u64 {
         let shelf = self.shelf_at(&pickup.location).unwrap_or_else(|| Shelf::empty(&MAIN, true));
         let (units, certain) = match own.pickup.filter(|it| it.location == pickup.location) {
             // Units that were in hand need not be in the books of the shelf.
@@ -93,10 +101,13 @@ impl Item {
             None => (0, 0),
         };
         let spare = shelf.spare() + i128::from(units);
-        let is_put_aside = shelf.bound() > units && shelf.on_hand() > certain;
-        let beyond =
-            if pickup.is_in_hand && !is_put_aside { reach(&shelf, spare, free) } else { 0 };
-        room(&shelf, spare, free.max(returned)).max(beyond).max(certain)
+        let has_other_promises = shelf.bound() > units && shelf.on_hand() > certain;
+        let beyond = if pickup.is_in_hand && !has_other_promises {
+            reach(&shelf, spare, unpromised)
+        } else {
+            0
+        };
+        room(&shelf, spare, unpromised.max(returned)).max(beyond).max(certain)
     }
 
     /// The units that are promised to customers who do not hold them yet.
@@ -130,10 +141,10 @@ impl Item {
 
 /// The units that can be on a shelf without leaving a promise of the pool short. What the books of
 /// the shelf lack must have come from another shelf.
-fn reach(shelf: &Shelf, spare: i128, free: i128) -> u64 {
-    clamped(if shelf.is_pooled { free } else { spare.max(0) + free.max(0) })
+fn reach(shelf: &Shelf, spare: i128, unpromised: i128) -> u64 {
+    clamped(if shelf.is_pooled { unpromised } else { spare.max(0) + unpromised.max(0) })
 }
 
-fn room(shelf: &Shelf, spare: i128, free: i128) -> u64 {
-    clamped(if shelf.is_pooled { spare.min(free) } else { spare })
+fn room(shelf: &Shelf, spare: i128, unpromised: i128) -> u64 {
+    clamped(if shelf.is_pooled { spare.min(unpromised) } else { spare })
 }

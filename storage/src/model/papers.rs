@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{BookStock, ItemId, LedgerRow, LogTimeMs, RECENT_MS};
+use super::{ItemId, LedgerRow, LogTimeMs};
 use crate::disk::Added;
 
 /// An item and its location, and for a transfer also its destination.
@@ -22,24 +22,6 @@ pub struct BookedPaper {
 }
 
 impl BookedPaper {
-    /// Drops the lines that a correction does not mean. Two suppliers can both number a delivery
-    /// `1001`, so a correction means only the lines within 30 days of
-    /// the newest one that it names, and the named ones themselves. If it names none, it means the
-    /// newest paper; without lines, the newest one at its `location`.
-    pub fn keep_meant(&mut self, correction: &BookStock, location: Option<&Arc<str>>) {
-        let is_named = |(item, place, _): &Route| {
-            correction.lines.contains_key(&(*item, Some(Arc::clone(place))))
-                || correction.lines.contains_key(&(*item, None))
-                    && location.is_none_or(|own| own == place)
-        };
-        let is_at_location =
-            |route: &Route| correction.lines.is_empty() && location == Some(&route.1);
-        let ranked =
-            self.lines.keys().map(|(route, ms)| (is_named(route) || is_at_location(route), *ms));
-        let Some((_, meant_ms)) = ranked.max() else { return };
-        self.lines.retain(|(route, ms), _| ms.abs_diff(meant_ms) <= RECENT_MS || is_named(route));
-    }
-
     /// Adds a row with its reference, and its reason.
     pub fn add(&mut self, row: &LedgerRow) {
         self.exists = true;

@@ -131,8 +131,8 @@ impl View {
         })
     }
 
-    /// The items that a full count has to answer for, although it does not name them: those that the
-    /// books have at its location now, or had there at its beginning. May wait for the disk.
+    /// The items that a full count has to answer for, although it does not name them: those that
+    /// the books have at its location now, or had there at its beginning. May wait for the disk.
     pub fn expected_by_count(
         &self,
         location: &str,

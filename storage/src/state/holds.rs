@@ -114,8 +114,8 @@ impl Holds {
         if self.by_earmark.is_empty() { None } else { self.by_earmark.get(reference).copied() }
     }
 
-    /// Replaces the earmark on a bound reservation. No reply shows an earmark, so this is no change for
-    /// the feed. A reference must have one earmark at most.
+    /// Replaces the earmark on a bound reservation. No reply shows an earmark, so this is no
+    /// change for the feed. A reference must have one earmark at most.
     pub(crate) fn set_earmark(&mut self, id: ReservationId, earmark: Option<Arc<Earmark>>) {
         let Some(mut row) = self.all.get(&id).map(|row| Reservation::clone(row)) else { return };
         if let Some(pickup) = row.pickup.as_mut().filter(|pickup| pickup.earmark != earmark) {

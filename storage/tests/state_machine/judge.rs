@@ -135,13 +135,13 @@ fn judge_finds_lost_corrections_at_level_16() {
 #[test]
 fn judge_finds_refused_goods_at_level_16() {
     let allows = |act: &Act| is_right_at_16(act) || *act == Act::AskAtTill;
-    assert_finds(STOCKROOM, Late::All, allows, "refused for nobody's sake");
+    assert_finds(STOCKROOM, Late::All, allows, "refused without a promise");
 }
 
 #[test]
 fn judge_finds_withheld_stocktake_at_level_16() {
     let allows = |act: &Act| is_right_at_16(act) || matches!(act, Act::Stocktake { .. });
-    assert_finds(STOCKROOM, Late::All, allows, "are promised to nobody");
+    assert_finds(STOCKROOM, Late::All, allows, "are unpromised");
 }
 
 #[test]

@@ -1064,6 +1064,17 @@ class Prices(TypedDict):
     """The retained prices, oldest first; the last one is in force."""
 
 
+class PromisedUnits(TypedDict):
+    """The units of one item that a reservation or an open order has."""
+
+    id: int
+    """The number of the reservation or the order."""
+    reference: NotRequired[str | None]
+    """Its reference."""
+    units: int
+    """The units."""
+
+
 class Purge(TypedDict):
     """The reply to `POST /v1/cluster/purge`."""
 
@@ -1128,7 +1139,7 @@ class PutLocation(TypedDict):
     title: NotRequired[str | None]
     """Its name for people, and in the files of other systems. At most 200 bytes in UTF-8."""
     withhold_found: NotRequired[bool | None]
-    """Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`."""
+    """Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`, which at first is `true`."""
 
 
 class RequestSample(TypedDict):
@@ -1351,7 +1362,7 @@ class StockReportLine(TypedDict):
     difference: int
     """The units that this request has added, or removed if negative."""
     incoming: NotRequired[int]
-    """The units that the expected delivery with this reference still lacks. Missing if there are none."""
+    """The units that the delivery's order still lacks. Missing if there are none."""
     item: int
     """The item number."""
     location: NotRequired[str | None]
@@ -1363,7 +1374,7 @@ class StockReportLine(TypedDict):
     sku: NotRequired[str | None]
     """The item's SKU."""
     status: str
-    """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; or `recount`, if it has moved during the count and stays as it is."""
+    """`booked`; `already_booked` with this reference; or `before_count`, if a later count has seen these units. On request also `expected`; `collected` in a part; `uncounted`, if a full count sets it to 0; `recount`, if it has moved during the count and stays as it is; `released`, if a booked count now offers its units; or `attached`, if a booked delivery now counts for its `order`."""
     title: str
     """The first 60 characters of its title."""
 
@@ -1620,6 +1631,7 @@ class BookDeliveryParametersQuery(TypedDict):
     location: NotRequired[str]
     replace: NotRequired[bool]
     expected: NotRequired[bool]
+    order: NotRequired[str]
     new_goods: NotRequired[bool]
 
 
@@ -1677,7 +1689,16 @@ class ListItemsParametersQuery(TypedDict):
     available_below: NotRequired[int]
     sort: NotRequired[
         Literal[
-            'id', '-id', 'title', '-title', 'price', '-price', 'updated', '-updated'
+            'id',
+            '-id',
+            'title',
+            '-title',
+            'price',
+            '-price',
+            'updated',
+            '-updated',
+            'available',
+            '-available',
         ]
     ]
     limit: NotRequired[int]
@@ -1688,6 +1709,12 @@ class ListItemsParametersQuery(TypedDict):
 
 
 class GetItemParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetItemAvailabilityParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
@@ -2110,6 +2137,27 @@ class CreateToken(TypedDict):
     """Whether it has the scope `shop`."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; without it, never."""
+
+
+class Deduction(TypedDict):
+    """Units of an item that are not available."""
+
+    count_at: NotRequired[list[str]]
+    """The locations whose counts end this deduction."""
+    kind: str
+    """`reserved`, `committed`, `unpooled`, `safety_stock`, `unbooked` or `withheld`."""
+    location: NotRequired[str | None]
+    """Their location. Missing for the promises of the pool, and for withheld units."""
+    orders: NotRequired[list[PromisedUnits]]
+    """The newest 20 orders that have the units. Only for the scope `read`."""
+    reservations: NotRequired[list[PromisedUnits]]
+    """The newest 20 reservations that hold the units. Only for the scope `read`."""
+    step: NotRequired[str | None]
+    """The step that ends this deduction, for people. Missing if customers have the units."""
+    text: str
+    """What these units are, for people, such as `reserved at town`."""
+    units: int
+    """The units."""
 
 
 class EditOrder(TypedDict):
@@ -2625,6 +2673,8 @@ class StockPaper(TypedDict):
     """The units that a count has missed. Missing if there are none."""
     parts: NotRequired[list[StockPaperPart]]
     """The parts of an open count, oldest first."""
+    recount: NotRequired[list[StockPaperLine]]
+    """If the request names the `reference` of a count: the first 10,000 shelves that it has left as they were, and that were not counted since. Their `quantity` is that of the books."""
     reference: str
     """The reference."""
     status: str
@@ -2648,7 +2698,7 @@ class StockReport(TypedDict):
     """What a delivery or a count has changed, or would change."""
 
     advice: NotRequired[list[Advice]]
-    """The `notes` that need a decision: `doubled`, if another location may have the units."""
+    """The `notes` that need a decision: `doubled`, if another location may have the units, and `open_order`, if there are `open_orders`."""
     columns: list[ImportColumn]
     """For a file: its columns, and what they were taken for."""
     dry_run: bool
@@ -2659,6 +2709,8 @@ class StockReport(TypedDict):
     """With `finish` or `full`: more items are left. Send the request again with this `cursor`."""
     notes: list[str]
     """How a file was read, and warnings."""
+    open_orders: NotRequired[list[str]]
+    """For a delivery: the open orders that lack some of its items, although it counts for no order of these items. At most 10."""
     ready_count: int
     """The number of orders that have got their last units."""
     ready_orders: list[int]
@@ -2691,7 +2743,9 @@ class StockSheet(TypedDict):
     location: NotRequired[str | None]
     """Where it has happened; by default at the token's location."""
     new_goods: NotRequired[bool | None]
-    """`true`: no books have its further units yet. `false`: units that a count finds are withheld, and a delivery that the books seem to have is refused. By default `false` with `withhold_found`, `finish` or `full`."""
+    """`true`: no books have its further units yet. `false`, the default unless the location has switched `withhold_found` off: units that a count finds are withheld, and a delivery that the books seem to have is refused. A count that is sent again with `true` releases its units."""
+    order: NotRequired[str | None]
+    """For a delivery: the reference of the expected delivery that it fulfils. A delivery that is booked already can be sent again with it. At most 200 bytes in UTF-8."""
     part: NotRequired[str | None]
     """For a count: the name of a part, which waits for `finish`. It replaces a part of this name. At most 200 bytes in UTF-8."""
     reference: NotRequired[str | None]
@@ -2704,6 +2758,19 @@ class StockSheet(TypedDict):
     """Takes a delivery back, closes an expected one, or discards an open count or its `part`."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, each item is booked once for the reference."""
+
+
+class Availability(TypedDict):
+    """`GET /v1/items/{id}/availability`."""
+
+    available: int
+    """The rest, or 0 if the deductions exceed `on_hand`."""
+    deductions: list[Deduction]
+    """The units that are subtracted from them."""
+    item: int
+    """The item number."""
+    on_hand: int
+    """The units on all shelves."""
 
 
 class ChannelList(TypedDict):

@@ -88,11 +88,12 @@ pub(in crate::cli) struct Items {
     /// Print all of that list as a file for `pygmy transfer`
     #[arg(long, requires = "refill_from", conflicts_with_all = ["json", "cursor"])]
     pub(in crate::cli) as_transfer: bool,
-    /// Sort by id, title, price, updated or available; a leading - reverses the order [default: id;
-    /// with --below-zero, available]
-    #[arg(long, allow_hyphen_values = true)]
+    /// Sort by id, title, price, updated or available; a leading - reverses the order. With
+    /// --below-zero, the items with the fewest available units come first
+    #[arg(long, default_value = "id", allow_hyphen_values = true)]
+    #[arg(default_value_if("below_zero", "true", "available"))]
     #[arg(value_parser = parse_sort)]
-    pub(in crate::cli) sort: Option<String>,
+    pub(in crate::cli) sort: String,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]

@@ -105,4 +105,3 @@ pub(super) fn show_new_order(order: &api::OrderDetails, json: bool) -> CommandOu
 pub(super) fn show_order(order: &api::OrderDetails, json: bool) -> CommandOutput {
     if json { CommandOutput::json(order, Exit::Ok) } else { CommandOutput::ok(show::order(order)) }
 }
-

@@ -51,6 +51,12 @@ fn reply(seen: &MockRequest) -> Value {
         "/v1/items" if seen.line.starts_with("GET") => {
             json!({"items": [committed], "next_cursor": null})
         }
+        "/v1/items/8/availability" => json!({
+            "item": 8, "on_hand": 414, "available": 202, "deductions": [{
+                "kind": "committed", "units": 212, "text": "sold and not shipped",
+                "orders": [{"id": 1, "reference": "web:7", "units": 200}],
+            }],
+        }),
         "/v1/orders" if seen.line.starts_with("GET") => json!({"orders": [], "next_cursor": null}),
         path if path.ends_with("/erase") => {
             json!({"orders": 0, "reservations": 0, "next_cursor": null})
@@ -64,12 +70,18 @@ fn reply(seen: &MockRequest) -> Value {
     }
 }
 
-/// Runs a command. Returns its last request that is not the one for the decimals.
+/// Runs a command. Returns its last request, other than those for the decimals and the sum.
 async fn run(line: &str) -> (Ran, Option<MockRequest>) {
     let store =
         mock::Mock::start(|seen| MockReply::json(200, reply(seen)).with("etag", "\"1\"")).await;
     let ran = pygmy(&store.url, &line.split(' ').collect::<Vec<_>>()).await;
-    (ran, store.seen().into_iter().rfind(|seen| seen.line != GET_MONEY))
+    (
+        ran,
+        store
+            .seen()
+            .into_iter()
+            .rfind(|seen| seen.line != GET_MONEY && !seen.line.ends_with("/availability")),
+    )
 }
 
 async fn sent(line: &str) -> MockRequest {
@@ -198,6 +210,7 @@ async fn output_shows_units_and_refunds() {
         ("order 1", &["waiting", "313", "DE-4711", "77.77"][..]),
         ("refund 1 4.90", &["This refund: 4.90 (refund-1-2)"]),
         ("item 8", &["on hand", "committed", "212"]),
+        ("item 8", &["- 212 sold and not shipped", "200 in order 1 (web:7)", "12 in older ones"]),
         ("items", &["on hand", "committed", "212"]),
         ("journal", &["refund-1-1", "-4.90", "-0.05"]),
         ("journal --days", &["2025-01-31", "1400", "-490", "JPY"]),

@@ -140,8 +140,8 @@ fn still_short(after: &View, reference: &str) -> Option<String> {
         |names| {
             format!(
                 "{order} still lacks {names}. Give each further delivery its own reference, and \
-                 name this `order` (--order). If the rest will not arrive, close it with `expected` \
-                 and `undo`."
+                 name this `order` (--order). If the rest will not arrive, close it with \
+                 `expected` and `undo`."
             )
         },
     ))

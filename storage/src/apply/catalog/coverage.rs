@@ -22,10 +22,7 @@ pub(super) fn book(state: &mut State, coverage: &Coverage, reference: &Arc<str>)
         let named = Some(&location).filter(|_| state.locations().were_several());
         stock::note_recount(state, *id, &Spot { happened_ms, location: named.cloned() }, reference);
         // A count that is not complete yet may still become a full one.
-        let counted_ms = state.log_time_ms();
-        update_copy(state, *id, Event::StockChanged, |books| {
-            books.exempt_from_full_count(&location, counted_ms)
-        });
+        update_copy(state, *id, Event::StockChanged, |books| books.mark_unjudged(&location));
     }
     if let Some(at_ms) = full_ms {
         let (location, index) = (Arc::clone(state.source().shelf()), state.index());
@@ -39,10 +36,10 @@ pub(super) fn release_new_goods(state: &mut State, request: &BookStock, search: 
         return;
     }
     for ((id, location), past) in &search.shelves {
-        let Some((item, counted_ms)) = state.item(*id).zip(past.booked_count_ms) else { continue };
-        if item.withholding_counts().any(|it| it.location == location && it.at_ms == counted_ms) {
+        let Some((item, count_ms)) = state.item(*id).zip(past.booked_count_ms) else { continue };
+        if item.withholding_counts().any(|it| it.location == location && it.at_ms == count_ms) {
             update_copy(state, *id, Event::StockChanged, |books| {
-                books.dismiss_count(location, counted_ms)
+                books.dismiss_count(location, count_ms)
             });
         }
     }

@@ -170,8 +170,8 @@ impl<'a> Question<'a> {
         Ok(())
     }
 
-    /// Whether the delivery can repeat a row, by their times. The log time of a proposer's state can
-    /// be behind, so `apply` compares the times again.
+    /// Whether the delivery can repeat a row, by their times. The log time of a proposer's state
+    /// can be behind, so `apply` compares the times again.
     fn is_recent(&self, state: &State, row: &LedgerRow) -> bool {
         let row_ms = row.source.time(row.at_ms);
         state.level() < RECENT_DELIVERIES

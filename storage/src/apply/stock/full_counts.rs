@@ -20,7 +20,7 @@ use crate::{
 pub(super) fn covering_count(state: &State, item: &Item, at: &Spot) -> Option<LogTimeMs> {
     let (happened_ms, location) = (at.happened_ms?, at.shelf());
     let full = state.locations().full_count(location)?;
-    let is_unjudged = |known: &Arc<Discrepancies>| known.has_recount(location, full.at_ms);
+    let is_unjudged = |known: &Arc<Discrepancies>| known.is_unjudged(location, full.at_ms);
     let is_covered = happened_ms < full.at_ms
         && item.created_index < full.index
         && item.counted_at(location) < Some(full.at_ms)
@@ -50,9 +50,9 @@ pub(crate) fn note_recount(state: &mut State, item: ItemId, at: &Spot, reference
 }
 
 impl Books<'_> {
-    /// Keeps a full count from covering a shelf that it could not judge.
-    pub(crate) fn exempt_from_full_count(&mut self, location: &Arc<str>, counted_ms: LogTimeMs) {
+    /// Keeps the full counts up to now from covering a shelf that a count could not judge.
+    pub(crate) fn mark_unjudged(&mut self, location: &Arc<str>) {
         let known = Arc::make_mut(self.item.discrepancies.get_or_insert_default());
-        known.add_recount(location, counted_ms);
+        known.add_unjudged(location, self.state.log_time_ms());
     }
 }

@@ -20,8 +20,9 @@
 //! 3. `books` stores the copy. If the pool has lost units, the newest reservations and orders now
 //!    wait, and if it has gained some, the oldest get them (`hold_allocation`, `allocation`).
 //!
-//! Had the till sold 5, town would be at -2, and `main` would offer only 3, because those lamps
-//! have probably come from there. `withheld` keeps that offer low after town is counted.
+//! Had the till reported a sale of 5 before any count, town would be at -2, and the pool would
+//! offer only 3, because those 2 lamps have probably come from `main`. `withheld` keeps that offer
+//! low after town is counted.
 //!
 //! Reservations and sales from the pool have no place, so `promises` reads no shelf for them. One
 //! that is bound to a location queues at that shelf by the same rules (`queues`), and its units are

@@ -54,7 +54,7 @@ impl Books<'_> {
         let Some(known) = record(self.state, self.item) else { return };
         known.add_count(&shelf, count, self.state.level());
         if difference < 0 && shelf.units <= 0 && known.unmatched(below_zero) > 0 {
-            known.require_counts_of_day(shelf.counted_ms, self.state.level());
+            known.require_recent_counts(shelf.counted_ms, self.state.level());
         }
         // A late departure can be from before an earlier count of this shelf. So only the shelf's
         // first count can say that such a departure has taken new goods.
@@ -94,7 +94,7 @@ impl Books<'_> {
             let ms = to.time(self.state.log_time_ms());
             match known.has_debt() {
                 true => known.require_counts_from(ms),
-                false => known.require_counts_of_day(ms, self.state.level()),
+                false => known.require_recent_counts(ms, self.state.level()),
             }
         }
     }
@@ -108,7 +108,7 @@ impl Books<'_> {
         {
             match left < 0 {
                 true => known.require_counts_from(ms),
-                false => known.require_counts_of_day(ms, level),
+                false => known.require_recent_counts(ms, level),
             }
         } else if let (1.., Some(known)) = (units, &mut self.item.discrepancies) {
             let known = Arc::make_mut(known);
@@ -117,7 +117,7 @@ impl Books<'_> {
             // This can be the forgotten delivery without its true time, which the shelf now has
             // twice.
             if known.has_doubted(at.shelf()) {
-                known.require_counts_of_day(ms, level);
+                known.require_recent_counts(ms, level);
             }
         }
     }

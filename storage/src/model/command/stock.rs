@@ -10,7 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     disk::{Added, Since},
-    model::{BookedPaper, Command, ItemId, LogTimeMs, OrderId, Precondition, StockReason},
+    model::{
+        BookedPaper, Command, ItemId, LogTimeMs, OrderId, Precondition, RECENT_MS, Route,
+        StockReason,
+    },
 };
 
 /// The most orders that a [`StockBooked`] lists. Keeps its record small.
@@ -138,6 +141,27 @@ impl BookStock {
             coverage: Coverage::default(),
             order: None,
         }
+    }
+}
+
+#[doc(hidden)]
+impl BookedPaper {
+    /// Drops the lines that a correction does not mean. Two suppliers can both number a delivery
+    /// `1001`, so a correction means only the lines within 30 days of
+    /// the newest one that it names, and the named ones themselves. If it names none, it means the
+    /// newest paper; without lines, the newest one at its `location`.
+    pub fn keep_meant(&mut self, correction: &BookStock, location: Option<&Arc<str>>) {
+        let is_named = |(item, place, _): &Route| {
+            correction.lines.contains_key(&(*item, Some(Arc::clone(place))))
+                || correction.lines.contains_key(&(*item, None))
+                    && location.is_none_or(|own| own == place)
+        };
+        let is_at_location =
+            |route: &Route| correction.lines.is_empty() && location == Some(&route.1);
+        let ranked =
+            self.lines.keys().map(|(route, ms)| (is_named(route) || is_at_location(route), *ms));
+        let Some((_, meant_ms)) = ranked.max() else { return };
+        self.lines.retain(|(route, ms), _| ms.abs_diff(meant_ms) <= RECENT_MS || is_named(route));
     }
 }
 

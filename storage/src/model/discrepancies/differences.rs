@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Discrepancies;
 use crate::{
-    disk::{Level, level::RECOUNTS},
+    disk::{Level, level::SETTLED_COUNTS},
     model::{LogTimeMs, RECENT_MS, Shelf},
 };
 
@@ -54,8 +54,8 @@ pub(super) struct CountUnits {
     pub(super) doubted: u64,
     /// They would be withheld if the other shelves had as many.
     pub(super) surplus: u64,
-    /// They were withheld and are offered again, or they have undone a loss of this shelf. If a late
-    /// report explains them, that releases no other units.
+    /// They were withheld and are offered again, or they have undone a loss of this shelf. If a
+    /// late report explains them, that releases no other units.
     pub(super) released: u64,
 }
 
@@ -68,7 +68,7 @@ impl CountUnits {
         self.debt.saturating_add(self.doubted)
     }
 
-    /// The found units that nobody has believed or released.
+    /// The found units that are neither believed nor released.
     pub(super) fn unexplained(self) -> u64 {
         self.withheld().saturating_add(self.surplus)
     }
@@ -157,7 +157,7 @@ impl Discrepancies {
         let own = (0..self.counts.len()).filter(|at| self.counts[*at].location == new.location);
         let own = Vec::from_iter(own);
         let stays_apart = |at: usize| {
-            level >= RECOUNTS
+            level >= SETTLED_COUNTS
                 && own.len() < DIFFERENCES_MAX
                 && new.at_ms.saturating_sub(self.counts[at].at_ms) <= RECENT_MS
         };
@@ -168,7 +168,8 @@ impl Discrepancies {
             [first, second, ..] if !stays_apart(second) => {
                 let oldest = self.counts.remove(first);
                 let next = &mut self.counts[second - 1];
-                next.has_earlier = oldest.units.unexplained() > 0;
+                next.has_earlier =
+                    oldest.units.unexplained() > 0 || next.has_earlier && level >= SETTLED_COUNTS;
                 next.absorb(&oldest);
             }
             _ => self.counts.reserve_exact(1),

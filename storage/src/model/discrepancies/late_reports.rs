@@ -32,8 +32,8 @@ impl Discrepancies {
     }
 
     /// Units have arrived before a count. They explain what that count has found, and it has missed
-    /// the others. If town has found 2 lamps and a delivery of 3 is now entered, the 2 are released,
-    /// and 1 is missed.
+    /// the others. If town has found 2 lamps and a delivery of 3 is now entered, the 2 are
+    /// released, and 1 is missed.
     pub(crate) fn add_arrival(
         &mut self,
         shelf: &Shelf,
@@ -90,7 +90,7 @@ impl Discrepancies {
         if wrongly_released + further.debt > 0 {
             self.require_counts_from(shelf.counted_ms);
         } else if doubted > 0 {
-            self.require_counts_of_day(shelf.counted_ms, level);
+            self.require_recent_counts(shelf.counted_ms, level);
         }
         found
     }
@@ -112,7 +112,7 @@ impl Discrepancies {
             count.units.withheld() > 0 || count.units.surplus > 0 && is_recent(count.at_ms)
         });
         let missed = newest_first(start).find(|count| count.units.missed > 0);
-        // If the end was counted since, and has found nothing, the missed units are not there.
+        // If the end was counted since, and has found nothing, the missed units have gone elsewhere.
         let missed = missed.filter(|missed| {
             let mut since = newest_first(&*end.location).filter(|it| is_recent(it.at_ms));
             is_recent(missed.at_ms)

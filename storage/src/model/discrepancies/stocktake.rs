@@ -3,7 +3,7 @@
 
 use super::{CountDifference, Discrepancies, add, take};
 use crate::{
-    disk::{Level, level::RECOUNTS},
+    disk::{Level, level::SETTLED_COUNTS},
     model::{DAY_MS, RECENT_MS, Shelf},
 };
 
@@ -41,11 +41,14 @@ impl Discrepancies {
     /// found, however old these counts are. After a count of 30 in place of 3, the recount misses
     /// 27, and that takes the 27 found ones back. Leaves the other units in `missed`.
     pub(super) fn cancel_found(&mut self, shelf: &Shelf, missed: &mut u64, level: Level) {
-        let ms = if level >= RECOUNTS { 0 } else { shelf.counted_ms.saturating_sub(STOCKTAKE_MS) };
-        // A surplus alone withholds nothing, as after an opening count. The missed units then stay
-        // on record, because a late sale may explain them.
-        if level < RECOUNTS || self.has_doubted(&shelf.location) {
-            *missed -= self.explain(shelf, ms, |units| &mut units.surplus, *missed);
+        let ms =
+            if level >= SETTLED_COUNTS { 0 } else { shelf.counted_ms.saturating_sub(STOCKTAKE_MS) };
+        // A count that withholds nothing any more, such as an opening count, keeps its surplus. The
+        // missed units then stay on record, because a late sale may explain them.
+        let is_doubting =
+            |count: &&mut CountDifference| level < SETTLED_COUNTS || count.units.doubted > 0;
+        for count in self.counts_after(shelf, ms).filter(is_doubting) {
+            *missed -= take(&mut count.units.surplus, *missed);
         }
         let most = self.withheld.min(*missed);
         let doubted = self.explain(shelf, ms, |units| &mut units.doubted, most);
@@ -60,7 +63,7 @@ impl Discrepancies {
     /// show that the loss and the find had other causes.
     pub(super) fn undo_missed(&mut self, shelf: &Shelf, found: &mut u64, level: Level) -> u64 {
         let most = self.missed.min(*found);
-        if level < RECOUNTS {
+        if level < SETTLED_COUNTS {
             let ms = shelf.counted_ms.saturating_sub(STOCKTAKE_MS);
             let overlooked = self.explain(shelf, ms, |units| &mut units.missed, most);
             *found -= take(&mut self.missed, overlooked);

@@ -228,7 +228,7 @@ impl World {
         self.shelves.iter().zip(&self.stolen).map(|(units, stolen)| units + stolen).collect()
     }
 
-    /// The units that are promised to nobody: in the pool, and at each place.
+    /// The units that are unpromised: in the pool, and at each place.
     fn unpromised(&self, promised: fn(&Order) -> u64) -> (u64, Vec<u64>) {
         let real = self.known_units();
         // The van keeps the units that its own customers do not need.
@@ -245,7 +245,7 @@ impl World {
         (self.books.on_offer(), at_places.collect())
     }
 
-    /// Once all reports have arrived, each unit that exists and is promised to nobody is on offer.
+    /// Once all reports have arrived, each unit that exists and is unpromised is on offer.
     fn judge_refusals(&mut self) -> Result<(), String> {
         self.complaint.take().map_or(Ok(()), Err)?;
         if !self.books.explains_offer() {
@@ -255,7 +255,7 @@ impl World {
         let is_less = |(offer, units): (&u64, &u64)| offer < units;
         let withholds = offers.0 < unpromised.0 || offers.1.iter().zip(&unpromised.1).any(is_less);
         match withholds && self.mail.is_empty() && !self.has_idle_hold {
-            true => Err(format!("{unpromised:?} are promised to nobody, and {offers:?} on offer")),
+            true => Err(format!("{unpromised:?} are unpromised, and {offers:?} on offer")),
             false => Ok(()),
         }
     }
@@ -317,7 +317,7 @@ impl World {
             || self.mail.iter().any(is_of_order)
             || self.has_idle_hold;
         if !self.books.allows_in_hand(at, units) && !has_promises {
-            self.complaint = Some(format!("{units} units in hand are refused for nobody's sake"));
+            self.complaint = Some(format!("{units} units in hand are refused without a promise"));
         }
     }
 

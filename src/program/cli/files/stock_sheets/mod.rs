@@ -212,7 +212,11 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
         report::repeated(&whole, reference, is_derived)
     } else {
         let has_times = files.iter().flat_map(|file| &file.rows).any(|row| row.time.is_some());
-        let is_undated = given_time.is_none() && !has_times && !job.terms.finish && !job.terms.undo && whole.lines.iter().all(|line| line.status != "released");
+        let is_undated = given_time.is_none()
+            && !has_times
+            && !job.terms.finish
+            && !job.terms.undo
+            && whole.lines.iter().all(|line| line.status != "released");
         notes.extend(match &job.terms.saved_at {
             Some(time) => Some(report::dated_by_saving(time)),
             None => (is_count && is_undated).then(|| report::UNDATED.to_owned()),
