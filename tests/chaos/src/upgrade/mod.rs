@@ -8,6 +8,7 @@ mod feature_level;
 mod fleet;
 pub mod report;
 mod steps;
+mod withheld;
 
 use std::{collections::BTreeMap, ffi::OsString, path::PathBuf, time::Duration};
 
@@ -130,6 +131,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         collect::commit_until_shipped(cluster, true).await?;
         println!("commit_until_shipped is on, with locations and channel orders");
     }
+    let has_withheld = withheld::prepare(&fleet).await?;
     let has_carts = collect::load_cart_item(cluster).await?;
     let targets = facades.iter().map(Facade::address).collect();
     let mut load = Load::start(&targets, spec.load, &items, clock);
@@ -139,7 +141,10 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     // The old facade may lack their routes.
     load.add_scenes(&[facades[1].address()].into(), commits, spec.load.seed);
 
-    let steps = steps::run(&fleet, spec.calm).await;
+    let mut steps = steps::run(&fleet, spec.calm).await;
+    if has_withheld && steps.is_ok() {
+        steps = withheld::check(&fleet).await;
+    }
     let load_end = clock.now();
     let (records, shared) = load.stop().await?;
     let failed = shared.failed.take();
