@@ -190,6 +190,11 @@ pub(super) fn detail(rejection: &Rejection) -> String {
         Rejection::Location(LocationRefusal::Delivered { at_ms: Some(ms), .. }) => {
             &format!(" That was on {}. Nothing was changed.{DOUBLED_DELIVERY}", time(*ms))
         }
+        Rejection::Stockroom(StockroomRefusal::OldDelivery { at_ms, .. }) => &format!(
+            " That was on {}. Nothing was changed. Give a new delivery another reference, such as \
+             its number with the year. If you mean the old one, give that time as `happened_at`.",
+            time(*at_ms)
+        ),
         Rejection::Stockroom(StockroomRefusal::OtherPaper { at_ms, .. }) => &format!(
             " That line is from {}. Nothing was changed. To keep it, send it, too. To remove it, \
              send it with a quantity of 0. If your lines are a new paper, leave `replace` out.",
@@ -208,8 +213,9 @@ pub(super) fn detail(rejection: &Rejection) -> String {
             &format!(" Nothing was changed. {REPLACE_DELIVERY}")
         }
         Rejection::BookedOtherwise { .. } => {
-            " Nothing was changed. Give a new count or transfer another reference. To correct a \
-             transfer, send all of its lines again with `replace`."
+            " Nothing was changed. To correct a count, count again under another reference. A new \
+             transfer also needs another reference. To correct a transfer, \
+             send all of its lines again with `replace`."
         }
         Rejection::Stockroom(why) => &format!(" Nothing was changed.{}", stockroom_advice(why)),
         Rejection::WrongState(WrongState::OrderReturned { .. }) => {

@@ -18,6 +18,8 @@ const NAMED_MAX: usize = 6;
 const HOW_TO_SELL_ASIDE: &str = "To sell what is put aside for this customer, name its \
                                  reservation, which only one receipt at a time can use.";
 
+const HOW_TO_SELL_UNBOOKED: &str = "If goods have arrived there, enter their delivery first.";
+
 impl Api {
     /// Like [`errors::refused`], for a command that asks for units, in the pool or at a location.
     pub(crate) fn refused_units(&self, reply: &Reply, location: Option<&str>) -> Response {
@@ -82,6 +84,8 @@ fn reason(item: &Item, location: Option<&str>) -> Option<String> {
     if all.iter().any(|one| one.kind == DeductionKind::Reserved && is_here(one.location.as_deref()))
     {
         text = format!("{text} {HOW_TO_SELL_ASIDE}");
+    } else if location.is_some_and(|name| item.units_at(name) <= 0) {
+        text = format!("{text} {HOW_TO_SELL_UNBOOKED}");
     }
     Some(text)
 }

@@ -117,23 +117,28 @@ fn full_counts_and_named_orders_have_golden_bytes() {
     sheet.coverage.left_out.insert(1);
     sheet.coverage.recount.insert((2, "t".into()));
     sheet.coverage.full_ms = Some(9);
+    sheet.coverage.end_ms = Some(10);
+    sheet.coverage.last_parts.insert(3, 11);
     sheet.order = Some("o".to_owned());
-    check_sealed(&sheet, "1100000d00000000000000000000010101020174010901016f");
+    check_sealed(&sheet, "1100000d000000000000000000000101010201740109010a01030b01016f");
     let expected = codec::decode_form(
         Level::new(17),
         b"\x01\x01r\x01t\x05\x02\x09\x01\x01d",
         "an expected line",
     );
-    let discrepancies = codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09", "a recount");
+    let discrepancies =
+        codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09\x01\x01u\x08\0", "a recount");
     let (expected, discrepancies) = (Some(expected.unwrap()), Some(discrepancies.unwrap()));
     check_sealed(
         &Item { expected, discrepancies, ..item() },
         "110101540158020300050101060507fb2c0100000000000000000000000000000000\
-         0100000000000101740901010172017405020901016400",
+         010000000000010174090101750800\
+         01010172017405020901016400",
     );
     let locations: Locations =
-        codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09\x07", "locations").unwrap();
-    check_sealed(&locations, "1100000000000101740907");
+        codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x01r\x09\x0a\x07", "locations")
+            .unwrap();
+    check_sealed(&locations, "1100000000000101740172090a07");
     let (name, location) = ("n".to_owned(), "t".to_owned());
     let undated = StockroomRefusal::TransferNeedsTime { name, location, counted_ms: 9 };
     check_sealed(&Rejection::Stockroom(undated), "11320b016e017409");

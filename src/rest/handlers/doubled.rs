@@ -203,7 +203,7 @@ pub(super) fn of_one(
     let mut advice = doubled.advice(&remedy);
     if let Some(delivery) = reference.as_ref().filter(|_| *reason == StockReason::Received) {
         let orders = open_orders::of(delivery, [items.1].into_iter());
-        advice.extend(open_orders::advice(after, delivery, &orders));
+        advice.extend(open_orders::advice(after, &orders));
     }
     Ok(advice)
 }

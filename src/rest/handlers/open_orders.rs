@@ -23,16 +23,15 @@ pub(super) fn of<'a>(delivery: &str, items: impl Iterator<Item = &'a Item>) -> V
 }
 
 /// Says how to attach a delivery to one of these orders.
-pub(super) fn advice(view: &View, delivery: &str, orders: &[String]) -> Option<Advice> {
+pub(super) fn advice(view: &View, orders: &[String]) -> Option<Advice> {
     let first = orders.first().filter(|_| view.state.level() >= NAMED_ORDERS)?;
     let which = match orders {
         [_] => format!("The order {first} expects some of these items"),
         _ => format!("The orders {} expect some of these items", orders.join(", ")),
     };
     let text = format!(
-        "{which}, which stay incoming. If this delivery is for {first}, send the same lines with \
-         that `order`, which books no unit twice (pygmy receive --reference {delivery:?} --order \
-         {first:?})."
+        "{which}, which stay incoming. If this delivery is for {first}, send it again with that \
+         `order` (add --order {first:?} to the same `pygmy receive`). That books no unit twice."
     );
     Some(Advice::new("open_order", text))
 }

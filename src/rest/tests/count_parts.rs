@@ -178,3 +178,54 @@ async fn full_count_covers_items_without_units() {
     assert_eq!(lines, ["S2 booked 3 5", "S3 before_count 0 0"]);
     assert_consistent(&store);
 }
+
+fn dated_part(name: &str, minutes: i64, rows: &str) -> TestRequest {
+    part(&format!("{name}&happened_at={}", minutes_ago(minutes)), rows)
+}
+
+/// Four units arrive in the second aisle before it is counted.
+#[tokio::test]
+async fn late_delivery_between_parts_is_not_doubled() {
+    let store = shelf().await;
+    ok(&store, dated_part("a", 30, "S1,8")).await;
+    ok(&store, dated_part("b", 10, "S1,6")).await;
+    ok(&store, step(json!({ "finish": true }))).await;
+    let late = format!("/v1/deliveries?reference=DN&happened_at={}", minutes_ago(20));
+    assert_eq!(book(&store, &late, "SKU,Quantity\nS1,4\n").await, ["S1 before_count 0 14"]);
+    let count = ok(&store, get("/v1/counts?reference=c")).await["papers"][0].clone();
+    assert_eq!(table(&count["recount"], "sku"), ["S1"]);
+    assert_consistent(&store);
+}
+
+/// The only unit of S3 is sold before its aisle is reached, and the count sees none.
+#[tokio::test]
+async fn late_sale_during_full_count_leaves_no_debt() {
+    let store = shelf().await;
+    let delivery = format!("/v1/deliveries?reference=DN&happened_at={}", minutes_ago(40));
+    book(&store, &delivery, "SKU,Quantity\nS3,1\n").await;
+    ok(&store, dated_part("a", 30, "S1,10")).await;
+    ok(&store, dated_part("b", 10, "S2,1")).await;
+    ok(&store, step(json!({ "finish": true, "full": true }))).await;
+    let sale = json!({
+        "lines": [{ "sku": "S3", "quantity": 1 }],
+        "already_sold": true,
+        "handed_over": true,
+        "happened_at": minutes_ago(20),
+    });
+    ok(&store, post("/v1/orders", &sale)).await;
+    assert_eq!(table(&json!([store.item(3).await]), "stock unbooked"), ["0 null"]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn repeated_full_count_spares_newer_items() {
+    let store = shelf().await;
+    let counted = format!("/v1/counts?reference=C&full=true&happened_at={}", minutes_ago(10));
+    book(&store, &counted, "S1,10\nS2,1").await;
+    let vase = json!({ "sku": "V", "title": "Vase", "topic": "T", "price_cents": 1 });
+    store.send(post("/v1/items", &vase)).await;
+    let late = format!("/v1/deliveries?reference=DN&happened_at={}", minutes_ago(20));
+    assert_eq!(book(&store, &late, "SKU,Quantity\nV,4\n").await, ["V booked 4 4"]);
+    let again = book(&store, &counted, "S1,10\nS2,1").await;
+    assert_eq!(again, ["S1 already_booked 0 10", "S2 already_booked 0 1"]);
+}

@@ -18,6 +18,7 @@
 mod differences;
 mod dismissal;
 mod late_reports;
+mod spans;
 mod stocktake;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -26,7 +27,7 @@ use serde::{Deserialize, Serialize};
 
 use self::differences::{CountDifference, CountUnits, add, take};
 pub use self::dismissal::Withholding;
-pub(crate) use self::late_reports::LateDeparture;
+pub(crate) use self::{late_reports::LateDeparture, spans::CountSpan};
 use super::{DAY_MS, LogTimeMs, Shelf, clamped};
 use crate::disk::{Level, Since, level::SETTLED_COUNTS};
 
@@ -56,6 +57,9 @@ pub struct Discrepancies {
     /// during that count.
     #[serde(with = "Since::<17>")]
     unjudged: BTreeMap<Arc<str>, LogTimeMs>,
+    /// By location, for the shelves whose last count has taken a while.
+    #[serde(with = "Since::<17>")]
+    spans: BTreeMap<Arc<str>, CountSpan>,
 }
 
 /// How far a shelf has been below zero since its last count, and when.
@@ -100,6 +104,7 @@ impl Discrepancies {
             && self.counts.is_empty()
             && self.lows.is_empty()
             && self.unjudged.is_empty()
+            && self.spans.is_empty()
     }
 
     /// Whether a shelf may have the withheld units in its books, because it has units and no count
@@ -138,7 +143,12 @@ impl Discrepancies {
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut LogTimeMs> {
         let counts = self.counts.iter_mut().flat_map(|one| [&mut one.at_ms, &mut one.debt_ms]);
         let lows = self.lows.values_mut().map(|low| &mut low.at_ms);
-        counts.chain(lows).chain(self.unjudged.values_mut()).chain([&mut self.vouching_ms])
+        let spans = self.spans.values_mut().map(|span| &mut span.until_ms);
+        counts
+            .chain(lows)
+            .chain(spans)
+            .chain(self.unjudged.values_mut())
+            .chain([&mut self.vouching_ms])
     }
 
     /// Notes that a shelf is below zero. After an upgrade it is unknown since when.
@@ -163,6 +173,7 @@ impl Discrepancies {
     pub(crate) fn add_count(&mut self, shelf: &Shelf, count: NewCount, level: Level) {
         let NewCount { expected, difference, elsewhere, has_new_goods, doubts_found } = count;
         self.unjudged.retain(|location, ms| *location != shelf.location || *ms > shelf.counted_ms);
+        self.spans.remove(&shelf.location);
         self.raise_low(&shelf.location, shelf.counted_ms, clamped(difference));
         let low = self.lows.get_mut(&shelf.location).filter(|low| low.at_ms <= shelf.counted_ms);
         let low = low.map_or(Low { units: 0, at_ms: shelf.counted_ms }, std::mem::take);
@@ -213,6 +224,7 @@ impl Discrepancies {
         self.counts.retain(|it| !it.units.is_empty() && is_reachable(&it.location, it.at_ms));
         self.lows.retain(|location, low| low.units > 0 && is_reachable(location, low.at_ms));
         self.unjudged.retain(|location, ms| is_reachable(location, *ms));
+        self.spans.retain(|location, span| is_reachable(location, span.until_ms));
     }
 
     /// Withholds at most these units, and offers the others again. As many missed units are taken

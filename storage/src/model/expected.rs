@@ -51,11 +51,17 @@ impl Item {
         }
     }
 
-    /// Lets a delivery count for this order from now on, and for no other one.
-    pub(crate) fn name_order(&mut self, delivery: &Arc<str>, order: &str) {
-        for line in self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines)) {
+    /// The order that a delivery has named.
+    pub(crate) fn named_order(&self, delivery: &str) -> Option<&Arc<str>> {
+        let named = self.expected_lines().iter().find(|line| line.is_named_by(delivery));
+        named.map(|line| &line.reference)
+    }
+
+    /// Lets a delivery name this order from now on, and no other one.
+    pub(crate) fn name_order(&mut self, delivery: &Arc<str>, order: Option<&str>) {
+        for line in self.expected.iter_mut().flat_map(Arc::make_mut) {
             line.deliveries.retain(|own| own != delivery);
-            if *line.reference == *order {
+            if Some(&*line.reference) == order {
                 line.deliveries.push(Arc::clone(delivery));
             }
         }
@@ -64,7 +70,7 @@ impl Item {
     /// Notes that units of a delivery have just arrived for its order.
     pub(crate) fn date_arrival(&mut self, delivery: &str, now_ms: LogTimeMs) {
         let Some(order) = self.order_of(delivery).cloned() else { return };
-        let lines = self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines));
+        let lines = self.expected.iter_mut().flat_map(Arc::make_mut);
         lines.filter(|line| line.reference == order).for_each(|line| line.arrived_ms = now_ms);
     }
 

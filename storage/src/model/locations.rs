@@ -51,10 +51,12 @@ pub struct Locations {
 }
 
 /// A count that has looked for every item at its location.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FullCount {
-    /// When the counting has begun.
+    pub(crate) reference: Arc<str>,
+    /// When the counting has begun, and when it has ended.
     pub(crate) at_ms: LogTimeMs,
+    pub(crate) until_ms: LogTimeMs,
     /// The entry that has booked it. It cannot have named an item that is newer.
     pub(crate) index: LogIndex,
 }
@@ -142,8 +144,13 @@ impl Locations {
         self.main_withholds_found.get_or_insert(true);
     }
 
-    pub(crate) fn full_count(&self, name: &str) -> Option<FullCount> {
-        self.full_counts.get(name).copied()
+    pub(crate) fn full_count(&self, name: &str) -> Option<&FullCount> {
+        self.full_counts.get(name)
+    }
+
+    /// Whether the last full count of a location has this reference.
+    pub fn is_last_full_count(&self, name: &str, reference: &str) -> bool {
+        self.full_count(name).is_some_and(|count| *count.reference == *reference)
     }
 
     /// Keeps a full count, unless the location has had a later one.
@@ -154,7 +161,7 @@ impl Locations {
     }
 
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut LogTimeMs> {
-        self.full_counts.values_mut().map(|count| &mut count.at_ms)
+        self.full_counts.values_mut().flat_map(|count| [&mut count.at_ms, &mut count.until_ms])
     }
 
     pub(crate) fn put(&mut self, name: &str, new: &Location) -> Result<(), LocationRefusal> {

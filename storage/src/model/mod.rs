@@ -59,7 +59,7 @@ pub(crate) use self::{
     catalog::*,
     charges::*,
     command::*,
-    discrepancies::{LateDeparture, NewCount},
+    discrepancies::{CountSpan, LateDeparture, NewCount},
     filter_keys::*,
     fulfillment::*,
     growth::*,

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{ItemId, LedgerRow, LogTimeMs};
-use crate::disk::Added;
+use crate::disk::{Added, Since};
 
 /// An item and its location, and for a transfer also its destination.
 #[doc(hidden)]
@@ -19,9 +19,19 @@ pub struct BookedPaper {
     pub lines: BTreeMap<(Route, LogTimeMs), i64>,
     /// Whether it has any row, even if all were taken back.
     pub exists: bool,
+    /// By location, the time of its newest line, even if that was taken back.
+    #[serde(with = "Since::<17>")]
+    pub(crate) newest_ms: BTreeMap<Arc<str>, LogTimeMs>,
 }
 
+#[doc(hidden)]
 impl BookedPaper {
+    /// Notes the time of a row, for [`keep_meant`](Self::keep_meant).
+    pub fn add_time(&mut self, row: &LedgerRow) {
+        let newest_ms = self.newest_ms.entry(Arc::clone(row.source.shelf())).or_default();
+        *newest_ms = row.source.time(row.at_ms).max(*newest_ms);
+    }
+
     /// Adds a row with its reference, and its reason.
     pub fn add(&mut self, row: &LedgerRow) {
         self.exists = true;

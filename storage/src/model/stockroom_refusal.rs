@@ -60,4 +60,10 @@ pub enum StockroomRefusal {
     UnknownOrder(#[serde(with = "Added::<17>")] String),
     #[error("at most {NAMING_DELIVERIES_MAX} deliveries of {0} can name one order")]
     TooManyDeliveries(#[serde(with = "Added::<17>")] String),
+    #[error("this reference has brought {name} to this location long before this delivery")]
+    OldDelivery {
+        #[serde(with = "Added::<17>")]
+        name: String,
+        at_ms: LogTimeMs,
+    },
 }

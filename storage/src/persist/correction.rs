@@ -223,7 +223,7 @@ impl Dated for Item {
         if let Some(known) = self.discrepancies.as_mut().map(Arc::make_mut) {
             known.times_mut().for_each(|ms| *ms = times.event(*ms));
         }
-        for line in self.expected.iter_mut().flat_map(|lines| Arc::make_mut(lines)) {
+        for line in self.expected.iter_mut().flat_map(Arc::make_mut) {
             line.arrived_ms = times.event(line.arrived_ms);
         }
         self.updated_ms = times.event(self.updated_ms);

@@ -19,7 +19,7 @@ use crate::{
 pub struct Counted {
     pub units: u64,
     pub first_ms: LogTimeMs,
-    last_ms: LogTimeMs,
+    pub last_ms: LogTimeMs,
 }
 
 /// A count of one location.

@@ -91,12 +91,16 @@ pub(super) fn complete(
     let start_ms = times.into_iter().flatten().min().unwrap_or(now_ms);
     let steps = &mut sheet.steps;
     steps.was_finished = steps.finishes && !is_open;
-    if steps.is_full && !steps.was_finished {
+    // Since a full count was booked, items may have been created that it could not name.
+    let was_full = view.state.locations().is_last_full_count(&location, &reference);
+    if steps.is_full && !steps.was_finished && !was_full {
         let is_missing =
             |item: &ItemId| !count.lines.contains_key(item) && !earlier.lines.contains_key(item);
         steps.missing = view.expected_by_count(&location, start_ms)?;
         steps.missing.retain(is_missing);
     }
+    let all_lines = count.lines.values().chain(earlier.lines.values());
+    steps.end_ms = all_lines.map(|line| line.last_ms).max().filter(|_| steps.is_full);
     view.settle(&mut count, (&location, start_ms), steps.missing.clone())?;
     // A repeated `finish` has the lines of its first attempt, and so gets the same answer.
     if steps.finishes {
@@ -104,7 +108,7 @@ pub(super) fn complete(
         count.resume(earlier);
     }
     take_page(sheet, count, version);
-    let is_complete = sheet.steps.is_full && sheet.report.next_cursor.is_none();
+    let is_complete = sheet.steps.is_full && !was_full && sheet.report.next_cursor.is_none();
     sheet.steps.full_ms = is_complete.then_some(start_ms);
     Ok(Ok(()))
 }
@@ -145,6 +149,7 @@ fn take_page(
         if let Some(line) = count.lines.get(&item) {
             request.lines.insert((item, None), StockChange::Set(line.units));
             times.insert((item, None), line.first_ms);
+            steps.last_parts.extend((line.last_ms > line.first_ms).then_some((item, line.last_ms)));
         } else {
             steps.recount.insert(item);
         }

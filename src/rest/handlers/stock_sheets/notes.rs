@@ -94,7 +94,7 @@ pub(super) fn add(
             false => doubled.how_to_dismiss(),
         };
     let mut advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
-    advice.extend(open_orders::advice(after, &reference, &report.open_orders));
+    advice.extend(open_orders::advice(after, &report.open_orders));
     // An earlier level has none of the remedies.
     if after.state.level() >= STOCKROOM {
         report.advice.extend_from_slice(&advice);

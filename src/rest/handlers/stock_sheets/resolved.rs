@@ -59,6 +59,8 @@ impl Resolved {
         let moved = steps.recount.iter().map(|item| (*item, Arc::clone(location)));
         request.coverage.recount = moved.chain(steps.undated.keys().cloned()).collect();
         request.coverage.full_ms = steps.full_ms;
+        request.coverage.end_ms = steps.end_ms;
+        request.coverage.last_parts = std::mem::take(&mut steps.last_parts);
     }
 
     /// A correction takes all lines of its reference. So it is refused if they are at another place
@@ -78,7 +80,10 @@ impl Resolved {
             routes.extend(own.map(|line| (Arc::clone(&line.location), None)));
         } else {
             let mut paper = BookedPaper::default();
-            view.paper_rows((*reason, reference), &mut |row| paper.add(row))?;
+            view.paper_rows((*reason, reference), &mut |row| {
+                paper.add(row);
+                paper.add_time(row);
+            })?;
             if view.state.level() >= RECENT_DELIVERIES {
                 let named = fact.location.as_deref().map(Arc::from);
                 paper.keep_meant(&self.request, named.as_ref().or(author.location.as_ref()));
@@ -139,6 +144,9 @@ pub(super) struct Steps {
     pub(super) was_finished: bool,
     /// The beginning of a full count, on its last page.
     pub(super) full_ms: Option<LogTimeMs>,
+    /// See [`Coverage`].
+    pub(super) end_ms: Option<LogTimeMs>,
+    pub(super) last_parts: BTreeMap<ItemId, LogTimeMs>,
     /// The items that a full count sets to 0.
     pub(super) missing: BTreeSet<ItemId>,
     /// The items that stay as they are, because they have moved during the count.

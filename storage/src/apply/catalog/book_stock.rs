@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     correction, count_parts, coverage, expected,
-    named_order::Attachment,
+    named_order::{self, Attachment},
     repeated_delivery::{self, Paper},
 };
 use crate::{
@@ -21,9 +21,9 @@ use crate::{
     },
     disk::level::{REPEATED_LINES, SHORT_COUNTS},
     model::{
-        BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, Event, FACT_AGE_DAYS, Item,
-        ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot, StockBooked, StockChange,
-        StockFact, StockPast, StockReason, StockSearch,
+        BookStock, Booking, COUNT_AGE_DAYS, ChangeKind, ChangeStock, CountSpan, Event,
+        FACT_AGE_DAYS, Item, ItemId, LISTED_ORDERS_MAX, OrderId, Outcome, Rejection, Spot,
+        StockBooked, StockChange, StockFact, StockPast, StockReason, StockSearch,
     },
     state::State,
 };
@@ -88,6 +88,12 @@ pub(crate) fn many(
     }
     for (key @ (id, location), &change) in request.lines.iter().filter(|_| !request.replaces) {
         let past = || search?.shelves.get(&(*id, location.clone()?));
+        let usual = || search?.shelves.get(&(*id, Arc::clone(state.source().shelf())));
+        if let Some(past) = past().or_else(|| usual().filter(|_| location.is_none()))
+            && past.booked == Some(change)
+        {
+            repeated_delivery::check_age(state, request, *id, past)?;
+        }
         if state.level() >= REPEATED_LINES && past().is_some_and(|it| it.booked == Some(change)) {
             continue;
         }
@@ -106,11 +112,14 @@ pub(crate) fn many(
 
     // Nothing is refused from here on.
     let (first_row, first_change) = (state.catalog.ledger().next(), state.changes.next());
-    attachment.book(state, request, &name);
+    attachment.book(state, &name);
     // The lines of a correction can differ only in their times.
     let differ_in_place = !request.replaces || state.locations().were_several();
     for (id, (_, lines)) in planned {
         book_lines(state, id, lines, differ_in_place, reference.as_ref());
+    }
+    if let Some(replaced) = &replaced {
+        named_order::detach_removed(state, request, replaced, &name);
     }
     if let Some(search) = search {
         coverage::release_new_goods(state, request, search);
@@ -174,6 +183,8 @@ fn book_lines(
 /// A line that nothing refuses.
 enum Line {
     Moves(Movement),
+    /// A count that has gone on after its time.
+    LongCount(Movement, CountSpan),
     SafetyStock(Spot, u32),
 }
 
@@ -181,7 +192,7 @@ impl Line {
     /// The most units that it adds to a counter.
     fn units(&self) -> u64 {
         match self {
-            Self::Moves(one) => one.room_needed(),
+            Self::Moves(one) | Self::LongCount(one, _) => one.room_needed(),
             Self::SafetyStock(..) => 0,
         }
     }
@@ -190,6 +201,11 @@ impl Line {
         match self {
             Self::Moves(one) => {
                 books.book(&one.with_reference(reference.cloned()).with_row());
+            }
+            Self::LongCount(one, span) => {
+                let at = one.at.clone();
+                Self::Moves(one).book(books, reference);
+                books.set_span(&at, span);
             }
             Self::SafetyStock(at, units) => books.set_safety(at.shelf(), units),
         }
@@ -230,14 +246,18 @@ fn plan_line(
                 search,
             )?;
             let movement = plan(state, item, past, change, request.reason, fact, at)?;
-            Ok(Some(Line::Moves(movement.left_out(request.coverage.left_out.contains(&item.id)))))
+            let movement = movement.left_out(request.coverage.left_out.contains(&item.id));
+            Ok(Some(match coverage::span_of(state, request, item.id) {
+                Some(span) => Line::LongCount(movement, span),
+                None => Line::Moves(movement),
+            }))
         }
         (None, Booking::Transfer { to, has_moved }) => {
             let (to, units) = (state.locations().find(to)?, quantity(change).unsigned_abs());
             check_time(state, fact.happened_ms, FACT_AGE_DAYS)?;
             match (fact.happened_ms, has_moved) {
                 (None, false) => stock::check_removal(state, item, at.shelf(), Some(to), units)?,
-                (None, true) => stock::check_past_transfer(state, item, at.shelf(), to)?,
+                (None, true) => stock::check_past_transfer(state, item, at.shelf(), to, units)?,
                 (Some(_), _) => {}
             }
             let to = at.at(Some(to));

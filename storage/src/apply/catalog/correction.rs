@@ -41,6 +41,7 @@ pub(super) fn replaced_lines(
 /// Refuses a replacement that would remove the lines of a location with which it has too little in
 /// common. Say that the depot has got lamps as `1001`, and that a replacement of `1001` has only
 /// mugs in town. Recent lines need the same location or a shared item, and older ones both.
+/// Lines that count for another order than those of the replacement are unrelated, too.
 fn check_related(
     state: &State,
     request: &BookStock,
@@ -57,7 +58,16 @@ fn check_related(
             || *ms >= since_ms && (items.contains(item) || locations.contains(location))
     });
     let related = BTreeSet::from_iter(related.map(|((_, location, _), _)| location));
-    match booked.lines.keys().find(|((_, location, _), _)| !related.contains(location)) {
+    let reference = request.reference.as_deref().unwrap_or_default();
+    let order_of = |item: &ItemId| state.item(*item)?.order_of(reference);
+    let orders = BTreeSet::from_iter(items.iter().filter_map(order_of));
+    let is_of_other_order =
+        |item| !orders.is_empty() && order_of(item).is_some_and(|own| !orders.contains(own));
+    match booked
+        .lines
+        .keys()
+        .find(|((item, location, _), _)| !related.contains(location) || is_of_other_order(item))
+    {
         Some(((item, location, _), at_ms)) => {
             let (name, location) = (existing(state, *item)?.name(), location.to_string());
             Err(StockroomRefusal::OtherPaper { name, location, at_ms: *at_ms }.into())

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::{
     apply::stock::{self, update_copy},
     disk::level::WITHHOLDS_BY_DEFAULT,
-    model::{BookStock, Coverage, Event, FullCount, Spot, StockSearch},
+    model::{BookStock, CountSpan, Coverage, Event, FullCount, ItemId, Spot, StockSearch},
     state::State,
 };
 
@@ -26,8 +26,20 @@ pub(super) fn book(state: &mut State, coverage: &Coverage, reference: &Arc<str>)
     }
     if let Some(at_ms) = full_ms {
         let (location, index) = (Arc::clone(state.source().shelf()), state.index());
-        state.cluster.locations_mut().add_full_count(&location, FullCount { at_ms, index });
+        let until_ms = coverage.end_ms.unwrap_or(at_ms).clamp(at_ms, state.log_time_ms());
+        let count = FullCount { reference: Arc::clone(reference), at_ms, until_ms, index };
+        state.cluster.locations_mut().add_full_count(&location, count);
     }
+}
+
+/// How long the count of an item has gone on after the time of its line.
+pub(super) fn span_of(state: &State, request: &BookStock, item: ItemId) -> Option<CountSpan> {
+    let Coverage { left_out, end_ms, last_parts, .. } = &request.coverage;
+    let (until_ms, in_parts_of) = match left_out.contains(&item) {
+        true => ((*end_ms)?, None),
+        false => (*last_parts.get(&item)?, request.reference.as_deref().map(Arc::from)),
+    };
+    Some(CountSpan { until_ms: until_ms.min(state.log_time_ms()), in_parts_of })
 }
 
 /// Offers the units that the booked lines of a count withhold, if the request has new goods.

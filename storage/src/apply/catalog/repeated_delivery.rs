@@ -6,8 +6,8 @@ use crate::{
     apply::checks::lookup::existing,
     disk::level::{RECENT_DELIVERIES, WITHHOLDS_BY_DEFAULT},
     model::{
-        BookStock, BookedPaper, Item, LocationRefusal, LogTimeMs, RECENT_MS, Rejection, Spot,
-        StockFact, StockReason, StockSearch,
+        BookStock, BookedPaper, Item, ItemId, LocationRefusal, LogTimeMs, RECENT_MS, Rejection,
+        Spot, StockFact, StockPast, StockReason, StockSearch, StockroomRefusal,
     },
     state::State,
 };
@@ -85,7 +85,13 @@ pub(super) fn check(
             });
         }
     }
-    item.complete_order(order, since_ms).map_or(Ok(()), |(order, _)| {
+    // A delivery with a number of its own can bring the rest of one item, and further units of
+    // others.
+    let lacks = |item: &Arc<Item>| {
+        item.expected_lines().iter().any(|line| *line.reference == *order && line.incoming() > 0)
+    };
+    let is_open = || paper.order.is_some() && state.items_expecting(order).any(lacks);
+    item.complete_order(order, since_ms).filter(|_| !is_open()).map_or(Ok(()), |(order, _)| {
         Err(LocationRefusal::Arrived { item: item.id, name: item.name(), order: Arc::clone(order) })
     })
 }
@@ -110,4 +116,29 @@ pub(super) fn check_added_lines(
         }
     }
     Ok(())
+}
+
+/// Refuses to take a line for the repetition of a much older one, if the request says that it is
+/// new: by its time, or by naming an order. Suppliers use their numbers again.
+pub(super) fn check_age(
+    state: &State,
+    request: &BookStock,
+    id: ItemId,
+    past: &StockPast,
+) -> Result<(), Rejection> {
+    let Some(at_ms) = past.delivered_ms.filter(|_| request.reason == StockReason::Received) else {
+        return Ok(());
+    };
+    let happened_ms = state.source().happened_ms;
+    if happened_ms.is_none() && request.order.is_none()
+        || at_ms >= state.recent_since_ms(happened_ms)
+    {
+        return Ok(());
+    }
+    let item = existing(state, id)?;
+    let order = request.reference.as_deref().and_then(|delivery| item.order_of(delivery));
+    match happened_ms.is_none() && order.map(|it| &**it) == request.order.as_deref() {
+        true => Ok(()),
+        false => Err(StockroomRefusal::OldDelivery { name: item.name(), at_ms }.into()),
+    }
 }

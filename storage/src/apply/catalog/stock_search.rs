@@ -187,6 +187,9 @@ impl<'a> Question<'a> {
             && state.item_since(row.item, row.index).is_some()
         {
             search.paper.add(row);
+            if state.level() >= RECENT_DELIVERIES {
+                search.paper.add_time(row);
+            }
         }
         let shelf = (row.item, Arc::clone(row.source.shelf()));
         if let Some((reference, spelling)) = &self.delivery

@@ -66,8 +66,8 @@ impl Movement {
     ) -> Result<Self, Rejection> {
         let expected = match at.happened_ms {
             Some(ms) if ms < state.log_time_ms() => {
-                let is_replaced =
-                    item.is_counted_since(&at) || covering_count(state, item, &at).is_some();
+                let is_replaced = item.is_counted_since(&at)
+                    || covering_count(state, item, &at).is_some_and(|full| ms < full.at_ms);
                 past.shelf.filter(|_| !is_replaced)
             }
             _ => Some(item.units_at(at.shelf())),

@@ -70,7 +70,7 @@ impl Books<'_> {
         let (rows, units) = (movement.rows(), movement.amount());
         let queue = Queue::of(self.item.id, movement.pickup.as_ref());
         let has_shelves = queue.location.is_some() || self.item.needs_shelves(&movement.at);
-        cover(self.state, self.item, &movement.at);
+        cover(self.state, self.item, &movement.at, movement.moved_at_once(has_shelves));
         match movement.kind {
             Kind::Sale { terms, how } => return self.record_sale(movement, &queue, terms, how),
             Kind::AddedSale { terms: Some(terms), held } => {
@@ -177,7 +177,7 @@ impl Books<'_> {
         let leaves = self.state.stock_policy().commits && !terms.commits;
         if let Some(location) = &queue.location {
             let at = &sale.at.at(Some(location));
-            cover(self.state, self.item, at);
+            cover(self.state, self.item, at, 0);
             if leaves && self.item.is_counted_since(at) {
                 self.hand_over(Rows { at, ..rows }, units);
                 return 0;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::{
     disk::level::DATED_TRANSFERS,
-    model::{Item, LocationRefusal, MAIN, Shelf, Spot, StockroomRefusal, clamped},
+    model::{DAY_MS, Item, LocationRefusal, MAIN, Shelf, Spot, StockroomRefusal, clamped},
     state::State,
 };
 
@@ -60,12 +60,20 @@ pub(crate) fn check_removal(
 pub(crate) fn check_past_transfer(
     state: &State,
     item: &Item,
-    from: &str,
+    from: &Arc<str>,
     to: &Arc<str>,
+    units: u64,
 ) -> Result<(), StockroomRefusal> {
-    let known = item.discrepancies.as_ref().filter(|_| state.level() >= DATED_TRANSFERS);
+    if state.level() < DATED_TRANSFERS {
+        return Ok(());
+    }
+    let (now_ms, known) = (state.log_time_ms(), item.discrepancies.as_ref());
     let end = item.shelf_at(to).unwrap_or_else(|| Shelf::empty(to, true));
-    match known.and_then(|known| known.witness_of_transfer(from, &end, state.log_time_ms())) {
+    let witness = known.and_then(|known| known.witness_of_transfer(from, &end, units, now_ms));
+    // Any count of the last day may have seen it, because a till can report its sales only later.
+    let counts = [from, to].into_iter().filter_map(|name| Some((name, item.counted_at(name)?)));
+    let of_day = counts.filter(|(_, ms)| *ms > 0 && now_ms.saturating_sub(*ms) < DAY_MS);
+    match witness.or(of_day.min_by_key(|(_, ms)| *ms)) {
         Some((location, counted_ms)) => Err(StockroomRefusal::TransferNeedsTime {
             name: item.name(),
             location: location.to_string(),

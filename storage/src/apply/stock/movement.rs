@@ -188,6 +188,18 @@ impl Movement {
         clamped(self.units.abs())
     }
 
+    /// The units that it moves on an item without shelves, unless it is a count. With shelves, each
+    /// of its parts is booked by itself.
+    pub(super) fn moved_at_once(&self, has_shelves: bool) -> i128 {
+        match self.kind {
+            _ if has_shelves => 0,
+            Kind::Adjustment(Adjustment { counted: None, .. })
+            | Kind::Sale { how: RecordedSale::HandedOver, .. }
+            | Kind::Shipment { .. } => self.units,
+            _ => 0,
+        }
+    }
+
     /// The most units that it adds to a counter. A transfer changes two shelves.
     pub(crate) fn room_needed(&self) -> u64 {
         let shelves = if matches!(self.kind, Kind::Transfer { .. }) { 2 } else { 1 };

@@ -39,7 +39,7 @@ impl Books<'_> {
     /// Adds units to a shelf, or removes them. If the last count of that shelf has seen the
     /// movement, the shelf stays as it is, and the count is corrected instead.
     pub(super) fn shift(&mut self, rows: Rows<'_>, units: i128) {
-        cover(self.state, self.item, rows.at);
+        cover(self.state, self.item, rows.at, units);
         let seen = i64::try_from(units).ok().filter(|units| {
             self.item.is_counted_since(rows.at) && self.item.has_room_for(units.unsigned_abs())
         });

@@ -124,18 +124,18 @@ impl Restocked {
     /// even if a new item has its number.
     pub(crate) fn item(
         &mut self,
-        state: &State,
+        state: &mut State,
         id: ItemId,
         sold_index: LogIndex,
         units: u64,
     ) -> Result<Option<&mut TakenBack>, Rejection> {
-        let Some(sold) = state.item_since(id, sold_index) else { return Ok(None) };
+        let Some(sold) = state.item_since(id, sold_index).cloned() else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
-            let mut item = Item::clone(sold);
+            let mut item = Item::clone(&sold);
             if item.shelves.is_none() && item.needs_shelves(&self.at) {
                 item.shelves_mut(state.index());
             }
-            cover(state, &mut item, &self.at);
+            cover(state, &mut item, &self.at, units.into());
             let is_counted = item.is_counted_since(&self.at)
                 && Some(self.earliest_ms) < item.counted_at(self.at.shelf());
             self.items.push(TakenBack {

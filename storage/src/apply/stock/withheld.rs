@@ -116,7 +116,9 @@ impl Books<'_> {
             known.withhold_surplus(ms, clamped(units));
             // This can be the forgotten delivery without its true time, which the shelf now has
             // twice.
-            if known.has_doubted(at.shelf()) {
+            if known.has_found_just(at.shelf(), clamped(units)) {
+                known.require_counts_from(ms);
+            } else if known.has_doubted(at.shelf()) {
                 known.require_recent_counts(ms, level);
             }
         }

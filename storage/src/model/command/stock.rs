@@ -77,7 +77,7 @@ pub struct BookStock {
     /// The open count with its reference and location, if the lines are from its parts.
     #[serde(with = "Since::<16>")]
     pub finishes: Option<FinishCount>,
-    /// What a count says about the items for which its request had no number.
+    /// What a count says beyond the numbers of its lines.
     #[serde(with = "Since::<17>")]
     pub coverage: Coverage,
     /// The reference of the expected delivery that a delivery fulfils.
@@ -98,6 +98,11 @@ pub struct Coverage {
     /// The beginning of a full count that this entry completes. It has seen no units of all other
     /// items at the location of the fact.
     pub full_ms: Option<LogTimeMs>,
+    /// The time of the last line of a full count.
+    pub end_ms: Option<LogTimeMs>,
+    /// The items that several parts have, each with the time of its last part. Its line has the
+    /// time of the first one.
+    pub last_parts: BTreeMap<ItemId, LogTimeMs>,
 }
 
 /// A long count is booked in several entries.
@@ -149,18 +154,19 @@ impl BookedPaper {
     /// Drops the lines that a correction does not mean. Two suppliers can both number a delivery
     /// `1001`, so a correction means only the lines within 30 days of
     /// the newest one that it names, and the named ones themselves. If it names none, it means the
-    /// newest paper; without lines, the newest one at its `location`.
+    /// newest paper; without lines, the newest one at its `location`. That holds even if
+    /// this paper was taken back, so that a repeated correction reaches no older one.
     pub fn keep_meant(&mut self, correction: &BookStock, location: Option<&Arc<str>>) {
         let is_named = |(item, place, _): &Route| {
             correction.lines.contains_key(&(*item, Some(Arc::clone(place))))
                 || correction.lines.contains_key(&(*item, None))
                     && location.is_none_or(|own| own == place)
         };
-        let is_at_location =
-            |route: &Route| correction.lines.is_empty() && location == Some(&route.1);
-        let ranked =
-            self.lines.keys().map(|(route, ms)| (is_named(route) || is_at_location(route), *ms));
-        let Some((_, meant_ms)) = ranked.max() else { return };
+        let named = self.lines.keys().filter(|(route, _)| is_named(route)).map(|(_, ms)| ms).max();
+        let here = location.filter(|_| correction.lines.is_empty());
+        let newest =
+            || here.and_then(|name| self.newest_ms.get(name)).or(self.newest_ms.values().max());
+        let Some(&meant_ms) = named.or_else(newest) else { return };
         self.lines.retain(|(route, ms), _| ms.abs_diff(meant_ms) <= RECENT_MS || is_named(route));
     }
 }

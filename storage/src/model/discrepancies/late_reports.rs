@@ -96,29 +96,30 @@ impl Discrepancies {
     }
 
     /// The location and the time of a count that may have seen a transfer: one at its end that has
-    /// found units without an explanation, or a recent one at its start that has missed some. Of
-    /// two such counts it is the earlier one.
+    /// found units without an explanation, or a recent one at its start that has missed as many.
+    /// Of two such counts it is the earlier one.
     pub(crate) fn witness_of_transfer<'a>(
         &'a self,
         start: &'a str,
         end: &'a Shelf,
+        units: u64,
         now_ms: LogTimeMs,
     ) -> Option<(&'a Arc<str>, LogTimeMs)> {
         let newest_first = |location: &'a str| {
             self.counts.iter().rev().filter(move |count| *count.location == *location)
         };
         let is_recent = |ms: LogTimeMs| now_ms.saturating_sub(ms) <= RECENT_MS;
-        let found = newest_first(&*end.location).find(|count| {
+        let found = newest_first(&end.location).find(|count| {
             count.units.withheld() > 0 || count.units.surplus > 0 && is_recent(count.at_ms)
         });
-        let missed = newest_first(start).find(|count| count.units.missed > 0);
+        let missed = newest_first(start).find(|count| count.units.missed >= units);
         // If the end was counted since, and has found nothing, the missed units have gone elsewhere.
         let missed = missed.filter(|missed| {
-            let mut since = newest_first(&*end.location).filter(|it| is_recent(it.at_ms));
+            let mut since = newest_first(&end.location).filter(|it| is_recent(it.at_ms));
             is_recent(missed.at_ms)
                 && (end.counted_ms < missed.at_ms || since.any(|it| it.units.has_found()))
         });
-        let released = newest_first(&*end.location)
+        let released = newest_first(&end.location)
             .find(|count| missed.is_some() && is_recent(count.at_ms) && count.units.has_found());
         let witnesses = [found.or(released), missed].into_iter().flatten();
         witnesses.min_by_key(|count| count.at_ms).map(|count| (&count.location, count.at_ms))

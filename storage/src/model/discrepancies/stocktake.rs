@@ -15,6 +15,12 @@ impl Discrepancies {
         self.counts.iter().any(|one| *one.location == *location && one.units.doubted > 0)
     }
 
+    /// Whether a count of this location has found just these units, and doubts them.
+    pub(crate) fn has_found_just(&self, location: &str, units: u64) -> bool {
+        let mut own = self.counts.iter().filter(|one| *one.location == *location);
+        own.any(|one| one.units.doubted > 0 && one.units.unexplained() == units)
+    }
+
     /// A count is taken back by another one with the same time and the numbers of the books. If the
     /// first has missed 2 lamps at `main`, and so released 2 that town had found, these 2 are
     /// withheld again.

@@ -290,12 +290,15 @@ impl World {
             self.withholds_until = self.withholds_until.min(Some(now));
         }
         // A transfer between two counts of one day must be entered, because both may have met it.
-        let of_day = self.counts.iter().find(|time| (now - **time) * self.books.event_ms <= DAY_MS);
+        let event_ms = self.books.event_ms;
+        let now_ms = now * event_ms + self.books.within_ms;
+        let first_of_day_ms = self.counts.iter().find(|at_ms| now_ms - **at_ms <= DAY_MS);
         let is_between = |one: &Letter| {
-            matches!(one.fact, Fact::Transfer { .. }) && of_day.is_some_and(|it| *it < one.written)
+            matches!(one.fact, Fact::Transfer { .. })
+                && first_of_day_ms.is_some_and(|at_ms| *at_ms < one.written * event_ms)
         };
         self.has_surprise |= self.shelves[at] > 0 && self.mail.iter().any(is_between);
-        self.counts.push(now);
+        self.counts.push(now_ms);
         self.stolen[at] = 0;
         Fact::Count { at, units: self.shelves[at] }
     }

@@ -209,7 +209,7 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     let mut notes: Vec<_> = files.iter().flat_map(report::file_notes).collect();
     notes.extend_from_slice(&whole.notes);
     let text = if is_repeated(&whole, &job) {
-        report::repeated(&whole, reference, is_derived)
+        report::repeated(&whole, &job, is_derived)
     } else {
         let has_times = files.iter().flat_map(|file| &file.rows).any(|row| row.time.is_some());
         let is_undated = given_time.is_none()

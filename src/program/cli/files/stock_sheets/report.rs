@@ -72,13 +72,15 @@ pub(super) fn dated_by_saving(time: &str) -> String {
 }
 
 /// The text for a file whose items were all booked before.
-pub(super) fn repeated(report: &StockReport, reference: &str, is_derived: bool) -> String {
+pub(super) fn repeated(report: &StockReport, job: &Job, is_derived: bool) -> String {
+    let reference = job.terms.reference.as_deref().unwrap_or_default();
+    let what = if job.terms.finish { "count" } else { "file" };
     let remedy = match is_derived {
         true => "A new count with the same numbers needs --happened-at.",
         false => "If it is a new one, give it another --reference.",
     };
     let text =
-        format!("Nothing was changed: this file is already booked as {reference}.\n{remedy}");
+        format!("Nothing was changed: this {what} is already booked as {reference}.\n{remedy}");
     [text].into_iter().chain(with_status(report, "recount", RECOUNT)).collect::<Vec<_>>().join("\n")
 }
 
@@ -154,7 +156,7 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
             let verb = if terms.undo { "taken back" } else { "replaced" };
             format!("{reference} {verb}; {missing} removed, {received} added")
         }
-        Purpose::Transfer => format!("{missing} of {items} moved"),
+        Purpose::Transfer => format!("{given} of {items} moved"),
         Purpose::Safety => format!("safety stock of {items} set{at}"),
         _ => format!("{received} of {items} received{at}"),
     };
