@@ -51,7 +51,10 @@ pub(super) async fn check(fleet: &Fleet<'_>) -> Result<()> {
     run(fleet, "count --sku HELD:5 --location main --reference after").await?;
     expect_offer(fleet, 5, 0).await?;
     let locations = fleet.get(0, "/v1/locations").await?;
-    ensure!(locations["locations"][0]["withhold_found"] == true, "counts are believed: {locations}");
+    ensure!(
+        locations["locations"][0]["withhold_found"] == true,
+        "counts are believed: {locations}"
+    );
     fleet.say("the withheld units were kept, and the count that the item names has released them");
     Ok(())
 }
