@@ -39,7 +39,13 @@ pub(super) fn covering_count<'a>(
 /// that count so far.
 #[inline]
 pub(super) fn cover(state: &mut State, item: &mut Item, at: &Spot, units: i128) {
-    let Some(happened_ms) = at.happened_ms else { return };
+    if let Some(happened_ms) = at.happened_ms {
+        cover_dated(state, item, at, happened_ms, units);
+    }
+}
+
+#[inline(never)]
+fn cover_dated(state: &mut State, item: &mut Item, at: &Spot, happened_ms: LogTimeMs, units: i128) {
     if let Some(full) = covering_count(state, item, at) {
         set_counted(state, item, at, full.at_ms, Some(0));
         if full.at_ms < full.until_ms {
