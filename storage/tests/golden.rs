@@ -126,13 +126,16 @@ fn full_counts_and_named_orders_have_golden_bytes() {
         b"\x01\x01r\x01t\x05\x02\x09\x01\x01d",
         "an expected line",
     );
-    let discrepancies =
-        codec::decode_form(Level::new(17), b"\0\0\0\0\0\x01\x01t\x09\x01\x01u\x08\0", "a recount");
+    let discrepancies = codec::decode_form(
+        Level::new(17),
+        b"\0\0\0\0\0\x01\x01t\x09\x01\x01u\x08\0\x01",
+        "a recount",
+    );
     let (expected, discrepancies) = (Some(expected.unwrap()), Some(discrepancies.unwrap()));
     check_sealed(
         &Item { expected, discrepancies, ..item() },
         "110101540158020300050101060507fb2c0100000000000000000000000000000000\
-         010000000000010174090101750800\
+         01000000000001017409010175080001\
          01010172017405020901016400",
     );
     let locations: Locations =

@@ -60,6 +60,10 @@ pub struct Discrepancies {
     /// By location, for the shelves whose last count has taken a while.
     #[serde(with = "Since::<17>")]
     spans: BTreeMap<Arc<str>, CountSpan>,
+    /// Whether unpooled shelves offer less for the units that the pool cannot have given. A record
+    /// gets this rule with its first change at the level that has it.
+    #[serde(with = "Since::<17>")]
+    pub(crate) limits_unpooled: bool,
 }
 
 /// How far a shelf has been below zero since its last count, and when.
@@ -119,9 +123,9 @@ impl Discrepancies {
     }
 
     /// Units may have changed shelves unnoticed until this time, but no shelf below zero shows it.
-    /// Then the counts of the 24 hours before still vouch for their shelves, because otherwise the last
-    /// count of each stocktake would call for a further one. If `main` is counted at 9:00 and town
-    /// finds 2 lamps at 11:00, they are offered.
+    /// Then the counts of the 24 hours before still vouch for their shelves, because otherwise the
+    /// last count of each stocktake would call for a further one. If `main` is counted at 9:00 and
+    /// town finds 2 lamps at 11:00, they are offered.
     pub(crate) fn require_recent_counts(&mut self, ms: LogTimeMs, level: Level) {
         match level >= SETTLED_COUNTS {
             true => self.require_counts_from(ms.saturating_sub(VOUCHING_AGE_MS).max(1)),

@@ -4,7 +4,8 @@
 //! spare[l]     = units[l] - bound[l]
 //! unpromised   = sum of pooled spare + sum of negative unpooled spare
 //!                - the reserved and unshipped units of the pool - withheld
-//! available[l] = min(spare[l], unpromised) if l is pooled, else spare[l]; at least 0
+//! available[l] = min(spare[l], unpromised) if l is pooled, else spare[l] - beyond_pool; at least 0
+//! beyond_pool  = unbooked + withheld - the units on pooled shelves; at least 0
 //! ```
 //!
 //! A hold for goods in hand gets the higher of [`Item::offer`] and [`Item::offer_in_hand`]. The
@@ -27,7 +28,20 @@ pub(crate) struct Own<'a> {
 impl Item {
     /// The units that a new promise can bind to one of its shelves.
     pub fn available_on(&self, shelf: &Shelf) -> u64 {
-        room(shelf, shelf.spare(), self.unpromised())
+        room(shelf, shelf.spare() - self.beyond_pool(shelf), self.unpromised())
+    }
+
+    /// The units that an unpooled shelf may have too many in its books. If town has sold a lamp
+    /// that its books lacked, and no pooled shelf has any, that lamp has probably come from the
+    /// van, unless a count vouches for the van.
+    fn beyond_pool(&self, shelf: &Shelf) -> i128 {
+        let known = self.discrepancies.as_ref().filter(|known| known.limits_unpooled);
+        let Some(known) = known.filter(|known| !shelf.is_pooled && known.needs_count(shelf)) else {
+            return 0;
+        };
+        let in_pool = self.stored_shelves().iter().filter(|other| other.is_pooled);
+        let in_pool: i128 = in_pool.map(|other| i128::from(other.on_hand())).sum();
+        (i128::from(self.below_zero()) + i128::from(known.withheld()) - in_pool).max(0)
     }
 
     /// The same for a location, which may have no shelf.
@@ -107,7 +121,8 @@ impl Item {
         } else {
             0
         };
-        room(&shelf, spare, unpromised.max(returned)).max(beyond).max(certain)
+        let trusted = spare - self.beyond_pool(&shelf);
+        room(&shelf, trusted, unpromised.max(returned)).max(beyond).max(certain)
     }
 
     /// The units that are promised to customers who do not hold them yet.

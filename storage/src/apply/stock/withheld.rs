@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::books::Books;
 use crate::{
-    disk::level::SHELF_DEBTS,
+    disk::level::{SHELF_DEBTS, WITHHOLDS_BY_DEFAULT},
     model::{
         DAY_MS, Discrepancies, FACT_AGE_DAYS, Item, LateDeparture, NewCount, Shelf, Spot, clamped,
     },
@@ -143,6 +143,7 @@ impl Books<'_> {
         };
         let changed = Arc::make_mut(&mut known);
         changed.limit_withheld(most);
+        changed.limits_unpooled = state.level() >= WITHHOLDS_BY_DEFAULT;
         let oldest_ms = state.log_time_ms().saturating_sub(FACT_AGE_DAYS * DAY_MS);
         changed.retain(|name, ms| ms >= oldest_ms && state.locations().find(name).is_ok());
         for shelf in shelves.iter().filter(|shelf| shelf.units < 0) {

@@ -113,7 +113,7 @@ impl Discrepancies {
             count.units.withheld() > 0 || count.units.surplus > 0 && is_recent(count.at_ms)
         });
         let missed = newest_first(start).find(|count| count.units.missed >= units);
-        // If the end was counted since, and has found nothing, the missed units have gone elsewhere.
+        // If the end was counted since, and has found nothing, the missed units are elsewhere.
         let missed = missed.filter(|missed| {
             let mut since = newest_first(&end.location).filter(|it| is_recent(it.at_ms));
             is_recent(missed.at_ms)
