@@ -114,7 +114,12 @@ impl Discrepancies {
     /// Whether a shelf may have the withheld units in its books, because it has units and no count
     /// vouches for it.
     pub(crate) fn needs_count(&self, shelf: &Shelf) -> bool {
-        shelf.units > 0 && shelf.counted_ms < self.vouching_ms
+        shelf.units > 0 && !self.vouches(shelf.counted_ms)
+    }
+
+    /// Whether a count of this time vouches for its shelf.
+    pub(crate) fn vouches(&self, counted_ms: LogTimeMs) -> bool {
+        counted_ms >= self.vouching_ms
     }
 
     /// From now on, no count from before this time vouches for its shelf.

@@ -104,9 +104,13 @@ impl Books<'_> {
         let (ms, level) = (at.time(self.state.log_time_ms()), self.state.level());
         if units < 0
             && let left @ ..=0 = self.item.units_at(at.shelf())
+            && let counted_ms = self.item.counted_at(at.shelf()).unwrap_or(0)
             && let Some(known) = record(self.state, self.item)
         {
-            match left < 0 {
+            // A shelf that was to lack the withheld units has given all of its own. They may have
+            // come back from the shelf that found them, so that shelf needs a new count.
+            let was_suspect = known.withheld() > 0 && !known.vouches(counted_ms);
+            match left < 0 || was_suspect {
                 true => known.require_counts_from(ms),
                 false => known.require_recent_counts(ms, level),
             }
