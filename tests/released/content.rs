@@ -162,13 +162,18 @@ fn expect_contains(found: &Value, expected: &Value, place: &str) {
         (Value::String(found), Value::String(expected))
             if place.contains(" advice [") || place.contains(" notes [") =>
         {
-            assert_eq!(found.split(". ").next(), expected.split(". ").next(), "{place}");
+            assert_eq!(first_sentence(found), first_sentence(expected), "{place}");
         }
         _ => {
             let (found, expected) = (without_zeros(found), without_zeros(expected));
             assert_eq!(found, expected, "{place}, as found and as expected");
         }
     }
+}
+
+/// Without its full stop.
+fn first_sentence(text: &str) -> &str {
+    text.split_once(". ").map_or(text, |(first, _)| first).trim_end_matches('.')
 }
 
 /// Removes the zeros at the end of a time with fractions of a second. Version 1 left them out.
