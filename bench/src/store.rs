@@ -18,7 +18,9 @@ use std::{
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Uri, header, uri::PathAndQuery};
 use http_body_util::Full;
-use pygmy_client::{Bearer, Client, ClientError, Failure, Trust, api, tls::server_name};
+use pygmy_client::{
+    Bearer, Client, ClientError, Failure, Trust, api, request::GetCluster, tls::server_name,
+};
 use serde::Deserialize;
 use tokio::task::JoinSet;
 
@@ -77,7 +79,7 @@ impl Store {
     /// [`Store::at`] with the address and the trusted authorities of a client.
     pub async fn at_client(client: &Client, timeout: Duration) -> Result<Self, ClientError> {
         // Fails unless a store replies.
-        client.cluster().await?;
+        client.execute(GetCluster::new()).await?;
         let trust = (client.scheme() == "https").then(|| client.trust());
         let host = client.url().split_once("://").map_or("", |(_, rest)| rest);
         let host = host.split('/').next().unwrap_or(host).to_owned();
@@ -108,7 +110,7 @@ impl Store {
     ) -> Result<Self, ClientError> {
         let trust = (scheme == "https").then(|| client.trust());
         let begun = Instant::now();
-        let cluster = client.cluster().await?;
+        let cluster = client.execute(GetCluster::new()).await?;
         let up = cluster.members.iter().filter(|member| member.up);
         let members: Vec<_> = up.map(|member| (member.name.clone(), member.api.clone())).collect();
         if members.is_empty() {
@@ -226,7 +228,9 @@ async fn follow_leader(members: Rc<Members>) {
         let Ok(Ok(reply)) = tokio::time::timeout(LEADER_POLL_INTERVAL, reply).await else {
             continue;
         };
-        let Ok(cluster) = serde_json::from_slice::<api::Cluster>(&reply.body) else { continue };
+        let Ok(cluster) = serde_json::from_slice::<api::ClusterStatus>(&reply.body) else {
+            continue;
+        };
         if let Some(name) = cluster.leader {
             members.leader.set(members.names.iter().position(|known| *known == name));
         }
@@ -442,13 +446,13 @@ struct BatchReply {
 struct BatchResult {
     status: String,
     #[serde(default)]
-    problem: Option<api::Problem>,
+    problem: Option<api::ProblemDetails>,
 }
 
 impl Reply {
     fn fault(&self) -> Fault {
         let status = self.status.as_u16();
-        let Ok(problem) = serde_json::from_slice::<api::Problem>(&self.body) else {
+        let Ok(problem) = serde_json::from_slice::<api::ProblemDetails>(&self.body) else {
             let detail = format!("status {status} without a problem document");
             return Fault { code: status.to_string().into(), detail, is_outage: status >= 500 };
         };
@@ -544,12 +548,12 @@ mod tests {
         let again = other.request(&operation(Kind::Buy));
         assert_ne!(key(&bought), key(&again), "each session has its own keys");
         let body = body_of(bought).await;
-        let order: api::NewOrder = serde_json::from_slice(&body).expect("an order");
-        assert_eq!((order.lines[0].item, order.lines[0].quantity), (7, 1));
+        let order: api::NewOrderBody = serde_json::from_slice(&body).expect("an order");
+        assert_eq!((order.lines[0].item, order.lines[0].quantity), (Some(7), 1));
 
         let put = one.request(&operation(Kind::Put));
         assert_eq!((put.method(), put.uri().path()), (&Method::PUT, "/v1/items/7"));
-        let item: api::PutItem = serde_json::from_slice(&body_of(put).await).expect("an item");
+        let item: api::PutItemBody = serde_json::from_slice(&body_of(put).await).expect("an item");
         assert_eq!(item.stock, Some(STOCK));
 
         let batch = body_of(one.request(&operation(Kind::Batch))).await;

@@ -10,7 +10,7 @@ use std::{
 
 use reqwest::Url;
 
-use crate::{api::Cluster, error::ClientError};
+use crate::{api::ClusterStatus, error::ClientError};
 
 /// Time between two requests for the leader's name while a leader is known.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
@@ -126,7 +126,7 @@ impl Addresses {
     }
 
     /// Sets the leader. It stays unknown if it is not among the addresses.
-    pub(super) fn set_leader(&self, cluster: &Cluster) {
+    pub(super) fn set_leader(&self, cluster: &ClusterStatus) {
         let name = cluster.leader.as_ref();
         let member = name.and_then(|name| cluster.members.iter().find(|m| m.name == *name));
         let address = member.and_then(|member| {
@@ -156,13 +156,13 @@ mod tests {
     use super::*;
     use crate::{
         Client, Timeouts,
-        api::{NewOrder, NewOrderLine},
+        api::{NewOrderBody, NewOrderLineBody},
         mock::{Mock, MockReply, MockRequest, closed_address, item, order},
+        request::{GetItem, PlaceOrder, Request},
     };
 
-    fn one_unit() -> NewOrder {
-        let lines = vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }];
-        NewOrder { lines, customer: None, reference: None }
+    fn one_unit() -> NewOrderBody {
+        NewOrderBody::new([NewOrderLineBody::of_item(5, 1)])
     }
 
     fn client(addresses: &[&str]) -> Client {
@@ -191,9 +191,9 @@ mod tests {
         .await;
         let (first, second) = (closed_address(), closed_address());
         let store = client(&[&first, &second, &mock.url]);
-        assert_eq!(store.item(5).await.expect("an item").id, 5);
+        assert_eq!(store.execute(GetItem::new(5)).await.expect("an item").id, 5);
         // The second call goes to the same address at once.
-        assert_eq!(store.item(5).await.expect("an item").id, 5);
+        assert_eq!(store.execute(GetItem::new(5)).await.expect("an item").id, 5);
         let store = client(&[&first, &mock.url]);
         assert_eq!(store.place_order(&one_unit()).await.expect("an order").id, 1);
     }
@@ -215,12 +215,12 @@ mod tests {
         let (one, same, another) = (of("c1").await, of("c1").await, of("c2").await);
         let store = client(&[&one.url, &same.url, &closed_address()]);
         store.place_order(&one_unit()).await.expect("an order");
-        store.item(5).await.expect("an item");
+        store.execute(GetItem::new(5)).await.expect("an item");
         let checks = same.seen().iter().filter(|seen| seen.line == "GET /v1/cluster").count();
         assert_eq!(checks, 1);
 
         let store = client(&[&one.url, &another.url]);
-        let read = store.item(5).await.map(drop);
+        let read = store.execute(GetItem::new(5)).await.map(drop).map_err(ClientError::from);
         let written = store.place_order(&one_unit()).await.map(drop);
         let backup = store.backup().await.map(drop);
         for refused in [read, written, backup] {
@@ -267,7 +267,7 @@ mod tests {
         *apis.lock().expect("free") = vec![of(&first), of(&second), third.clone()];
         *leader.lock().expect("free") = "node2".to_owned();
         let store = client(&[&first.url, &second.url, &third]);
-        store.place_order_with_key(&one_unit(), "k-1").await.expect("an order");
+        store.execute(PlaceOrder::new(&one_unit()).with_key("k-1")).await.expect("an order");
         let seen = |mock: &Mock, line: &str| {
             mock.seen().into_iter().filter(|seen| seen.line == line).collect::<Vec<_>>()
         };
@@ -279,7 +279,7 @@ mod tests {
         while seen(&second, "POST /v1/orders").is_empty() {
             store.place_order(&one_unit()).await.expect("an order");
         }
-        store.item(5).await.expect("an item");
+        store.execute(GetItem::new(5)).await.expect("an item");
         assert_eq!(seen(&first, "GET /v1/items/5").len(), 1);
         assert!(seen(&second, "GET /v1/items/5").is_empty());
     }

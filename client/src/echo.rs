@@ -8,7 +8,7 @@ use reqwest::{
 
 use crate::{
     Client,
-    api::{Problem, header},
+    api::{ProblemDetails, header},
 };
 
 /// The beginning of the mark of a write.
@@ -57,6 +57,6 @@ pub(super) fn is_of_store(status: StatusCode, headers: &HeaderMap, body: &[u8]) 
         return headers.keys().any(|name| name.as_str().starts_with("pygmy-"));
     }
     headers.contains_key(header::OUTCOME)
-        || serde_json::from_slice::<Problem>(body)
+        || serde_json::from_slice::<ProblemDetails>(body)
             .is_ok_and(|problem| problem.outcome.is_some() || headers.contains_key(header::ECHO))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{api::Problem, attempts::KEY_FORGOTTEN};
+use crate::{api::ProblemDetails, attempts::KEY_FORGOTTEN};
 
 /// The error of a call.
 #[derive(Debug, thiserror::Error)]
@@ -25,7 +25,7 @@ pub enum ClientError {
     /// precondition, an invalid request. Nothing was changed, unless the call documents another
     /// `outcome` in the problem.
     #[error("{}", .0.detail)]
-    Refused(Box<Problem>),
+    Refused(Box<ProblemDetails>),
     /// The store did not answer in time. A write was not applied.
     #[error("the store at {url} did not answer{}: {last}", retries(*.attempts, *.waited_ms))]
     Unavailable {
@@ -102,7 +102,7 @@ fn advice(key: &str, last: &Failure) -> String {
 
 impl ClientError {
     /// The store's problem document, if it sent one.
-    pub fn problem(&self) -> Option<&Problem> {
+    pub fn problem(&self) -> Option<&ProblemDetails> {
         match self {
             Self::Address { .. } | Self::Key => None,
             Self::Refused(problem) => Some(problem),
@@ -120,7 +120,7 @@ impl ClientError {
 #[derive(Debug)]
 pub enum Failure {
     /// A problem document.
-    Problem(Box<Problem>),
+    Problem(Box<ProblemDetails>),
     /// An error status without a problem document.
     Status {
         /// The HTTP status.

@@ -18,7 +18,7 @@ use reqwest::{
 
 use crate::{
     Client, ClientError, Failure, SourceFilter, add_query,
-    api::{ImportReport, Problem, WriteOutcome, header},
+    api::{ImportReport, ProblemDetails, WriteOutcome, header},
     attempts::without_assurance,
     decode, is_key,
     send::{Reply, Verdict, judge, read_body},
@@ -89,8 +89,7 @@ pub struct ImportOptions {
     pub set_stock: bool,
 }
 
-/// The options of [`Client::import_file`]: those of [`ImportOptions`], and those that later
-/// versions added.
+/// A file for [`Client::import_file`]: how it is written, and what its import does.
 ///
 /// ```
 /// use pygmy_client::{ImportFile, ImportOptions};
@@ -99,7 +98,7 @@ pub struct ImportOptions {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ImportFile {
-    /// The options of the first release.
+    /// What the import does.
     pub options: ImportOptions,
     /// The length of the file in bytes. With it, the store can check the file before it stores the
     /// first row.
@@ -222,9 +221,12 @@ impl From<Exported> for ExportFile {
 }
 
 impl Client {
-    /// [`Client::import`] with all options. If the store refuses a part of the file, the error is
-    /// [`ClientError::Refused`] with the outcome `unknown`, and its detail names the rows that are
-    /// stored.
+    /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
+    /// may have been imported. Another import of the same file with the same key continues, and
+    /// repeats no row.
+    ///
+    /// If the store refuses a part of the file, the error is [`ClientError::Refused`] with the
+    /// outcome `unknown`, and its detail names the rows that are stored.
     pub async fn import_file(
         &self,
         file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
@@ -281,7 +283,10 @@ impl Client {
             && problem.outcome == Some(WriteOutcome::Unknown)
         {
             let detail = without_assurance(&problem.detail);
-            return Err(ClientError::Refused(Box::new(Problem { detail, ..*problem.clone() })));
+            return Err(ClientError::Refused(Box::new(ProblemDetails {
+                detail,
+                ..*problem.clone()
+            })));
         }
         decode(&url, &verdict.into_result(&url, Some(&write), (1, 0))?, Some(key), Reply::json)
     }
@@ -291,7 +296,7 @@ impl Client {
         ClientError::OutcomeUnknown { url, key, attempts: 1, waited_ms: 0, last }
     }
 
-    /// [`Client::export`] with all options, also of the journal.
+    /// The records as of one log index, in chunks. After an error the file is incomplete.
     pub async fn export_file(
         &self,
         options: &ExportFile,

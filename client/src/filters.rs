@@ -1,6 +1,6 @@
 //! The filters and pages of listings.
 
-/// The items that [`crate::Client::items`] lists.
+/// The search, the sort order and the page of an [`ItemFilter`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ItemQuery {
     /// Only items of this topic.
@@ -17,11 +17,11 @@ pub struct ItemQuery {
     pub cursor: Option<String>,
 }
 
-/// The items that [`crate::request::ListItems`] lists: [`ItemQuery`] with all filters.
+/// The items that [`crate::request::ListItems`] lists.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ItemFilter {
-    /// The filters of the first release, the sort order and the page.
+    /// The search, the sort order and the page.
     pub query: ItemQuery,
     /// Only the item with exactly this SKU.
     pub sku: Option<String>,
@@ -53,7 +53,7 @@ impl From<ItemQuery> for ItemFilter {
     }
 }
 
-/// The page that [`crate::request::ListLedger`] returns.
+/// The page that [`crate::request::ListLedgerDetails`] returns.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LedgerQuery {
     /// Rows of the page, 1 to 1000; 100 by default.
@@ -62,7 +62,7 @@ pub struct LedgerQuery {
     pub cursor: Option<String>,
 }
 
-/// The orders that [`crate::Client::orders`] lists.
+/// The item, customer, status, period and page of an [`OrderFilter`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OrderQuery {
     /// Only orders with a line of this item.
@@ -81,12 +81,11 @@ pub struct OrderQuery {
     pub cursor: Option<String>,
 }
 
-/// The orders that [`crate::request::ListOrders`] lists: [`OrderQuery`] with all filters.
+/// The orders that [`crate::request::ListOrders`] lists.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrderFilter {
-    /// The filters of the first release, and the page. Its times can also be dates, like
-    /// `2026-12-18`.
+    /// The item, customer, status, period and page. Its times can also be dates, like `2026-12-18`.
     pub query: OrderQuery,
     /// Only orders with exactly this reference.
     pub reference: Option<String>,
@@ -129,7 +128,7 @@ impl From<OrderQuery> for OrderFilter {
     }
 }
 
-/// The reservations that [`crate::Client::reservations`] lists.
+/// The status and the page of a [`ReservationFilter`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ReservationQuery {
     /// Only reservations with this status: `held`, `confirmed`, `released` or `expired`.
@@ -140,12 +139,11 @@ pub struct ReservationQuery {
     pub cursor: Option<String>,
 }
 
-/// The reservations that [`crate::request::ListReservations`] lists: [`ReservationQuery`] with
-/// all filters.
+/// The reservations that [`crate::request::ListReservations`] lists.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReservationFilter {
-    /// The filter of the first release, and the page.
+    /// The status and the page.
     pub query: ReservationQuery,
     /// Only reservations of this customer.
     pub customer: Option<String>,

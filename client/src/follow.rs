@@ -19,7 +19,7 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, H
 
 use crate::{
     Client, SourceFilter, add_query,
-    api::{Change, ChangeDetails, Problem, header},
+    api::{ChangeDetails, ProblemDetails, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     events::{Event, Events},
@@ -36,35 +36,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A subscription to the change feed of a store, from [`Client::follow`].
 ///
-/// An error ends the stream. Then [`Follow::position`] is the position to continue from. After
+/// An error ends the stream. Then [`Self::position`] is the position to continue from. After
 /// `history_gone`, which also reports a restored store, read the current state again instead.
-pub struct Follow {
-    details: FollowDetails,
-}
-
-impl Follow {
-    /// The log index from which a later subscription continues, as its `after`. The stream has
-    /// returned every change up to it: it moves after the last change of an index.
-    pub fn position(&self) -> Option<u64> {
-        self.details.position
-    }
-}
-
-impl Stream for Follow {
-    type Item = Result<Change, ClientError>;
-
-    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.details.poll_next_unpin(cx).map_ok(Change::from)
-    }
-}
-
-impl std::fmt::Debug for Follow {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Follow").field("position", &self.position()).finish_non_exhaustive()
-    }
-}
-
-/// [`Follow`] with all fields of the changes, from [`Client::follow_details`].
 #[non_exhaustive]
 pub struct FollowDetails {
     events: BoxStream<'static, Result<(u64, Vec<ChangeDetails>), ClientError>>,
@@ -157,7 +130,7 @@ struct Feed {
     kinds: Option<String>,
     /// Every event up to this log index was received.
     position: Option<u64>,
-    /// The cluster in which `position` is valid. Earlier versions do not name it.
+    /// The cluster in which `position` is valid.
     cluster: Option<Vec<u8>>,
     connection: Option<Connection>,
     /// The time of the first failure since the last event, and the number of failures.
@@ -219,7 +192,7 @@ impl Feed {
         self.pause = PAUSE_MIN;
         let data = event.data.unwrap_or_default();
         if event.name.as_deref() == Some("error") {
-            let problem: Problem =
+            let problem: ProblemDetails =
                 serde_json::from_str(&data).map_err(|_| self.undecodable(&data))?;
             return Err(ClientError::Refused(Box::new(problem)));
         }
@@ -415,17 +388,17 @@ impl Client {
     /// # Ok(())
     /// # }
     /// ```
-    pub fn follow(&self, after: Option<u64>, kinds: &[&str]) -> Follow {
-        Follow { details: self.follow_details(after, kinds) }
-    }
-
-    /// [`Client::follow`] with all fields.
-    pub fn follow_details(&self, after: Option<u64>, kinds: &[&str]) -> FollowDetails {
+    pub fn follow(&self, after: Option<u64>, kinds: &[&str]) -> FollowDetails {
         FollowDetails::new(self.clone(), None, after, kinds)
     }
 
-    /// [`Client::follow_details`] from a stored position, which is valid only in its cluster. The
-    /// stream ends with `history_gone` if the store was restored since then.
+    /// Another name of [`Client::follow`].
+    pub fn follow_details(&self, after: Option<u64>, kinds: &[&str]) -> FollowDetails {
+        self.follow(after, kinds)
+    }
+
+    /// [`Client::follow`] from a stored position, which is valid only in its cluster. The stream
+    /// ends with `history_gone` if the store was restored since then.
     ///
     /// Read the [`cluster_id`](Client::cluster_status) before the first position, and store both.
     pub fn resume_feed(&self, cluster_id: &str, after: u64, kinds: &[&str]) -> FollowDetails {

@@ -7,8 +7,7 @@
 //! second write.
 //!
 //! [`Client::execute`] sends the types of [`request`]. Files, the live feed, readiness probes and
-//! [`Client::erase_customer`] are functions of [`Client`], and return a [`ClientError`]. Its
-//! functions for other endpoints are short forms of `execute`, which released programs use.
+//! [`Client::erase_customer`] are functions of [`Client`], and return a [`ClientError`].
 //!
 //! ```no_run
 //! use pygmy_client::Client;
@@ -41,7 +40,6 @@ pub mod request;
 pub mod tls;
 
 mod addresses;
-mod compat;
 mod customers;
 mod echo;
 mod error;
@@ -49,15 +47,18 @@ mod events;
 mod files;
 mod filters;
 mod follow;
+mod legacy;
 mod liveness;
 mod lookups;
 mod pending;
 mod readiness;
 mod request_error;
 mod send;
+mod short_forms;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod topics;
 mod unsettled;
 
 use std::{
@@ -79,21 +80,23 @@ use reqwest::{
 
 use self::{
     addresses::Addresses,
-    api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
+    api::{
+        ClusterStatus, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, ProblemDetails, WriteOutcome, header,
+    },
     lookups::Lookups,
     request::RequestError,
     send::{Call, Reply},
     unsettled::Unsettled,
 };
 pub use self::{
-    compat::legacy::{Lookup, Purchase, SearchReply},
     error::{ClientError, Failure},
     files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
     filters::{
         ChangeQuery, ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery,
         ReservationFilter, ReservationQuery, SourceFilter,
     },
-    follow::{Follow, FollowDetails},
+    follow::FollowDetails,
+    legacy::{Lookup, Purchase, SearchReply},
     readiness::Readiness,
     request::policy::PolicyInForce,
     send::Timeouts,
@@ -273,7 +276,7 @@ impl Client {
     ) -> Result<Reply, RequestError> {
         if call.key.as_deref().is_some_and(|key| !is_key(key)) {
             let write = call.key.as_deref().map(|key| (key, WriteOutcome::NotApplied));
-            return Err(RequestError::new(ClientError::Key, &[], write));
+            return Err(RequestError::new(ClientError::Key, write));
         }
         if let Some(key) = &call.key
             && call.headers.contains_key(header::KEY_MADE)
@@ -312,7 +315,7 @@ impl Client {
             }
             (error, _) => error,
         };
-        RequestError::new(error, &[], write)
+        RequestError::new(error, write)
     }
 
     /// Waits for the first lookup of the store's host names.
@@ -338,7 +341,7 @@ impl Client {
         let addresses = 0..self.addresses.count();
         let reports = join_all(addresses.map(|address| async move {
             let body = self.cluster_at(address).await.ok()?;
-            let report: Cluster = serde_json::from_slice(&body).ok()?;
+            let report: ClusterStatus = serde_json::from_slice(&body).ok()?;
             let url = self.addresses.url(address).origin().ascii_serialization();
             (!report.cluster_id.is_empty()).then_some((report.cluster_id, url))
         }));
@@ -441,22 +444,13 @@ fn decode<T>(
 
 /// A refusal by this client, in the form of one by the store.
 fn refusal(status: u16, code: &str, title: &str, detail: String) -> ClientError {
-    ClientError::Refused(Box::new(Problem {
+    ClientError::Refused(Box::new(ProblemDetails {
         kind: format!("about:blank#{code}"),
         title: title.into(),
         status,
         detail,
-        instance: None,
         code: code.into(),
         outcome: Some(WriteOutcome::NotApplied),
-        retryable: false,
-        item: None,
-        line: None,
-        requested: None,
-        available: None,
-        current_version: None,
-        state: None,
-        oldest_after: None,
-        errors: Vec::new(),
+        ..ProblemDetails::default()
     }))
 }

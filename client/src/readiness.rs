@@ -1,6 +1,6 @@
 //! Readiness probes, which are not retried.
 
-use crate::{Client, ClientError, Failure, api::Problem};
+use crate::{Client, ClientError, Failure, api::ProblemDetails};
 
 /// The result of a readiness probe.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl Client {
         let status = response.status();
         self.update_session(response.headers());
         let text = response.text().await.map_err(transport)?;
-        let detail = match serde_json::from_str::<Problem>(&text) {
+        let detail = match serde_json::from_str::<ProblemDetails>(&text) {
             Ok(problem) => problem.detail,
             Err(_) => text.chars().take(500).collect::<String>().trim().to_owned(),
         };

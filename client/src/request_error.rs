@@ -1,16 +1,16 @@
-//! The error of a request, with the whole problem document and the outcome.
+//! The error of a request, with the outcome of all its attempts.
 
 use std::{error::Error, fmt};
 
 use crate::{
     ClientError,
-    api::{Problem, ProblemDetails, WriteOutcome},
+    api::{ProblemDetails, WriteOutcome},
 };
 
 /// The error of [`Client::execute`](crate::Client::execute).
 ///
 /// It converts into a [`ClientError`], which has the same message, and tells an unreachable store
-/// from an invalid key. That type lacks the fields of the problem that later versions added.
+/// from an invalid key.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct RequestError(Box<Inner>);
@@ -18,30 +18,23 @@ pub struct RequestError(Box<Inner>);
 #[derive(Debug)]
 struct Inner {
     error: ClientError,
-    problem: Option<ProblemDetails>,
     key: Option<String>,
     outcome: WriteOutcome,
 }
 
 impl RequestError {
-    /// The end of a call. `body` is that of its last reply, and `write` has the key and the
-    /// outcome of a write.
-    pub(crate) fn new(
-        error: ClientError,
-        body: &[u8],
-        write: Option<(&str, WriteOutcome)>,
-    ) -> Self {
-        let problem = error.problem().map(|problem| with_all_fields(problem, body));
+    /// The end of a call. `write` has the key and the outcome of a write.
+    pub(crate) fn new(error: ClientError, write: Option<(&str, WriteOutcome)>) -> Self {
         let key = write.map(|(key, _)| key.to_owned());
         let outcome = write.map_or(WriteOutcome::NotApplied, |(_, outcome)| outcome);
-        Self(Box::new(Inner { error, problem, key, outcome }))
+        Self(Box::new(Inner { error, key, outcome }))
     }
 
     /// A status of success with a body that is not the expected one. It may come from another
     /// server than a store, so it proves nothing about a write.
     pub(super) fn undecodable(error: ClientError, key: Option<String>) -> Self {
         let outcome = if key.is_some() { WriteOutcome::Unknown } else { WriteOutcome::NotApplied };
-        Self(Box::new(Inner { error, problem: None, key, outcome }))
+        Self(Box::new(Inner { error, key, outcome }))
     }
 
     /// Whether the write took effect, over all its attempts. These include the attempts of earlier
@@ -59,7 +52,7 @@ impl RequestError {
     /// The problem document of the last attempt. It says nothing about earlier attempts: use
     /// [`RequestError::refusal`] to decide that a write has failed.
     pub fn problem(&self) -> Option<&ProblemDetails> {
-        self.0.problem.as_ref()
+        self.0.error.problem()
     }
 
     /// The problem document, if the refusal is final: the store would refuse the request again, and
@@ -68,18 +61,6 @@ impl RequestError {
         let is_final = matches!(self.0.error, ClientError::Refused(_))
             && self.0.outcome == WriteOutcome::NotApplied;
         self.problem().filter(|_| is_final)
-    }
-}
-
-/// Adds the other fields of `body` to a problem, whose detail and outcome the client may have
-/// corrected.
-fn with_all_fields(problem: &Problem, body: &[u8]) -> ProblemDetails {
-    match serde_json::from_slice(body) {
-        Ok(all) => {
-            ProblemDetails { detail: problem.detail.clone(), outcome: problem.outcome, ..all }
-        }
-        // The client's own refusals have no body.
-        Err(_) => ProblemDetails::new(problem.clone(), None, Vec::new()),
     }
 }
 

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use crate::{
     Client, Pending,
-    api::{Problem, WriteOutcome, header},
+    api::{ProblemDetails, WriteOutcome, header},
     attempts::{Answered, Attempt, without_assurance},
     echo::{Echo, is_of_store},
     error::{ClientError, Failure},
@@ -101,13 +101,11 @@ impl Reply {
 pub(super) struct Exchange {
     pub(super) verdict: Verdict,
     answered: Answered,
-    /// The body of a reply without a status of success. It has more fields than a [`Problem`].
-    error_body: Vec<u8>,
 }
 
 impl Exchange {
     fn without_reply(verdict: Verdict) -> Self {
-        Self { verdict, answered: Answered::Write, error_body: Vec::new() }
+        Self { verdict, answered: Answered::Write }
     }
 }
 
@@ -115,7 +113,7 @@ impl Exchange {
 pub(super) enum Verdict {
     Done(Reply),
     /// The store refused the request.
-    Refused(Box<Problem>),
+    Refused(Box<ProblemDetails>),
     /// A retry may succeed. With the value of `Retry-After`.
     Retry(Failure, Option<Duration>),
     /// A retry would fail too, or the reply is not from a store.
@@ -193,7 +191,7 @@ impl Client {
             let left = timeouts.total.saturating_sub(begun.elapsed());
             let attempt = write.as_mut().map(|write| write.begin_attempt(&mut call.headers));
             let request = self.request(&call, key.as_deref()).timeout(timeouts.attempt.min(left));
-            let Exchange { verdict, answered, error_body } = self.exchange(request, attempt).await;
+            let Exchange { verdict, answered } = self.exchange(request, attempt).await;
             if let (Answered::Outdated, Some(write)) = (answered, &mut write) {
                 write.renew_date();
                 continue;
@@ -221,7 +219,7 @@ impl Client {
                     let effort = (attempts, begun.elapsed().as_millis());
                     let result = last.into_result(&call.url, write.as_ref(), effort);
                     let write = write.as_ref().map(|write| (write.key, write.attempts.outcome()));
-                    return result.map_err(|error| RequestError::new(error, &error_body, write));
+                    return result.map_err(|error| RequestError::new(error, write));
                 }
             }
         }
@@ -287,11 +285,11 @@ impl Client {
         if status.is_success() && !is_foreign {
             let etag = headers.get(ETAG).and_then(version_from);
             let verdict = Verdict::Done(Reply { status, etag, body, write: None });
-            return Exchange { verdict, answered, error_body: Vec::new() };
+            return Exchange { verdict, answered };
         }
         let after = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
         let verdict = judge(status, after.map(Duration::from_secs), &body);
-        Exchange { verdict, answered, error_body: body }
+        Exchange { verdict, answered }
     }
 }
 
@@ -313,7 +311,7 @@ pub(super) async fn read_body(mut response: reqwest::Response) -> Result<Vec<u8>
 
 /// Interprets a reply that is not a store's success.
 pub(super) fn judge(status: StatusCode, after: Option<Duration>, body: &[u8]) -> Verdict {
-    let problem = serde_json::from_slice::<Problem>(body).ok().map(Box::new);
+    let problem = serde_json::from_slice::<ProblemDetails>(body).ok().map(Box::new);
     let may_pass = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
     let foreign = || Failure::Status { status: status.as_u16(), body: excerpt(body) };
     match problem {

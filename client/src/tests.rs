@@ -10,10 +10,14 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::*;
 use crate::{
     api::{
-        ChangeStock, NewBatchOrder, NewOrder, NewOrderBatch, NewOrderLine, OrderResultStatus,
-        PutItem,
+        ChangeStockBody, NewBatchOrderBody, NewOrderBatchBody, NewOrderBody, NewOrderLineBody,
+        OrderResultStatus, PutItemBody,
     },
     mock::{Mock, MockReply, item, order},
+    request::{
+        AdjustStock, GetItem, GetOrder, ListItems, ListLedgerDetails, ListOrders, PlaceOrder,
+        PlaceOrders, Request, SetItem,
+    },
 };
 
 /// For calls that have to fail.
@@ -31,12 +35,8 @@ fn long() -> Timeouts {
     Timeouts::within(Duration::from_secs(20))
 }
 
-fn one_unit(item: u64) -> NewOrder {
-    NewOrder {
-        lines: vec![NewOrderLine { item, quantity: 1, expected_price_cents: None }],
-        customer: None,
-        reference: None,
-    }
+fn one_unit(item: u64) -> NewOrderBody {
+    NewOrderBody::new([NewOrderLineBody::of_item(item, 1)])
 }
 
 async fn client(mock: &Mock, timeouts: Timeouts) -> Client {
@@ -91,15 +91,10 @@ async fn batch_is_one_call_and_prefers_order_keys() {
         refused,
     ])
     .await;
-    let plain = |key: Option<&str>| NewBatchOrder {
-        lines: one_unit(2).lines,
-        customer: None,
-        reference: None,
-        idempotency_key: key.map(str::to_owned),
-    };
+    let plain = |key: Option<&str>| NewBatchOrderBody::new(one_unit(2), key.map(str::to_owned));
     let store = client(&mock, long()).await;
-    let batch = NewOrderBatch { atomic: true, orders: vec![plain(None), plain(None)] };
-    let results = store.place_orders(&batch).await.expect("answered").results;
+    let batch = NewOrderBatchBody::new(true, [plain(None), plain(None)]);
+    let results = store.execute(PlaceOrders::new(&batch)).await.expect("answered").results;
     assert_eq!(results[0].order.as_ref().map(|order| order.id), Some(1));
     assert_eq!(results[1].status, OrderResultStatus::NotApplied);
     let seen = mock.seen();
@@ -112,9 +107,10 @@ async fn batch_is_one_call_and_prefers_order_keys() {
     assert_eq!(seen[0].headers["idempotency-key"], seen[1].headers["idempotency-key"]);
     assert!(!seen[1].headers.contains_key("pygmy-key-made"));
 
-    let batch = NewOrderBatch { atomic: false, orders: vec![plain(Some("a")), plain(Some("b"))] };
-    let error = store.place_orders_with_key(&batch, "mine").await.expect_err("refused");
-    assert!(matches!(error, ClientError::Refused(_)), "{error:?}");
+    let batch = NewOrderBatchBody::new(false, [plain(Some("a")), plain(Some("b"))]);
+    let error =
+        store.execute(PlaceOrders::new(&batch).with_key("mine")).await.expect_err("refused");
+    assert_eq!(error.problem().map(|problem| problem.code.as_str()), Some("out_of_stock"));
     let seen = mock.seen().pop().expect("it was sent");
     assert_eq!(seen.headers["pygmy-key-made"], "true");
     assert_eq!(seen.body["orders"][1]["idempotency_key"], "b");
@@ -205,13 +201,14 @@ async fn later_call_with_unsettled_key_is_a_retry() {
     ])
     .await;
     let store = client(&mock, long()).await;
-    store.item(1).await.expect("found");
+    store.execute(GetItem::new(1)).await.expect("found");
     for _ in 0..2 {
-        let error = store.place_order_with_key(&one_unit(2), "k").await.expect_err("refused");
-        assert!(matches!(error, ClientError::OutcomeUnknown { .. }), "{error:?}");
+        let error =
+            store.execute(PlaceOrder::new(&one_unit(2)).with_key("k")).await.expect_err("refused");
+        assert_eq!(error.outcome(), WriteOutcome::Unknown, "{error:?}");
         assert_eq!(store.retry_since("k"), Some(40));
     }
-    store.clone().place_order_with_key(&one_unit(2), "k").await.expect("placed");
+    store.clone().execute(PlaceOrder::new(&one_unit(2)).with_key("k")).await.expect("placed");
     assert_eq!(store.retry_since("k"), None);
     let seen = mock.seen();
     assert_eq!(seen[1].headers["pygmy-since"], "40");
@@ -310,10 +307,11 @@ async fn session_restarts_in_a_restored_store() {
     ])
     .await;
     let store = client(&mock, long()).await.with_consistency(Consistency::Session);
-    assert!(store.item(1).await.is_ok());
-    let error = store.item(1).await.expect_err("the log is shorter than the session");
+    assert!(store.execute(GetItem::new(1)).await.is_ok());
+    let error =
+        store.execute(GetItem::new(1)).await.expect_err("the log is shorter than the session");
     assert_eq!(error.problem().map(|problem| problem.code.as_str()), Some("index_ahead"));
-    assert!(store.item(1).await.is_ok());
+    assert!(store.execute(GetItem::new(1)).await.is_ok());
     assert_eq!(mock.seen()[2].headers["pygmy-min-index"], "0");
 }
 
@@ -328,7 +326,7 @@ async fn session_read_sends_newest_index() {
     .await;
     let store = client(&mock, long()).await.with_consistency(Consistency::Session);
     store.place_order(&one_unit(2)).await.expect("placed");
-    store.order(1).await.expect("found");
+    store.execute(GetOrder::new(1)).await.expect("found");
     store.search("Misc").await.expect("found");
     assert_eq!(store.session_index(), 77, "an older reply does not lower the session's index");
     let seen = mock.seen();
@@ -360,13 +358,18 @@ async fn queries_and_preconditions_are_encoded() {
         limit: Some(2),
         cursor: Some("a/b".into()),
     };
-    assert_eq!(store.items(&query).await.expect("lists").next_cursor.as_deref(), Some("c"));
-    store.orders(&OrderQuery { limit: Some(5), ..OrderQuery::default() }).await.expect("lists");
-    let put = PutItem { title: "A".into(), topic: "T".into(), price_cents: 1, stock: None };
-    store.put_item(4, &put, Precondition::Absent).await.expect("creates");
-    let change =
-        ChangeStock { delta: Some(-2), set: None, reason: "damaged".into(), reference: None };
-    store.change_stock(4, &change, Precondition::Version(9)).await.expect("changes");
+    assert_eq!(
+        store.execute(ListItems::new(&query.into())).await.expect("lists").next_cursor.as_deref(),
+        Some("c")
+    );
+    store
+        .execute(ListOrders::new(&OrderQuery { limit: Some(5), ..OrderQuery::default() }.into()))
+        .await
+        .expect("lists");
+    let put = PutItemBody::new("A", "T", 1);
+    store.execute(SetItem::new(4, &put, Precondition::Absent)).await.expect("creates");
+    let change = ChangeStockBody::delta(-2, "damaged");
+    store.execute(AdjustStock::of_item(4, &change).if_version(9)).await.expect("changes");
     let seen = mock.seen();
     assert_eq!(
         seen[0].line,
@@ -392,9 +395,11 @@ async fn queries_and_preconditions_are_encoded() {
         to: Some("2025-02-01T00:00:00+01:00".into()),
         ..OrderQuery::default()
     };
-    store.orders(&query).await.expect("lists");
+    store.execute(ListOrders::new(&query.into())).await.expect("lists");
     let query = LedgerQuery { limit: Some(3), cursor: Some("l5-6".into()) };
-    let page = store.ledger(4, &query).await.expect("lists");
+    let source = SourceFilter::default();
+    let page =
+        store.execute(ListLedgerDetails::new(4, &query, &source, true)).await.expect("lists");
     assert_eq!((page.rows[0].delta, page.rows[0].order), (-2, Some(7)));
     assert_eq!(page.next_cursor.as_deref(), Some("l1-2"));
     let seen = mock.seen();
@@ -420,7 +425,6 @@ async fn legacy_replies_are_decoded() {
         "GET /buy/5/" => MockReply::json(200, bought.clone()),
         "GET /buy/6/" => MockReply::json(200, json!({"Result": "0"})),
         "GET /search/R%20&%20D%2F/" => MockReply::json(200, json!({"items": {}})),
-        "GET /heartbeat/" => MockReply::json(200, json!({"catalog1": 1, "order2": 0})),
         _ => MockReply::json(200, json!({})),
     })
     .await;
@@ -431,7 +435,6 @@ async fn legacy_replies_are_decoded() {
     assert_eq!(store.buy(6).await.expect("answers"), Purchase::OutOfStock);
     assert_eq!(store.buy(8).await.expect("answers"), Purchase::NoSuchItem);
     assert!(store.search("R & D/").await.expect("answers").is_empty());
-    assert_eq!(store.heartbeat().await.expect("answers")["order2"], 0);
 }
 
 #[tokio::test]
@@ -456,7 +459,7 @@ async fn read_retries_stores_but_not_other_servers() {
         MockReply::json(200, item(1, "A", 1)),
     ])
     .await;
-    assert_eq!(client(&mock, long()).await.item(1).await.expect("found").id, 1);
+    assert_eq!(client(&mock, long()).await.execute(GetItem::new(1)).await.expect("found").id, 1);
 
     for reply in [
         MockReply::text(200, "<html>"),
@@ -464,13 +467,15 @@ async fn read_retries_stores_but_not_other_servers() {
         MockReply::text(302, ""),
     ] {
         let mock = Mock::script(vec![reply]).await;
-        let error = client(&mock, long()).await.item(1).await.expect_err("no store");
+        let error =
+            client(&mock, long()).await.execute(GetItem::new(1)).await.expect_err("no store");
+        let error = ClientError::from(error);
         assert!(matches!(error, ClientError::Unexpected { .. }), "{error:?}");
         assert_eq!(mock.seen().len(), 1);
         assert!(error.to_string().contains("check the address"), "{error}");
     }
     let mock = Mock::script(vec![MockReply::text(413, "<html>")]).await;
-    let error = client(&mock, long()).await.item(1).await.expect_err("no store");
+    let error = client(&mock, long()).await.execute(GetItem::new(1)).await.expect_err("no store");
     assert!(error.to_string().contains("client_max_body_size"), "{error}");
 }
 
@@ -501,7 +506,9 @@ async fn invalid_addresses_and_keys_are_refused() {
     let store = Client::new("http://127.0.0.1:1/").expect("valid");
     assert_eq!(store.url(), "http://127.0.0.1:1");
     for key in ["", "a b", "ä", &"x".repeat(256)] {
-        let error = store.place_order_with_key(&one_unit(1), key).await.expect_err("refused");
+        let error =
+            store.execute(PlaceOrder::new(&one_unit(1)).with_key(key)).await.expect_err("refused");
+        let error = ClientError::from(error);
         assert!(matches!(error, ClientError::Key), "{key:?}: {error:?}");
     }
 }

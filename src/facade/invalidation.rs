@@ -8,7 +8,7 @@
 use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, StatusCode};
-use pygmy_client::api::{ChangePage, PAGE_LIMIT_MAX, header};
+use pygmy_client::api::{ChangeDetailsPage, PAGE_LIMIT_MAX, header};
 use pygmy_http::endpoints::paths::CHANGES;
 use tokio::time::{Instant, sleep};
 
@@ -128,7 +128,7 @@ async fn follow(
     Stop::CacheIdle
 }
 
-fn apply(core: &Core, page: &ChangePage) {
+fn apply(core: &Core, page: &ChangeDetailsPage) {
     for change in &page.changes {
         match change.kind.as_str() {
             "item" => core.cache.item_changed(change.id, change.index),
@@ -152,7 +152,7 @@ async fn next_page(
     replica: &Arc<Replica>,
     position: Position,
     wait_ms: u64,
-) -> Result<ChangePage, Stop> {
+) -> Result<ChangeDetailsPage, Stop> {
     let after = position.index;
     let target =
         format!("{CHANGES}?after={after}&wait_ms={wait_ms}&limit={PAGE_LIMIT_MAX}&kinds=item");

@@ -8,7 +8,7 @@ mod writes;
 
 use axum::body::{Body, to_bytes};
 use http::Request;
-use pygmy_client::api::Problem;
+use pygmy_client::api::ProblemDetails;
 use pygmy_http::endpoints::operations;
 
 pub(super) use self::network::Network;
@@ -33,7 +33,8 @@ async fn foreign_page_changes_nothing_on_any_route() {
             }
             let response = facade.app().answer(request).await;
             let body = to_bytes(response.into_body(), 10_000).await.expect("the body is complete");
-            let problem: Problem = serde_json::from_slice(&body).expect("the body is a problem");
+            let problem: ProblemDetails =
+                serde_json::from_slice(&body).expect("the body is a problem");
             assert_eq!(problem.code, Code::CrossOrigin.as_str(), "{method} {path}");
             assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "{method} {path}");
             refused += 1;

@@ -10,7 +10,7 @@ use std::{
 };
 
 use http::HeaderValue;
-use pygmy_client::api::Cluster;
+use pygmy_client::api::ClusterStatus;
 use tokio::time::Instant;
 
 use crate::{replica::Replica, route::Role};
@@ -124,7 +124,7 @@ impl ClusterView {
 /// The latest report of each member, by address.
 #[derive(Debug, Default)]
 pub(super) struct Reports {
-    by_address: HashMap<String, (Instant, Cluster)>,
+    by_address: HashMap<String, (Instant, ClusterStatus)>,
     /// When a member of the current cluster last reported.
     current_at: Option<Instant>,
     /// The cluster of each address. It outlives the report, so that a missed poll decides nothing.
@@ -161,7 +161,7 @@ impl Reports {
     }
 
     /// Stores a member's report.
-    pub(super) fn insert(&mut self, address: String, report: Cluster, current: Option<&str>) {
+    pub(super) fn insert(&mut self, address: String, report: ClusterStatus, current: Option<&str>) {
         // A node that has not joined a cluster reports no id. If that counted as a cluster of its
         // own, the real one would be ignored for `REPLACE_AFTER`.
         let id = &report.cluster_id;
@@ -216,7 +216,7 @@ impl Reports {
 
     /// The view of one cluster; `None` without a recent report of one of its members.
     fn view_of(&self, cluster_id: String, old: &ClusterView) -> Option<ClusterView> {
-        let reports: Vec<(&String, &Cluster)> = self
+        let reports: Vec<(&String, &ClusterStatus)> = self
             .by_address
             .iter()
             .map(|(address, (_, report))| (address, report))
@@ -272,18 +272,18 @@ impl Reports {
     }
 }
 
-fn leader_address(report: &Cluster) -> Option<&str> {
+fn leader_address(report: &ClusterStatus) -> Option<&str> {
     let leader = report.leader.as_ref()?;
     let member = report.members.iter().find(|member| member.name == *leader)?;
     Some(&member.api)
 }
 
-fn leads(address: &str, report: &Cluster) -> bool {
+fn leads(address: &str, report: &ClusterStatus) -> bool {
     leader_address(report) == Some(address)
 }
 
 /// The members in a report, with the replicas that are already known.
-fn members(report: &Cluster, old: &ClusterView) -> Vec<KnownMember> {
+fn members(report: &ClusterStatus, old: &ClusterView) -> Vec<KnownMember> {
     let has_leader = report.leader.is_some();
     report
         .members
@@ -305,7 +305,7 @@ mod tests {
 
     use super::*;
 
-    fn report(cluster: &str, term: u64, leader: Option<&str>, up: [bool; 3]) -> Cluster {
+    fn report(cluster: &str, term: u64, leader: Option<&str>, up: [bool; 3]) -> ClusterStatus {
         let member = |n: u64, up| Member {
             name: format!("n{n}"),
             id: n,
@@ -319,13 +319,12 @@ mod tests {
             lag: None,
             version: None,
         };
-        Cluster {
-            cluster_id: cluster.into(),
-            leader: leader.map(str::to_owned),
-            term,
-            maintenance: false,
-            members: (1..=3).zip(up).map(|(n, up)| member(n, up)).collect(),
-        }
+        let mut report = ClusterStatus::default();
+        report.cluster_id = cluster.into();
+        report.leader = leader.map(str::to_owned);
+        report.term = term;
+        report.members = (1..=3).zip(up).map(|(n, up)| member(n, up)).collect();
+        report
     }
 
     const ALL_UP: [bool; 3] = [true; 3];
@@ -334,7 +333,7 @@ mod tests {
         (Reports::default(), ClusterView::of_seeds(&["a1".into(), "a1".into()]))
     }
 
-    fn apply(reports: &mut Reports, view: &mut ClusterView, from: &str, report: Cluster) {
+    fn apply(reports: &mut Reports, view: &mut ClusterView, from: &str, report: ClusterStatus) {
         reports.insert(from.into(), report, view.cluster_id.as_deref());
         if let Some(new) = reports.view(view) {
             *view = new;

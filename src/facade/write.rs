@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::{HeaderValue, header::RETRY_AFTER};
 use pygmy_base::sabotage;
 use pygmy_client::{
-    api::{Problem, WriteOutcome, header},
+    api::{ProblemDetails, WriteOutcome, header},
     attempts::{Answered, Attempt, WriteAttempts},
 };
 use pygmy_http::{
@@ -277,7 +277,7 @@ impl PendingWrite {
             return self.unknown(reply.into_response(&self.request.method));
         }
         let problem =
-            reply.buffered().and_then(|body| serde_json::from_slice::<Problem>(body).ok());
+            reply.buffered().and_then(|body| serde_json::from_slice::<ProblemDetails>(body).ok());
         let why = problem.map_or_else(|| reply.status.to_string(), |problem| problem.code);
         let detail = format!(
             "An attempt got no reply, and its retry was refused: {why}. The write may have been \

@@ -255,7 +255,7 @@ fn rewrite(
     let mut document = document.filter(|fields| fields["code"].is_string()).unwrap_or_else(|| {
         let code = code.as_deref().and_then(Code::parse).unwrap_or(Code::Timeout);
         head.status = code.status();
-        json!(ApiError::new(code, format!("{}.", code.title())).to_details())
+        json!(ApiError::new(code, format!("{}.", code.title())).to_problem())
     });
     let mut detail = without_assurance(document["detail"].as_str().unwrap_or_default());
     if outcome == Some(WriteOutcome::NotApplied) {

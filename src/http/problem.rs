@@ -13,11 +13,10 @@ use http::{
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
 };
 use pygmy_client::api::{
-    Advice, FieldError, FieldLimit, ImportColumn, LineProblem, Problem, ProblemDetails,
-    WriteOutcome, header,
+    Advice, FieldError, FieldLimit, ImportColumn, LineProblem, ProblemDetails, WriteOutcome, header,
 };
 
-pub use self::codes::{AddedCode, Code};
+pub use self::codes::Code;
 use crate::request_id;
 
 /// The media type of RFC 9457.
@@ -33,8 +32,6 @@ pub struct ApiError(Box<Fields>);
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Fields {
     code: Code,
-    /// Replaces the name and the title of `code`.
-    added_code: Option<AddedCode>,
     /// Whether the record of the write's key decides the refusal.
     is_recorded: bool,
     detail: String,
@@ -62,7 +59,6 @@ impl ApiError {
     pub fn new(code: Code, detail: impl Into<String>) -> Self {
         Self(Box::new(Fields {
             code,
-            added_code: None,
             is_recorded: false,
             detail: detail.into(),
             outcome: None,
@@ -83,12 +79,6 @@ impl ApiError {
             retry_after_s: None,
             allow: None,
         }))
-    }
-
-    /// The name and the title of the code.
-    fn names(&self) -> (&'static str, &'static str) {
-        let Fields { code, added_code, .. } = *self.0;
-        added_code.map_or((code.as_str(), code.title()), |added| (added.name, added.title))
     }
 
     /// Sets whether the write was applied.
@@ -213,6 +203,32 @@ impl ApiError {
         self
     }
 
+    /// Adds the ranges of fields that are outside them.
+    #[must_use]
+    pub fn limits(mut self, limits: impl IntoIterator<Item = FieldLimit>) -> Self {
+        self.0.limits.extend(limits);
+        self
+    }
+
+    /// Names parts of the detail.
+    #[must_use]
+    pub fn advice(mut self, advice: impl IntoIterator<Item = Advice>) -> Self {
+        self.0.advice.extend(advice);
+        self
+    }
+
+    /// Sets whether the record of the write's key decides the refusal.
+    #[must_use]
+    pub fn recorded(mut self, is_recorded: bool) -> Self {
+        self.0.is_recorded = is_recorded;
+        self
+    }
+
+    /// Whether the record of the write's key decides the refusal.
+    pub fn is_recorded(&self) -> bool {
+        self.0.is_recorded
+    }
+
     /// The code.
     pub fn code(&self) -> Code {
         self.0.code
@@ -232,17 +248,6 @@ impl ApiError {
         self.0.retry_after_s.or(wanted.then_some(RETRY_AFTER_DEFAULT_S))
     }
 
-    /// The problem document with all fields.
-    pub fn to_details(&self) -> ProblemDetails {
-        let mut details =
-            ProblemDetails::new(self.to_problem(), self.0.price_cents, self.0.lines.clone());
-        details.columns.clone_from(&self.0.columns);
-        details.limits.clone_from(&self.0.limits);
-        details.advice.clone_from(&self.0.advice);
-        details.advice.extend(self.advice_for_programs());
-        details
-    }
-
     /// The sentences after the first that quote a field, a route or a command, unless another
     /// advice has them. A person at a form cannot follow them.
     fn advice_for_programs(&self) -> impl Iterator<Item = Advice> {
@@ -254,81 +259,46 @@ impl ApiError {
     }
 
     /// The problem document. `instance` is the id of the current request, if there is one.
-    pub fn to_problem(&self) -> Problem {
-        let (fields, (name, title)) = (&self.0, self.names());
-        Problem {
-            kind: format!("about:blank#{name}"),
-            title: title.to_owned(),
-            status: fields.code.status().as_u16(),
-            detail: fields.detail.clone(),
-            instance: request_id::current().map(|id| id.as_str().to_owned()),
-            code: name.to_owned(),
-            outcome: fields.outcome,
-            retryable: fields.code.retryable(),
-            item: fields.item,
-            line: fields.line,
-            requested: fields.requested,
-            available: fields.available,
-            current_version: fields.current_version,
-            state: fields.state.map(str::to_owned),
-            oldest_after: fields.oldest_after,
-            errors: fields.errors.clone(),
-        }
+    pub fn to_problem(&self) -> ProblemDetails {
+        let fields = &self.0;
+        let mut problem = ProblemDetails::default();
+        problem.kind = format!("about:blank#{}", fields.code.as_str());
+        problem.title = fields.code.title().to_owned();
+        problem.status = fields.code.status().as_u16();
+        problem.detail.clone_from(&fields.detail);
+        problem.instance = request_id::current().map(|id| id.as_str().to_owned());
+        problem.code = fields.code.as_str().to_owned();
+        problem.outcome = fields.outcome;
+        problem.retryable = fields.code.retryable();
+        problem.item = fields.item;
+        problem.line = fields.line;
+        problem.requested = fields.requested;
+        problem.available = fields.available;
+        problem.price_cents = fields.price_cents;
+        problem.lines.clone_from(&fields.lines);
+        problem.current_version = fields.current_version;
+        problem.state = fields.state.map(str::to_owned);
+        problem.oldest_after = fields.oldest_after;
+        problem.errors.clone_from(&fields.errors);
+        problem.columns.clone_from(&fields.columns);
+        problem.limits.clone_from(&fields.limits);
+        problem.advice.clone_from(&fields.advice);
+        problem.advice.extend(self.advice_for_programs());
+        problem
     }
 }
 
 impl std::fmt::Display for ApiError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}: {}", self.names().0, self.0.detail)
+        write!(f, "{}: {}", self.0.code.as_str(), self.0.detail)
     }
 }
 
 impl std::error::Error for ApiError {}
 
-impl From<&ApiError> for Problem {
-    fn from(error: &ApiError) -> Self {
-        error.to_problem()
-    }
-}
-
-// `pygmy` exports `ApiError` with all its methods, so those for the servers alone are functions.
-
-/// [`ApiError::new`] with a code that was added later.
-pub fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
-    let mut error = ApiError::new(code.like, detail);
-    error.0.added_code = Some(code);
-    error
-}
-
-/// Adds the ranges of fields that are outside them.
-#[must_use]
-pub fn limited(mut error: ApiError, limits: impl IntoIterator<Item = FieldLimit>) -> ApiError {
-    error.0.limits.extend(limits);
-    error
-}
-
-/// Names parts of the detail.
-#[must_use]
-pub fn advised(mut error: ApiError, advice: impl IntoIterator<Item = Advice>) -> ApiError {
-    error.0.advice.extend(advice);
-    error
-}
-
-/// Sets whether the record of the write's key decides the refusal.
-#[must_use]
-pub fn recorded(mut error: ApiError, is_recorded: bool) -> ApiError {
-    error.0.is_recorded = is_recorded;
-    error
-}
-
-/// Whether the record of the write's key decides the refusal.
-pub fn is_recorded(error: &ApiError) -> bool {
-    error.0.is_recorded
-}
-
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let body = serde_json::to_vec(&self.to_details())
+        let body = serde_json::to_vec(&self.to_problem())
             .expect("a problem has string keys and plain values only");
         let mut response = Response::new(Body::from(body));
         *response.status_mut() = self.0.code.status();
@@ -402,7 +372,7 @@ mod tests {
     #[test]
     fn advice_names_each_sentence_once() {
         let error = ApiError::new(Code::Invalid, "`a` is bad. Send `b`. Wait. Or send `c`.");
-        let advice = advised(error, [Advice::new("named", "Or send `c`.")]).to_details().advice;
+        let advice = error.advice([Advice::new("named", "Or send `c`.")]).to_problem().advice;
         let expected = [("named", "Or send `c`."), ("for_programs", "Send `b`.")];
         assert_eq!(advice, expected.map(|(code, text)| Advice::new(code, text)));
     }

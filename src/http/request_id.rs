@@ -118,7 +118,7 @@ impl RequestScope {
 #[cfg(test)]
 mod tests {
     use axum::{Router, body::Body, routing};
-    use pygmy_client::api::Problem;
+    use pygmy_client::api::ProblemDetails;
     use tower::ServiceExt;
 
     use super::*;
@@ -163,7 +163,7 @@ mod tests {
     #[tokio::test]
     async fn problem_names_its_request() {
         let (_, body) = ask("/nowhere", Some(b"abc")).await;
-        let problem: Problem = serde_json::from_str(&body).unwrap();
+        let problem: ProblemDetails = serde_json::from_str(&body).unwrap();
         assert_eq!(problem.instance.as_deref(), Some("abc"));
         assert_eq!(problem.code, "not_found");
     }

@@ -3,7 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use pygmy_client::api::{Advice, FieldLimit, LineProblem, WriteOutcome};
 use pygmy_http::{
-    problem::{self, AddedCode, ApiError, Code},
+    problem::{ApiError, Code},
     request_id,
 };
 use pygmy_raft::{
@@ -373,7 +373,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         .shortage(0, *item, *requested, stock.saturating_sub(*reserved)),
         Rejection::Overflow | Rejection::NotAtomic(()) => ApiError::new(Code::Invalid, detail),
         Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
-        Rejection::KeyForgotten { .. } => problem::added(AddedCode::KEY_FORGOTTEN, detail),
+        Rejection::KeyForgotten { .. } => ApiError::new(Code::KeyForgotten, detail),
         Rejection::WrongState(
             WrongState::ItemReserved { item, .. }
             | WrongState::ItemOwed { item, .. }
@@ -404,10 +404,10 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         | Rejection::TooManyCustomerCounts { .. }
         | Rejection::TooManyReservations { .. } => ApiError::new(Code::WrongState, detail),
         Rejection::NotForSale { line, item } => {
-            problem::added(AddedCode::NOT_FOR_SALE, detail).item(*item).line(*line as usize)
+            ApiError::new(Code::NotForSale, detail).item(*item).line(*line as usize)
         }
         Rejection::CustomerLimit { line, item, requested, available, .. } => {
-            let error = problem::added(AddedCode::CUSTOMER_LIMIT_EXCEEDED, detail);
+            let error = ApiError::new(Code::CustomerLimitExceeded, detail);
             error.shortage(*line as usize, *item, *requested, *available)
         }
         Rejection::CustomerMissing { line, item } => {
@@ -453,13 +453,13 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::ReferenceReused(())
         | Rejection::OtherChannel(())
         | Rejection::OtherGoods(())
-        | Rejection::GoodsGone(()) => problem::added(AddedCode::REFERENCE_REUSED, detail),
-        Rejection::RevisionConflict { .. } => problem::added(AddedCode::REVISION_CONFLICT, detail),
+        | Rejection::GoodsGone(()) => ApiError::new(Code::ReferenceReused, detail),
+        Rejection::RevisionConflict { .. } => ApiError::new(Code::RevisionConflict, detail),
         Rejection::ReferenceTaken { .. } | Rejection::AlreadyBooked(()) => {
-            problem::added(AddedCode::REFERENCE_TAKEN, detail)
+            ApiError::new(Code::ReferenceTaken, detail)
         }
         Rejection::RefundRequired { lines, .. } => {
-            let error = problem::added(AddedCode::REFUND_REQUIRED, detail);
+            let error = ApiError::new(Code::RefundRequired, detail);
             let lines: Vec<_> = lines.iter().map(line_problem).collect();
             match lines.first() {
                 Some(first) => error.item(first.item).line(first.line).lines(lines),
@@ -527,8 +527,8 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         }
         _ => None,
     };
-    let error = problem::advised(problem::limited(error, limit(rejection)), advice);
-    problem::recorded(not_applied(error), rejection.is_recorded())
+    let error = error.limits(limit(rejection)).advice(advice);
+    not_applied(error).recorded(rejection.is_recorded())
 }
 
 /// The range that the store would have accepted.
@@ -563,13 +563,13 @@ fn line_problem(refused: &RefusedLine) -> LineProblem {
             LineProblem::new(line as usize, item, Code::NotFound.as_str())
         }
         RefusedLine::NotForSale { line, item } => {
-            LineProblem::new(line as usize, item, AddedCode::NOT_FOR_SALE.name)
+            LineProblem::new(line as usize, item, Code::NotForSale.as_str())
         }
         RefusedLine::OutOfStock { line, item, requested, available } => {
             shortage(Code::OutOfStock.as_str(), line, item, requested, available)
         }
         RefusedLine::CustomerLimit { line, item, requested, available, .. } => {
-            shortage(AddedCode::CUSTOMER_LIMIT_EXCEEDED.name, line, item, requested, available)
+            shortage(Code::CustomerLimitExceeded.as_str(), line, item, requested, available)
         }
         RefusedLine::PriceChanged { line, item, current_cents, .. } => {
             let mut problem = LineProblem::new(line as usize, item, Code::PriceChanged.as_str());
@@ -608,10 +608,7 @@ pub(super) fn refused_delivery(reply: &Reply) -> Response {
          {REPEATED_DELIVERY}"
     );
     let advice = [Advice::new("replace_delivery", REPEATED_DELIVERY)];
-    with_write_headers(
-        reply,
-        problem::advised(refusal(reply).detail(detail), advice).into_response(),
-    )
+    with_write_headers(reply, refusal(reply).detail(detail).advice(advice).into_response())
 }
 
 fn refusal(reply: &Reply) -> ApiError {

@@ -13,7 +13,7 @@ use pygmy_http::{
     head::RequestHead,
     metrics::RequestMetrics,
     outcome::KeyMaker,
-    problem::{self, AddedCode, ApiError, Code},
+    problem::{ApiError, Code},
     rate_limit::Counted,
     refuse, stale_reserve,
 };
@@ -234,7 +234,7 @@ fn dated_elsewhere(api: &Api, head: &RequestHead) -> Option<ApiError> {
              its reference before you make a new write."
         );
         let index = api.node.read_views().applied().unwrap_or(0);
-        problem::added(AddedCode::KEY_FORGOTTEN, detail).index(index)
+        ApiError::new(Code::KeyForgotten, detail).index(index)
     })
 }
 

@@ -12,10 +12,10 @@ use std::{
 use axum::response::Response;
 use http::StatusCode;
 use parking_lot::Mutex;
-use pygmy_client::api::{Problem, Scope};
+use pygmy_client::api::{ProblemDetails, Scope};
 use pygmy_http::{
     endpoints::{Endpoint, paths},
-    problem::{AddedCode, ApiError, Code},
+    problem::{ApiError, Code},
 };
 use pygmy_storage::{
     disk::level::SENDERS,
@@ -71,8 +71,8 @@ impl RefusalLog {
 
 /// The detail of a problem without the client's texts that may be personal, because no erasure
 /// would reach them here.
-fn impersonal_detail(code: Code, problem: &Problem) -> String {
-    let Problem { title, detail, errors, .. } = problem;
+fn impersonal_detail(code: Code, problem: &ProblemDetails) -> String {
+    let ProblemDetails { title, detail, errors, .. } = problem;
     // A parser may quote any part of the body, and a missing route its path.
     if matches!(code, Code::Malformed | Code::NotFound) {
         return title.clone();
@@ -98,15 +98,14 @@ async fn write(node: Weak<Node>, unwritten: Arc<Unwritten>) {
 }
 
 /// "Out of stock" and "booked already" are answers, and no faults. A report never gets an answer.
-fn is_fault(endpoint: &Endpoint, problem: &Problem) -> bool {
+fn is_fault(endpoint: &Endpoint, problem: &ProblemDetails) -> bool {
     let status = StatusCode::from_u16(problem.status).unwrap_or_default();
     let is_of_channel_order = endpoint.path.starts_with(paths::CHANNEL_ORDER);
     match status {
         StatusCode::UNAUTHORIZED => true,
         _ if !endpoint.writes() => false,
         StatusCode::CONFLICT => {
-            endpoint.path == paths::CHANNEL_ORDER
-                || problem.code == AddedCode::REFERENCE_REUSED.name
+            endpoint.path == paths::CHANNEL_ORDER || problem.code == Code::ReferenceReused.as_str()
         }
         StatusCode::NOT_FOUND => is_of_channel_order,
         StatusCode::GONE | StatusCode::PRECONDITION_FAILED | StatusCode::TOO_MANY_REQUESTS => false,

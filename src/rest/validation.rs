@@ -6,7 +6,7 @@ use pygmy_client::api::{
     FieldError, FieldLimit, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
     METADATA_VALUE_BYTES_MAX, Metadata, MetadataPatch,
 };
-use pygmy_http::problem::{self, ApiError, Code};
+use pygmy_http::problem::{ApiError, Code};
 
 // The store checks the result of a patch with limits of its own.
 const _: () = assert!(
@@ -158,10 +158,7 @@ impl Validator {
             Some(first) => {
                 let place = if first.pointer.is_empty() { "The body" } else { &first.pointer };
                 let detail = format!("{place} {}.", first.detail);
-                Err(problem::limited(
-                    ApiError::new(Code::Invalid, detail).errors(self.errors),
-                    self.limits,
-                ))
+                Err(ApiError::new(Code::Invalid, detail).errors(self.errors).limits(self.limits))
             }
         }
     }

@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use futures_util::StreamExt;
 use pygmy::{
-    api::Change,
+    api::ChangeDetails,
     client::{ChangeQuery, Client},
 };
 use pygmy_harness::{
@@ -28,7 +28,7 @@ async fn feed_delivers_each_order_once_in_order() {
             .await
             .unwrap();
 
-        let received: Rc<RefCell<Vec<Change>>> = Rc::default();
+        let received: Rc<RefCell<Vec<ChangeDetails>>> = Rc::default();
         let subscriber = {
             let (received, client) = (received.clone(), Client::new(&cluster.facade("")).unwrap());
             tokio::task::spawn_local(async move {

@@ -5,7 +5,7 @@ use std::{
     process::{Child, Command, Output, Stdio},
 };
 
-use pygmy::client::Client;
+use pygmy::client::{Client, request::GetItem};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
@@ -56,7 +56,11 @@ async fn delivery_is_imported_only_after_consent() {
         let test = "delivery_is_imported_only_after_consent";
         let Some(command) = start(test, before, &import) else { return };
         let output = finish(command, answer);
-        assert_eq!(store.item(100).await.unwrap().price_cents, expected, "{output:?}");
+        assert_eq!(
+            store.execute(GetItem::new(100)).await.unwrap().price_cents,
+            expected,
+            "{output:?}"
+        );
         assert_eq!(output.status.success(), expected == price * 100, "{output:?}");
     }
 }

@@ -6,8 +6,10 @@ use std::{cell::Cell, collections::BTreeMap, io};
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt, stream};
 use pygmy::{
-    api::{Import, ItemRow, LedgerPage},
-    client::{Client, ClientError, Exported, FileFormat, ImportOptions},
+    api::{ImportReport, ItemFileRow, LedgerDetailsPage, WriteOutcome},
+    client::{
+        Client, ClientError, ExportFile, Exported, FileFormat, ImportOptions, request::GetItem,
+    },
 };
 use pygmy_harness::{
     cluster::{Cluster, Spec},
@@ -20,14 +22,19 @@ use tokio::sync::mpsc;
 const ROWS: u64 = 6_000;
 const HEAD: &str = "id,title,topic,price_cents,stock\n";
 
-fn row(id: u64) -> ItemRow {
-    let (title, topic) = (format!("Item {id}"), "Imported".to_owned());
-    ItemRow { id, title, topic, price_cents: 100 + id % 7, stock: Some(1 + id % 5) }
+fn row(id: u64) -> ItemFileRow {
+    let mut row = ItemFileRow::default();
+    row.id = Some(id);
+    row.title = format!("Item {id}");
+    row.topic = "Imported".to_owned();
+    row.price_cents = 100 + id % 7;
+    row.stock = Some(1 + id % 5);
+    row
 }
 
 fn csv(ids: impl Iterator<Item = u64>) -> String {
     let lines = ids.map(|id| {
-        let ItemRow { id, title, topic, price_cents, stock } = row(id);
+        let ItemFileRow { title, topic, price_cents, stock, .. } = row(id);
         format!("{id},{title},{topic},{price_cents},{}\n", stock.unwrap())
     });
     lines.collect()
@@ -42,16 +49,22 @@ fn chunks(from: mpsc::Receiver<String>) -> impl Stream<Item = io::Result<Bytes>>
 }
 
 /// All items with their versions, by id.
-async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
+async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemFileRow, u64)> {
     let mut all = BTreeMap::new();
     let mut cursor = String::new();
     loop {
         let url = cluster.node(node, &format!("/v1/items?limit=1000{cursor}"));
-        let page: pygmy::api::ItemPage =
+        let page: pygmy::api::ItemDetailsPage =
             serde_json::from_str(&cluster.http.get(&url).await.body).unwrap();
         for item in page.items {
-            let pygmy::api::Item { id, title, topic, price_cents, stock, version, .. } = item;
-            let row = ItemRow { id, title, topic, price_cents, stock: Some(stock) };
+            let pygmy::api::ItemDetails { id, title, topic, price_cents, stock, version, .. } =
+                item;
+            let mut row = ItemFileRow::default();
+            row.id = Some(id);
+            row.title = title;
+            row.topic = topic;
+            row.price_cents = price_cents;
+            row.stock = Some(stock);
             assert!(all.insert(id, (row, version)).is_none(), "item {id} is listed twice");
         }
         match page.next_cursor {
@@ -61,12 +74,21 @@ async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
     }
 }
 
-async fn import_until_done(url: &str, file: &str, options: ImportOptions, key: &str) -> Import {
+async fn import_until_done(
+    url: &str,
+    file: &str,
+    options: ImportOptions,
+    key: &str,
+) -> ImportReport {
     let store = Client::new(url).unwrap();
     until("an import succeeds", async || {
-        match store.import(one_chunk(file.to_owned()), options, key).await {
+        match store.import_file(one_chunk(file.to_owned()), &options.into(), key).await {
             Ok(done) => Some(done),
-            Err(ClientError::Refused(problem)) => panic!("{problem:?}"),
+            Err(ClientError::Refused(problem))
+                if problem.outcome != Some(WriteOutcome::Unknown) =>
+            {
+                panic!("{problem:?}")
+            }
             Err(_) => None,
         }
     })
@@ -80,14 +102,16 @@ async fn import_across_crash(
     url: &str,
     first: u64,
     options: ImportOptions,
-) -> Import {
+) -> ImportReport {
     let key = format!("import-{first}");
     let ids = first..first + ROWS;
     let leader = cluster.leader().await;
     let (sender, receiver) = mpsc::channel(4);
     let started = {
         let (store, key) = (Client::new(url).unwrap(), key.clone());
-        tokio::spawn(async move { store.import(chunks(receiver), options, &key).await })
+        tokio::spawn(
+            async move { store.import_file(chunks(receiver), &options.into(), &key).await },
+        )
     };
     let middle = first + ROWS / 2;
     sender.send(HEAD.to_owned() + &csv(first..middle)).await.unwrap();
@@ -114,7 +138,7 @@ async fn import_across_crash(
 #[tokio::test]
 async fn import_across_leader_crash_applies_rows_once() {
     let mut cluster = Cluster::start(Spec::three()).await;
-    let mut expected: BTreeMap<u64, ItemRow> =
+    let mut expected: BTreeMap<u64, ItemFileRow> =
         items(&cluster, "node1").await.into_iter().map(|(id, (row, _))| (id, row)).collect();
     for (first, set_stock) in [(10_000, false), (20_000, true)] {
         let options = ImportOptions { set_stock, ..ImportOptions::default() };
@@ -128,12 +152,12 @@ async fn import_across_leader_crash_applies_rows_once() {
         expected.extend((first..first + ROWS).map(|id| (id, row(id))));
 
         let found = items(&cluster, &follower).await;
-        let rows: BTreeMap<u64, ItemRow> =
+        let rows: BTreeMap<u64, ItemFileRow> =
             found.iter().map(|(id, (row, _))| (*id, row.clone())).collect();
         assert!(rows == expected, "the items differ from the files");
         for id in [first, first + ROWS / 2 - 1, first + ROWS / 2, first + ROWS - 1] {
             let url = cluster.node(&follower, &format!("/v1/items/{id}/ledger"));
-            let ledger: LedgerPage =
+            let ledger: LedgerDetailsPage =
                 serde_json::from_str(&cluster.http.get(&url).await.body).unwrap();
             let deltas: Vec<i64> = ledger.rows.iter().map(|row| row.delta).collect();
             assert_eq!(deltas, [row(id).stock.unwrap().cast_signed()], "item {id}");
@@ -148,13 +172,15 @@ async fn import_across_leader_crash_applies_rows_once() {
     }
     // The export equals the imported files.
     let store = Client::new(&cluster.facade("")).unwrap();
-    let exported = store.export(Exported::Items, FileFormat::Ndjson).await.unwrap();
+    let mut file = ExportFile::from(Exported::Items);
+    file.format = FileFormat::Ndjson;
+    let exported = store.export_file(&file).await.unwrap();
     let exported: Vec<Bytes> = exported.try_collect().await.unwrap();
     let exported = String::from_utf8(exported.concat()).unwrap();
-    let exported: BTreeMap<u64, ItemRow> = exported
+    let exported: BTreeMap<u64, ItemFileRow> = exported
         .lines()
-        .map(|line| serde_json::from_str::<ItemRow>(line).unwrap())
-        .map(|row| (row.id, row))
+        .map(|line| serde_json::from_str::<ItemFileRow>(line).unwrap())
+        .map(|row| (row.id.unwrap(), row))
         .collect();
     assert!(exported == expected, "the export differs from the files");
     cluster.verify().await;
@@ -168,10 +194,10 @@ async fn wrong_prices_are_restored_while_orders_arrive() {
     let import = async |price: fn(u64) -> u64| {
         let rows = (100..150).map(|id| format!("{id},Item {id},Imported,{},1000000\n", price(id)));
         let file = one_chunk(HEAD.to_owned() + &rows.collect::<String>());
-        store.import(file, ImportOptions::default(), &Client::new_key()).await.unwrap()
+        store.import_file(file, &Default::default(), &Client::new_key()).await.unwrap()
     };
     import(|id| id).await;
-    let at = store.item(149).await.unwrap().updated_at;
+    let at = store.execute(GetItem::new(149)).await.unwrap().updated_at;
     let order = serde_json::json!({"lines": [{"item": 100, "quantity": 1}]});
     let mut sold = 0;
     let mut sell = async || {
@@ -182,7 +208,7 @@ async fn wrong_prices_are_restored_while_orders_arrive() {
         sold += 1;
     };
     // The wrong import needs a later log time.
-    while store.item(100).await.unwrap().updated_at == at {
+    while store.execute(GetItem::new(100)).await.unwrap().updated_at == at {
         sell().await;
     }
     assert_eq!(import(|_| 1).await.replaced, 50);
@@ -196,7 +222,7 @@ async fn wrong_prices_are_restored_while_orders_arrive() {
         while !done.get() {
             sell().await;
             // A customer looks at the item before the next order.
-            store.item(100).await.unwrap();
+            store.execute(GetItem::new(100)).await.unwrap();
         }
     });
     assert!(output.contains("50 prices restored, 0 left"), "{output}");

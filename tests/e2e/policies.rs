@@ -3,6 +3,7 @@
 
 use std::fs;
 
+use pygmy::client::request::{GetItem, ListOrders};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::{pygmy, pygmy_ok},
@@ -137,7 +138,7 @@ async fn forgotten_key_places_no_second_order() {
     let url = cluster.facade("");
     pygmy_ok(&["policy", "set", "key_limit=2", "--url", &url]).await;
     let idle = pygmy::client::Client::new(&url).unwrap();
-    idle.item(1).await.unwrap();
+    idle.execute(GetItem::new(1)).await.unwrap();
     let since = idle.session_index().to_string();
     for key in ["first", "second", "third"] {
         pygmy_ok(&["buy", "1", "--key", key, "--url", &url]).await;
@@ -149,5 +150,5 @@ async fn forgotten_key_places_no_second_order() {
     assert!(message.contains("look for") && !message.contains("again"), "{message}");
     // The index of this client is too old as well, but its write is new.
     idle.buy(1).await.unwrap();
-    assert_eq!(idle.orders(&Default::default()).await.unwrap().orders.len(), 4);
+    assert_eq!(idle.execute(ListOrders::new(&Default::default())).await.unwrap().orders.len(), 4);
 }

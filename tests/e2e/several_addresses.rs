@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use pygmy::{
-    api::{NewOrder, NewOrderLine},
-    client::{Client, Timeouts},
+    api::{NewOrderBody, NewOrderLineBody},
+    client::{Client, Timeouts, request::GetOrder},
 };
 use pygmy_harness::cluster::{Cluster, Spec};
 
@@ -14,8 +14,7 @@ async fn client_with_all_addresses_survives_crashes() {
     let addresses: Vec<_> = cluster.names().iter().map(|name| cluster.node(name, "")).collect();
     let timeouts = Timeouts::within(Duration::from_secs(60));
     let store = Client::with_timeouts(&addresses.join(","), timeouts).unwrap();
-    let lines = vec![NewOrderLine { item: 1, quantity: 1, expected_price_cents: None }];
-    let order = NewOrder { lines, customer: None, reference: None };
+    let order = NewOrderBody::new([NewOrderLineBody::of_item(1, 1)]);
     let mut placed = vec![store.place_order(&order).await.unwrap().id];
     for _ in 0..2 {
         // The leader crashes, and after this loop the node at the first address.
@@ -29,5 +28,5 @@ async fn client_with_all_addresses_survives_crashes() {
     cluster.kill(&first);
     placed.push(store.place_order(&order).await.unwrap().id);
     assert_eq!(placed, [1, 2, 3, 4], "an order is missing or placed twice");
-    assert_eq!(store.order(4).await.unwrap().id, 4);
+    assert_eq!(store.execute(GetOrder::new(4)).await.unwrap().id, 4);
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// `GET /v1/cluster`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Cluster))]
 #[non_exhaustive]
 pub struct ClusterStatus {
@@ -86,24 +86,6 @@ impl MemberHealth {
             disk: None,
             drained: None,
             backup_age_s: None,
-        }
-    }
-}
-
-/// A cluster without members, at the first feature level.
-impl Default for ClusterStatus {
-    fn default() -> Self {
-        Self {
-            cluster_id: String::new(),
-            leader: None,
-            term: 0,
-            maintenance: false,
-            level: first_level(),
-            available_level: first_level(),
-            members: Vec::new(),
-            warnings: Vec::new(),
-            health: Vec::new(),
-            archive: None,
         }
     }
 }

@@ -10,7 +10,6 @@ mod batches;
 mod changes;
 mod channel_orders;
 mod channels;
-mod closed;
 mod cluster;
 mod cluster_settings;
 mod confirmations;
@@ -88,7 +87,6 @@ pub use past_orders::{
 pub use prices::{Price, PricesDetails};
 pub use problem::{FieldError, FieldLimit, LineProblem, ProblemDetails, WriteOutcome};
 pub use purge::{MemberPurge, Purge, PurgeStatus};
-pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
     ExtendReservation, NewReservationBody, ReservationDetails, ReservationDetailsPage,
     ReservationLines,
@@ -99,19 +97,10 @@ pub use stock_sheets::{StockReport, StockReportLine, StockSheet, StockSheetLine}
 pub use time_zone::StoreTimeZone;
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
-pub use closed::{
-    amendments::{CancelOrder, ReturnOrder, ReturnedLine},
-    batches::{NewBatchOrder, NewOrderBatch, OrderBatch, OrderResult},
-    changes::{Change, ChangePage},
-    cluster::{Cluster, Verification},
-    confirmations::{ConfirmReservation, ConfirmedLine},
-    files::{Import, ItemRow},
-    items::{Item, ItemPage, NewItem, PatchItem, Prices, PutItem},
-    orders::{NewOrder, NewOrderLine, Order, OrderLine, OrderPage},
-    problem::Problem,
-    reservations::{NewReservation, Reservation, ReservationPage},
-    stock::{ChangeStock, LedgerPage, LedgerRow},
-};
+/// A short name of [`ItemDetails`].
+pub type Item = ItemDetails;
+/// A short name of [`OrderDetails`].
+pub type Order = OrderDetails;
 
 /// Names of the headers that the API adds to those of HTTP, in lower case as `http` requires.
 pub mod header {

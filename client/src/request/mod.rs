@@ -41,10 +41,7 @@ pub use self::{
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, Edit, EraseOrder, Refund, Return, Ship, Unship},
-    orders::{
-        CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder,
-        ReturnWithoutOrder,
-    },
+    orders::{GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnWithoutOrder},
     past_orders::ImportOrders,
     policy::{
         GetCurrency, GetPolicy, GetStockPolicy, GetTimeZone, PutStockPolicy, SetCurrency,
@@ -53,10 +50,7 @@ pub use self::{
     reservations::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },
-    stock::{
-        AdjustStock, BookStock, ChangeStockOfItem, ChangeStockOfSku, DismissWithheld, ListLedger,
-        ListLedgerDetails, ListPapers,
-    },
+    stock::{AdjustStock, BookStock, DismissWithheld, ListLedgerDetails, ListPapers},
     tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };
 pub use crate::request_error::RequestError;

@@ -27,19 +27,9 @@ requests! {
         parts
     }
 
-    /// Cancels an order, which returns its units to the stock.
-    CancelOrder<'a>(id: u64, cancel: &'a api::CancelOrder) -> OrderDetails {
-        Parts::new(Method::POST, &["orders", &id.to_string(), "cancel"]).body(cancel)
-    }
-
     /// Changes the label or the metadata of an order.
     PatchOrder<'a>(id: u64, patch: &'a api::PatchOrder) -> OrderDetails {
         Parts::new(Method::PATCH, &["orders", &id.to_string()]).body(patch)
-    }
-
-    /// Records units that a customer has returned.
-    ReturnOrder<'a>(id: u64, returned: &'a api::ReturnOrder) -> OrderDetails {
-        Parts::new(Method::POST, &["orders", &id.to_string(), "return"]).body(returned)
     }
 
     /// Records a return whose sale is unknown. It becomes an order with a total of 0.

@@ -48,12 +48,6 @@ impl<T: DeserializeOwned> Parts<T> {
         let segments = segments.iter().chain(&[""]).map(|segment| (*segment).to_owned()).collect();
         Self { segments, ..Self::new(Method::GET, &[]).default_consistency() }
     }
-
-    /// The same request as another one, with the reply decoded as a closed type.
-    pub(crate) fn like(request: impl Request) -> Self {
-        let Parts { method, segments, query, headers, body, key, kind, .. } = request.into_parts();
-        Self { method, segments, query, headers, body, key, kind, decode: Reply::json }
-    }
 }
 
 impl Parts<()> {
@@ -118,7 +112,7 @@ impl<T> Parts<T> {
             outcome: matches!(self.kind, Kind::Write).then_some(WriteOutcome::NotApplied),
             ..ProblemDetails::default()
         };
-        Err(ClientError::Refused(Box::new(problem.into())))
+        Err(ClientError::Refused(Box::new(problem)))
     }
 
     pub(super) fn into_call(self, client: &Client) -> Call {

@@ -6,8 +6,8 @@ use super::{Parts, Request};
 use crate::{
     ReservationFilter,
     api::{
-        ConfirmBody, ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
-        ReservationDetails, ReservationDetailsPage, ReservationLines,
+        ConfirmBody, ExtendReservation, NewReservationBody, OrderDetails, ReservationDetails,
+        ReservationDetailsPage, ReservationLines,
     },
 };
 
@@ -60,14 +60,7 @@ requests! {
 #[non_exhaustive]
 pub struct Confirm<'a> {
     id: u64,
-    body: Option<Body<'a>>,
-}
-
-#[derive(Debug, Clone, Copy, serde::Serialize)]
-#[serde(untagged)]
-enum Body<'a> {
-    Amounts(&'a ConfirmReservation),
-    Whole(&'a ConfirmBody),
+    body: Option<&'a ConfirmBody>,
 }
 
 impl<'a> Confirm<'a> {
@@ -76,16 +69,10 @@ impl<'a> Confirm<'a> {
         Self { id, body: None }
     }
 
-    /// Sets the amounts that the shop charges. Versions before 0.4.0 ignore them.
-    #[must_use]
-    pub fn amounts(self, amounts: &'a ConfirmReservation) -> Self {
-        Self { body: Some(Body::Amounts(amounts)), ..self }
-    }
-
-    /// Sets amounts, customer and reference, in place of [`amounts`](Self::amounts).
+    /// Sets amounts, customer and reference.
     #[must_use]
     pub fn body(self, body: &'a ConfirmBody) -> Self {
-        Self { body: Some(Body::Whole(body)), ..self }
+        Self { body: Some(body), ..self }
     }
 }
 

@@ -6,22 +6,11 @@ use super::{Parts, Request};
 use crate::{
     LedgerQuery, SourceFilter,
     api::{
-        ChangeStock, ChangeStockBody, ItemDetails, LedgerDetailsPage, LedgerPage, StockPaperPage,
-        StockReport, StockSheet,
+        ChangeStockBody, ItemDetails, LedgerDetailsPage, StockPaperPage, StockReport, StockSheet,
     },
 };
 
 requests! {
-    /// Changes the stock of the item that has a SKU when the change is applied.
-    ChangeStockOfSku<'a>(sku: &'a str, change: &'a ChangeStock) -> ItemDetails {
-        Parts::new(Method::POST, &["skus", sku, "stock"]).body(change)
-    }
-
-    /// Changes the stock of the item with a number.
-    ChangeStockOfItem<'a>(id: u64, change: &'a ChangeStock) -> ItemDetails {
-        Parts::new(Method::POST, &["items", &id.to_string(), "stock"]).body(change)
-    }
-
     /// Offers the units again that a count has withheld. If an item's `withheld_by` has several
     /// counts, the location or the time must select one.
     DismissWithheld<'a>(
@@ -36,23 +25,18 @@ requests! {
 
     /// Reads a page of the changes of an item's stock, including sales, newest first. A page may
     /// have fewer rows than its limit, and still have a next one.
-    ListLedger<'a>(id: u64, query: &'a LedgerQuery) -> LedgerPage {
-        Parts::new(Method::GET, &["items", &id.to_string(), "ledger"])
-            .query("limit", query.limit)
-            .query("cursor", query.cursor.as_ref())
-    }
-
-    /// [`ListLedger`] with all fields and filters.
     ListLedgerDetails<'a>(
         id: u64, query: &'a LedgerQuery, source: &'a SourceFilter, with_sales: bool
     ) -> LedgerDetailsPage {
-        Parts::like(ListLedger::new(id, query))
+        Parts::new(Method::GET, &["items", &id.to_string(), "ledger"])
+            .query("limit", query.limit)
+            .query("cursor", query.cursor.as_ref())
             .source(source)
             .query("sales", (!with_sales).then_some(false))
     }
 }
 
-/// [`ChangeStockOfItem`] and [`ChangeStockOfSku`] with all fields.
+/// Changes the stock of one item.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct AdjustStock<'a> {

@@ -39,19 +39,19 @@ async fn sent(request: impl Request) -> MockRequest {
 async fn writes_have_their_paths_bodies_and_keys() {
     let lines = json!([{"item": 2, "quantity": 1}]);
     let batch = api::NewOrderBatchBody::new(true, [api::NewBatchOrderBody::new(one_unit(), None)]);
-    let cancel = api::CancelOrder { reason: Some("late".to_owned()) };
+    let cancel = api::CancelBody::default().refund_cents(90);
     let patch = api::PatchOrder::default().label("shipped");
-    let returned = api::ReturnOrder::new([api::ReturnedLine::new(2, 1)], true);
+    let returned = api::ReturnBody::new([api::LineUnits::of_item(2, 1)], true);
     let wanted = NewReservationBody::new(one_unit().lines).ttl_seconds(60);
     let cart = api::ReservationLines::new(one_unit().lines);
     let extension = api::ExtendReservation::new(30);
-    let amounts = api::ConfirmReservation::default().shipping_cents(490);
+    let amounts = api::ConfirmBody::default().shipping_cents(490);
     let cases = [
         (sent(PlaceOrder::new(&one_unit())).await, "POST /v1/orders", json!({"lines": lines})),
         (sent(PlaceOrders::new(&batch)).await, "POST /v1/orders/batch", json!(batch)),
-        (sent(CancelOrder::new(7, &cancel)).await, "POST /v1/orders/7/cancel", json!(cancel)),
+        (sent(Cancel::new(7, &cancel)).await, "POST /v1/orders/7/cancel", json!(cancel)),
         (sent(PatchOrder::new(7, &patch)).await, "PATCH /v1/orders/7", json!(patch)),
-        (sent(ReturnOrder::new(7, &returned)).await, "POST /v1/orders/7/return", json!(returned)),
+        (sent(Return::new(7, &returned)).await, "POST /v1/orders/7/return", json!(returned)),
         (sent(Reserve::new(&wanted)).await, "POST /v1/reservations", json!(wanted)),
         (
             sent(Extend::new(7, &extension)).await,
@@ -65,7 +65,7 @@ async fn writes_have_their_paths_bodies_and_keys() {
         ),
         (sent(Confirm::new(7)).await, "POST /v1/reservations/7/confirm", Value::Null),
         (
-            sent(Confirm::new(7).amounts(&amounts)).await,
+            sent(Confirm::new(7).body(&amounts)).await,
             "POST /v1/reservations/7/confirm",
             json!(amounts),
         ),
@@ -121,13 +121,6 @@ async fn refusal_has_lines_price_and_order() {
     let error = store.execute(Confirm::new(1)).await.unwrap_err();
     assert_eq!(json!(error.refusal().unwrap().order), order(7, 2));
     assert!(matches!(error.into(), ClientError::Refused(problem) if problem.code == "wrong_state"));
-}
-
-#[tokio::test]
-async fn refusal_survives_unreadable_newer_field() {
-    let (store, _mock) = store(vec![refusal("out_of_stock", json!({"item": 2, "lines": 1}))]).await;
-    let error = store.execute(PlaceOrder::new(&one_unit())).await.unwrap_err();
-    assert_eq!(error.refusal().unwrap().item, Some(2));
 }
 
 #[tokio::test]

@@ -40,6 +40,18 @@ pub enum Code {
     PriceChanged,
     /// Another item has the SKU.
     SkuTaken,
+    /// The item is inactive.
+    NotForSale,
+    /// The customer would have more units of an item than its limit allows.
+    CustomerLimitExceeded,
+    /// An order has the reference that was to be unique.
+    ReferenceTaken,
+    /// An expired reservation cannot be sold any more, so its payment must be refunded.
+    RefundRequired,
+    /// A revision of a channel order was reported before with other lines.
+    RevisionConflict,
+    /// A reference that was to be unique belongs to another fact, so this one is not booked.
+    ReferenceReused,
     /// An endpoint of the legacy API that has been replaced.
     Replaced,
     /// The requested changes are older than the retained ones.
@@ -48,6 +60,8 @@ pub enum Code {
     VersionMismatch,
     /// The idempotency key belongs to another request.
     IdempotencyKeyReused,
+    /// The store may have forgotten the key of an earlier attempt.
+    KeyForgotten,
     /// The request is well-formed, but a value is out of range.
     Invalid,
     /// The client has exceeded its rate limit.
@@ -89,7 +103,7 @@ const fn row(name: &'static str, status: StatusCode, title: &'static str, retrya
 
 impl Code {
     /// All codes, in the order of the documented table.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 38] = [
         Self::Malformed,
         Self::IndexAhead,
         Self::Unauthenticated,
@@ -105,10 +119,17 @@ impl Code {
         Self::WrongState,
         Self::PriceChanged,
         Self::SkuTaken,
+        Self::NotForSale,
+        Self::CustomerLimitExceeded,
+        Self::ReferenceTaken,
+        Self::RefundRequired,
+        Self::RevisionConflict,
+        Self::ReferenceReused,
         Self::Replaced,
         Self::HistoryGone,
         Self::VersionMismatch,
         Self::IdempotencyKeyReused,
+        Self::KeyForgotten,
         Self::Invalid,
         Self::RateLimited,
         Self::NoLeader,
@@ -159,6 +180,21 @@ impl Code {
             Self::WrongState => row("wrong_state", S::CONFLICT, "Wrong state", false),
             Self::PriceChanged => row("price_changed", S::CONFLICT, "Price changed", false),
             Self::SkuTaken => row("sku_taken", S::CONFLICT, "SKU taken", false),
+            Self::NotForSale => row("not_for_sale", S::CONFLICT, "Item not for sale", false),
+            Self::CustomerLimitExceeded => row(
+                "customer_limit_exceeded",
+                S::CONFLICT,
+                "Limit for each customer exceeded",
+                false,
+            ),
+            Self::ReferenceTaken => row("reference_taken", S::CONFLICT, "Reference taken", false),
+            Self::RefundRequired => row("refund_required", S::CONFLICT, "Refund required", false),
+            Self::RevisionConflict => {
+                row("revision_conflict", S::CONFLICT, "Revision conflict", false)
+            }
+            Self::ReferenceReused => {
+                row("reference_reused", S::CONFLICT, "Reference reused", false)
+            }
             Self::Replaced => row("replaced", S::GONE, "Replaced", false),
             Self::HistoryGone => row("history_gone", S::GONE, "History gone", false),
             Self::VersionMismatch => {
@@ -168,6 +204,12 @@ impl Code {
                 "idempotency_key_reused",
                 S::UNPROCESSABLE_ENTITY,
                 "Idempotency key reused",
+                false,
+            ),
+            Self::KeyForgotten => row(
+                attempts::KEY_FORGOTTEN,
+                S::UNPROCESSABLE_ENTITY,
+                "Idempotency key forgotten",
                 false,
             ),
             Self::Invalid => row("invalid", S::UNPROCESSABLE_ENTITY, "Invalid value", false),
@@ -218,61 +260,6 @@ impl Code {
     }
 }
 
-/// A code that was added after [`Code`] was closed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AddedCode {
-    pub name: &'static str,
-    pub title: &'static str,
-    /// The code whose status and retry rule it shares.
-    pub like: Code,
-}
-
-impl AddedCode {
-    /// The store may have forgotten the key of an earlier attempt.
-    pub const KEY_FORGOTTEN: Self = Self {
-        name: attempts::KEY_FORGOTTEN,
-        title: "Idempotency key forgotten",
-        like: Code::IdempotencyKeyReused,
-    };
-
-    /// The item is inactive.
-    pub const NOT_FOR_SALE: Self =
-        Self { name: "not_for_sale", title: "Item not for sale", like: Code::PriceChanged };
-
-    /// The customer would have more units of an item than its limit allows.
-    pub const CUSTOMER_LIMIT_EXCEEDED: Self = Self {
-        name: "customer_limit_exceeded",
-        title: "Limit for each customer exceeded",
-        like: Code::PriceChanged,
-    };
-
-    /// An order has the reference that was to be unique.
-    pub const REFERENCE_TAKEN: Self =
-        Self { name: "reference_taken", title: "Reference taken", like: Code::WrongState };
-
-    /// An expired reservation cannot be sold any more, so its payment must be refunded.
-    pub const REFUND_REQUIRED: Self =
-        Self { name: "refund_required", title: "Refund required", like: Code::WrongState };
-
-    /// A revision of a channel order was reported before with other lines.
-    pub const REVISION_CONFLICT: Self =
-        Self { name: "revision_conflict", title: "Revision conflict", like: Code::WrongState };
-
-    /// A reference that was to be unique belongs to another fact, so this one is not booked.
-    pub const REFERENCE_REUSED: Self =
-        Self { name: "reference_reused", title: "Reference reused", like: Code::WrongState };
-
-    pub const ALL: [Self; 7] = [
-        Self::KEY_FORGOTTEN,
-        Self::NOT_FOR_SALE,
-        Self::CUSTOMER_LIMIT_EXCEEDED,
-        Self::REFERENCE_TAKEN,
-        Self::REFUND_REQUIRED,
-        Self::REVISION_CONFLICT,
-        Self::REFERENCE_REUSED,
-    ];
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -299,11 +286,13 @@ mod tests {
             (405, &["method_not_allowed"]),
             (406, &["not_acceptable"]),
             (409, &["out_of_stock", "wrong_state", "price_changed", "sku_taken"]),
+            (409, &["not_for_sale", "customer_limit_exceeded", "refund_required"]),
+            (409, &["reference_taken", "reference_reused", "revision_conflict"]),
             (410, &["replaced", "history_gone"]),
             (412, &["version_mismatch"]),
             (413, &["too_large"]),
             (415, &["unsupported_media_type"]),
-            (422, &["idempotency_key_reused", "invalid"]),
+            (422, &["idempotency_key_reused", "idempotency_key_forgotten", "invalid"]),
             (429, &["rate_limited"]),
             (431, &["headers_too_large"]),
             (500, &["internal"]),

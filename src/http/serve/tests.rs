@@ -156,7 +156,7 @@ fn problem_code(reply: &str) -> String {
     let head = head.to_ascii_lowercase();
     assert!(head.contains("content-type: application/problem+json"), "{reply}");
     assert!(head.contains("x-request-id: "), "{reply}");
-    let problem: pygmy_client::api::Problem = serde_json::from_str(body).unwrap();
+    let problem: pygmy_client::api::ProblemDetails = serde_json::from_str(body).unwrap();
     assert!(problem.instance.is_some());
     assert!(head.starts_with(&format!("http/1.1 {}", problem.status)), "{reply}");
     problem.code

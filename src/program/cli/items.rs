@@ -17,7 +17,10 @@ use super::{
 };
 use crate::{
     api::{self, Consistency, ItemDetailsPage},
-    client::{ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply, request},
+    client::{
+        ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply,
+        request::{self, GetItem, GetPrices, ListItems, ListTopics},
+    },
 };
 
 pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
@@ -39,7 +42,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     if args.as_transfer {
         return super::refill::as_transfer(&client, filter).await;
     }
-    let page = client.items_details(&filter).await?;
+    let page = client.execute(ListItems::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
@@ -60,7 +63,7 @@ pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
     let client = reading.remote.client()?;
     let page = match names[..] {
         [ItemName::Number(number)] => {
-            ItemDetailsPage::new(vec![client.item_details(number).await?], None)
+            ItemDetailsPage::new(vec![client.execute(GetItem::new(number)).await?], None)
         }
         _ => named_items::read(&client, &names).await?,
     };
@@ -100,9 +103,9 @@ pub(super) async fn search(args: Search) -> Result<CommandOutput, CommandError> 
     let mut note = None;
     if items.is_empty() {
         let query = ItemQuery { q: Some(args.topic.clone()), ..ItemQuery::default() };
-        let page = match client.items_details(&ItemFilter::from(query)).await {
+        let page = match client.execute(ListItems::new(&ItemFilter::from(query))).await {
             // A topic can have more words than a search.
-            Err(ClientError::Refused(problem)) if problem.status == 400 => {
+            Err(error) if error.refusal().is_some_and(|problem| problem.status == 400) => {
                 ItemDetailsPage::default()
             }
             page => page?,
@@ -144,7 +147,7 @@ pub(super) async fn lookup(args: ReadItem) -> Result<CommandOutput, CommandError
 }
 
 pub(super) async fn topics(args: Reading) -> Result<CommandOutput, CommandError> {
-    let topics = args.remote.client()?.topics().await?;
+    let topics = args.remote.client()?.execute(ListTopics::new()).await?;
     if args.json {
         return Ok(CommandOutput::json(&topics, Exit::Ok));
     }
@@ -160,7 +163,7 @@ pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, Comma
     item.stock = args.stock;
     item.sku = args.sku;
     item.replace_optional(args.optional.into());
-    let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
+    let item = write.execute(request::CreateItem::new(&item)).await?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
@@ -175,14 +178,12 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
     (item.stock, item.sku) = (args.stock, args.sku);
     item.replace_optional(args.optional.into());
-    let item = write
-        .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
+    let item = write.execute(request::SetItem::new(args.number, &item, condition)).await?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let has_amount = args.price.is_some() || !args.writing.reading.json;
     let decimals = amounts::decimals_if(has_amount, &write.client).await?;
     let mut patch = args.body();
@@ -192,8 +193,9 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     }
     let number = named_items::number(&write.client, &args.item).await?;
     let item = match api::ItemCodes::new(args.add_code) {
-        new if new.codes.is_empty() => write
-            .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await),
+        new if new.codes.is_empty() => {
+            write.execute_if(args.if_version, request::UpdateItem::new(number, &patch)).await
+        }
         new => write.execute(request::AddCodes::new(number, &new)).await,
     };
     let item = item.map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
@@ -202,10 +204,10 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
 
 pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let number = named_items::number(&write.client, &args.item).await?;
     write
-        .finish(write.client.delete_item_with_key(number, condition, &write.key).await)
+        .execute_if(args.if_version, request::DeleteItem::new(number))
+        .await
         .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
     if args.writing.reading.json {
         return Ok(CommandOutput::json(&serde_json::json!({ "deleted": number }), Exit::Ok));
@@ -215,7 +217,8 @@ pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, Comma
 
 pub(super) async fn prices(args: ReadItem) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let prices = client.prices_details(named_items::number(&client, &args.item).await?).await?;
+    let number = named_items::number(&client, &args.item).await?;
+    let prices = client.execute(GetPrices::new(number)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&prices, Exit::Ok));
     }

@@ -408,8 +408,8 @@ fn print_error(text: &str) {
 }
 
 /// An error without the usual advice, which is about items and idempotency keys.
-fn admin_error(error: ClientError) -> CommandError {
-    match error {
+fn admin_error(error: RequestError) -> CommandError {
+    match error.into() {
         ClientError::Refused(problem) if problem.status == 404 => {
             CommandError { message: problem.detail, exit: Exit::No }
         }

@@ -3,7 +3,7 @@
 use super::{CommandError, CommandOutput, Exit};
 use crate::{
     api::PAGE_LIMIT_MAX,
-    client::{Client, ItemFilter},
+    client::{Client, ItemFilter, request::ListItems},
 };
 
 pub(super) async fn as_transfer(
@@ -17,7 +17,7 @@ pub(super) async fn as_transfer(
     let (mut text, mut without_sku, mut below_zero) = ("sku,title,quantity".to_owned(), 0, 0);
     let quoted = |text: &str| format!("\"{}\"", text.replace('"', "\"\""));
     loop {
-        let page = client.items_details(&filter).await?;
+        let page = client.execute(ListItems::new(&filter)).await?;
         for item in &page.items {
             let units: u64 = item.locations.iter().map(|at| at.refill).sum();
             match &item.sku {

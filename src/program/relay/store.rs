@@ -19,7 +19,7 @@ use serde_json::value::RawValue;
 
 use super::{connection, positions::Position};
 use crate::{
-    api::{ChangeDetailsPage, ItemDetailsPage, PAGE_LIMIT_MAX, Problem, header},
+    api::{ChangeDetailsPage, ItemDetailsPage, PAGE_LIMIT_MAX, ProblemDetails, header},
     client::Bearer,
     config::relay::RelayConfig,
 };
@@ -223,9 +223,11 @@ impl Store {
         let body = connection::read_body(response, REPLY_BYTES_MAX).await.map_err(failed)?;
         if !status.is_success() {
             return Err(match serde_json::from_slice(&body) {
-                Ok(Problem { oldest_after: Some(oldest), .. }) => StoreError::Gone { oldest },
-                Ok(Problem { code, .. }) if code == "index_ahead" => StoreError::Ahead,
-                Ok(Problem { code, detail, .. }) => failed(format!("{detail} ({code})")),
+                Ok(ProblemDetails { oldest_after: Some(oldest), .. }) => {
+                    StoreError::Gone { oldest }
+                }
+                Ok(ProblemDetails { code, .. }) if code == "index_ahead" => StoreError::Ahead,
+                Ok(ProblemDetails { code, detail, .. }) => failed(format!("{detail} ({code})")),
                 Err(_) => failed(format!("status {}", status.as_u16())),
             });
         }

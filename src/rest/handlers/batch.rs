@@ -289,7 +289,7 @@ fn refused(
     replayed: bool,
 ) -> api::OrderResultDetails {
     let mut result = api::OrderResultDetails::new(OrderResultStatus::Refused, replayed);
-    result.problem.insert(api.explained(why, None).to_details()).order =
+    result.problem.insert(api.explained(why, None).to_problem()).order =
         placed(earlier, replayed).order;
     result
 }

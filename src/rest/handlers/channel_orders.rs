@@ -13,7 +13,7 @@ use pygmy_client::api::{
 };
 use pygmy_http::{
     endpoints::paths,
-    problem::{self, AddedCode, ApiError, Code},
+    problem::{ApiError, Code},
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::model::{
@@ -181,8 +181,8 @@ fn refused(reply: &Reply) -> Response {
         "{owner} uses this reference. Nothing was changed. Give this order a reference of its own, \
          which begins with the name of its till or shop."
     );
-    let error = problem::added(AddedCode::REFERENCE_REUSED, detail);
-    let error = problem::recorded(not_applied(error), true);
+    let error = ApiError::new(Code::ReferenceReused, detail);
+    let error = not_applied(error).recorded(true);
     with_write_headers(reply, error.into_response())
 }
 

@@ -61,16 +61,15 @@ pub(super) fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
         },
     });
     let name_of = |id| status.members.iter().find(|(m, _)| m.id == id).map(|(m, _)| &m.member.name);
-    let cluster = api::Cluster {
-        cluster_id: status.cluster.map_or_else(String::new, |id| id.to_string()),
-        leader: status.leader.and_then(name_of).cloned(),
-        term: status.term,
-        maintenance: api.node.view().state.maintenance(),
-        members: members.collect(),
-    };
-    let (level, available_level) = (status.level.number(), status.available_level.number());
-    let mut reply =
-        api::ClusterStatus::new(cluster, level, available_level, status.warnings.clone());
+    let mut reply = api::ClusterStatus::default();
+    reply.cluster_id = status.cluster.map_or_else(String::new, |id| id.to_string());
+    reply.leader = status.leader.and_then(name_of).cloned();
+    reply.term = status.term;
+    reply.maintenance = api.node.view().state.maintenance();
+    reply.members = members.collect();
+    reply.level = status.level.number();
+    reply.available_level = status.available_level.number();
+    reply.warnings.clone_from(&status.warnings);
     if api.node.view().state.stock_policy().is_undecided {
         reply.warnings.push(format!(
             "counts that find further units are refused until you decide: {DECIDE_SHIPPING}"
@@ -194,26 +193,26 @@ fn verification(
     let state = &reply.view.state;
     debug_assert!(state.hash_ring().count() <= PAGE_LIMIT_MAX);
     let cluster_id = api.node.cluster().map_or_else(String::new, |id| id.to_string());
-    let verification = api::Verification {
-        node: api.node.name().to_owned(),
-        index: reply.view.index(),
-        ok: checks.iter().all(|check| check.mismatches.is_empty()),
-        state_hash: format!("{:032x}", state.state_hash()),
-        hash_ring: state
-            .hash_ring()
-            .map(|(index, hash)| api::HashAt { index, hash: format!("{hash:032x}") })
-            .collect(),
-        checks: checks
-            .into_iter()
-            .map(|check| api::Check {
-                name: check.name.to_owned(),
-                ok: check.mismatches.is_empty(),
-                detail: match check.mismatches.is_empty() {
-                    true => check.counted,
-                    false => check.mismatches.join("; "),
-                },
-            })
-            .collect(),
-    };
-    api::VerificationReport::new(verification, cluster_id)
+    let mut verification = api::VerificationReport::default();
+    verification.node = api.node.name().to_owned();
+    verification.index = reply.view.index();
+    verification.ok = checks.iter().all(|check| check.mismatches.is_empty());
+    verification.state_hash = format!("{:032x}", state.state_hash());
+    verification.hash_ring = state
+        .hash_ring()
+        .map(|(index, hash)| api::HashAt { index, hash: format!("{hash:032x}") })
+        .collect();
+    verification.checks = checks
+        .into_iter()
+        .map(|check| api::Check {
+            name: check.name.to_owned(),
+            ok: check.mismatches.is_empty(),
+            detail: match check.mismatches.is_empty() {
+                true => check.counted,
+                false => check.mismatches.join("; "),
+            },
+        })
+        .collect();
+    verification.cluster_id = cluster_id;
+    verification
 }

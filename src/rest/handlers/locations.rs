@@ -10,7 +10,7 @@ use http::{HeaderMap, StatusCode, request::Parts};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{
     endpoints::paths,
-    problem::{self, ApiError, Code},
+    problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::model::{Command, Location, LocationRefusal, LogIndex, Outcome, Rejection};
@@ -143,7 +143,7 @@ pub(super) async fn delete(
         Outcome::PolicySet => StatusCode::NO_CONTENT.into_response(),
         Outcome::Rejected(Rejection::Location(LocationRefusal::Unknown(name))) => {
             let error = ApiError::new(Code::NotFound, format!("No location is named {name:?}."));
-            problem::recorded(not_applied(error), true).into_response()
+            not_applied(error).recorded(true).into_response()
         }
         _ => return Ok(errors::refused(&reply)),
     };

@@ -111,7 +111,7 @@ pub(super) async fn sale_reply(
                 Customer::Shown => Box::pin(as_of_refusal(api, reply, order, deadline)).await,
             };
             let (mut response, mut problem) =
-                (errors::refused(reply), errors::rejection(why).to_details());
+                (errors::refused(reply), errors::rejection(why).to_problem());
             problem.order = Some(customer.in_order(render::order(&row)));
             let body = serde_json::to_vec(&problem);
             *response.body_mut() = body.expect("it has string keys and plain values only").into();

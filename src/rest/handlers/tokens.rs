@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header::CACHE_CONTROL};
 use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
 use pygmy_http::{
     endpoints::paths,
-    problem::{self, ApiError, Code},
+    problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
@@ -178,7 +178,7 @@ pub(super) async fn create(
              again. Revoke it, and create it with a new key."
         );
         let error = ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::Applied);
-        return Ok(with_write_headers(&reply, problem::recorded(error, true).into_response()));
+        return Ok(with_write_headers(&reply, error.recorded(true).into_response()));
     }
     let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

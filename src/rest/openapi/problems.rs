@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use pygmy_client::api::Problem;
-use pygmy_http::problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code};
+use pygmy_client::api::ProblemDetails;
+use pygmy_http::problem::{CONTENT_TYPE_PROBLEM, Code};
 use utoipa::{
     IntoResponses, ToSchema,
     openapi::{
@@ -35,9 +35,9 @@ problems! {
     ReadErrors: Malformed, IndexAhead, NotAcceptable, RateLimited, HeadersTooLarge, Internal,
         NoLeader, Overloaded, TooStale, ShuttingDown, Recovering, Timeout;
     /// Requests that change the state.
-    WriteErrors: Malformed, CrossOrigin, NotAcceptable, IdempotencyKeyReused, Invalid, RateLimited,
-        HeadersTooLarge, Internal, NoLeader, LeadershipLost, Overloaded, ShuttingDown, Recovering,
-        Maintenance, Timeout, DiskFull;
+    WriteErrors: Malformed, CrossOrigin, NotAcceptable, IdempotencyKeyReused, KeyForgotten, Invalid,
+        RateLimited, HeadersTooLarge, Internal, NoLeader, LeadershipLost, Overloaded, ShuttingDown,
+        Recovering, Maintenance, Timeout, DiskFull;
     /// Requests that use neither the state nor the log.
     StatelessErrors: Malformed, RateLimited, HeadersTooLarge, Internal, Overloaded;
     /// Requests with another method than `GET` that do not change the state.
@@ -49,7 +49,21 @@ problems! {
     /// Writes that need stock or a certain state.
     ConflictErrors: OutOfStock, WrongState;
     /// Writes that order or reserve items.
-    OrderConflictErrors: OutOfStock, PriceChanged, WrongState;
+    OrderConflictErrors: OutOfStock, PriceChanged, WrongState, NotForSale, CustomerLimitExceeded;
+    /// A new order.
+    SaleConflictErrors: OutOfStock, PriceChanged, WrongState, NotForSale, CustomerLimitExceeded,
+        ReferenceTaken, ReferenceReused;
+    /// Facts about orders.
+    FactConflictErrors: WrongState, ReferenceTaken, ReferenceReused;
+    /// Changes of stock.
+    StockConflictErrors: OutOfStock, WrongState, ReferenceTaken, ReferenceReused;
+    /// A patch of an order, which can also move it.
+    PatchConflictErrors: OutOfStock, WrongState, CustomerLimitExceeded;
+    /// The confirmation of a reservation.
+    ConfirmConflictErrors: WrongState, CustomerLimitExceeded, ReferenceTaken, ReferenceReused,
+        RefundRequired;
+    /// The report of a channel order.
+    ReportConflictErrors: WrongState, ReferenceTaken, ReferenceReused, RevisionConflict;
     /// Writes that set the attributes of an item.
     ItemConflictErrors: OutOfStock, WrongState, SkuTaken;
     /// Writes that need a certain state of their object.
@@ -70,44 +84,6 @@ fn responses(codes: &[Code]) -> BTreeMap<String, RefOr<Response>> {
         .into_iter()
         .map(|(status, codes)| (status.to_string(), RefOr::T(response(status, &codes))))
         .collect()
-}
-
-/// Sets of conflicts with further codes, which only these writes have.
-macro_rules! further_conflicts {
-    ($($(#[$doc:meta])* $name:ident: $others:ident, $($added:ident),+;)*) => {$(
-        $(#[$doc])*
-        pub(crate) enum $name {}
-
-        impl IntoResponses for $name {
-            fn responses() -> BTreeMap<String, RefOr<Response>> {
-                let mut responses = $others::responses();
-                if let Some(RefOr::T(conflict)) = responses.get_mut("409") {
-                    for AddedCode { name, title, .. } in [$(AddedCode::$added),+] {
-                        conflict.description += &format!(". `{name}`: {title}");
-                    }
-                }
-                responses
-            }
-        }
-    )*};
-}
-
-further_conflicts! {
-    /// Facts about orders.
-    FactConflictErrors: WrongStateErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
-    /// Changes of stock.
-    StockConflictErrors: ConflictErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
-    /// Writes that can give an order its customer.
-    CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
-    /// A patch of an order, which can also move it.
-    PatchConflictErrors: ConflictErrors, CUSTOMER_LIMIT_EXCEEDED;
-    /// The confirmation of a reservation.
-    ConfirmConflictErrors: CustomerConflictErrors,
-        REFERENCE_TAKEN, REFERENCE_REUSED, REFUND_REQUIRED;
-    /// The report of a channel order.
-    ReportConflictErrors: FactConflictErrors, REVISION_CONFLICT;
-    /// A new order.
-    SaleConflictErrors: OrderConflictErrors, REFERENCE_TAKEN, REFERENCE_REUSED;
 }
 
 /// The errors of the legacy endpoint `GET /buy/{n}/`: those of a write, but with status 503 the
@@ -140,13 +116,9 @@ impl IntoResponses for BuyErrors {
 }
 
 fn response(status: u16, codes: &[Code]) -> Response {
-    // Most writes can be in a wrong state, so those codes are named as further conflicts.
-    let is_implied = |like| like != Code::WrongState && codes.contains(&like);
-    let added = AddedCode::ALL.into_iter().filter(|added| is_implied(added.like));
-    let names = codes.iter().map(|code| (code.as_str(), code.title()));
-    let names = names.chain(added.map(|added| (added.name, added.title)));
-    let descriptions: Vec<_> = names.map(|(name, title)| format!("`{name}`: {title}")).collect();
-    let problem = Ref::from_schema_name(Problem::name());
+    let describe = |code: &Code| format!("`{}`: {}", code.as_str(), code.title());
+    let descriptions: Vec<_> = codes.iter().map(describe).collect();
+    let problem = Ref::from_schema_name(ProblemDetails::name());
     let response = ResponseBuilder::new()
         .description(descriptions.join(". "))
         .content(CONTENT_TYPE_PROBLEM, Content::new(Some(problem)));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use futures_util::{StreamExt, future::join_all, poll};
 use http::Request;
-use pygmy_client::api::{Problem, WriteOutcome, header};
+use pygmy_client::api::{ProblemDetails, WriteOutcome, header};
 use pygmy_http::problem::Code;
 use serde_json::{Value, json};
 
@@ -86,14 +86,15 @@ async fn refused_atomic_batch_changes_nothing() {
     assert_eq!(results(&reply), ["not_applied", "out_of_stock", "not_applied", "not_found"]);
     assert_eq!(store.contents().await, before);
     let problem = reply.json()["results"][1]["problem"].clone();
-    let problem: Problem = serde_json::from_value(problem).unwrap();
+    let problem: ProblemDetails = serde_json::from_value(problem).unwrap();
     assert_eq!((problem.line, problem.item, problem.outcome), (Some(0), Some(1), NOT_APPLIED));
     assert_eq!((problem.requested, problem.available), (Some(5), Some(4)), "the remaining units");
     // The problem is the same as for the order sent alone.
     let alone = store.send(buy(50, 1)).await.problem(Code::NotFound, NOT_APPLIED);
-    let in_batch: Problem =
+    let mut in_batch: ProblemDetails =
         serde_json::from_value(reply.json()["results"][3]["problem"].clone()).unwrap();
-    assert_eq!(Problem { instance: None, ..in_batch }, Problem { instance: None, ..alone });
+    in_batch.instance.clone_from(&alone.instance);
+    assert_eq!(in_batch, alone);
 }
 
 #[tokio::test]

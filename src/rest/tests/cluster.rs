@@ -1,6 +1,6 @@
 //! `/v1/cluster`, `/v1/changes`, `/v1/verify`, and the health checks.
 
-use pygmy_client::api::{Change, ChangePage, Cluster, Verification};
+use pygmy_client::api::{ChangeDetailsPage, ClusterStatus, VerificationReport};
 use pygmy_http::problem::Code;
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ use crate::fixtures::store::{Store, buy, put, request};
 async fn cluster_status_shows_members_and_leader() {
     let store = Store::start().await;
     let reply = store.get("/v1/cluster").await;
-    let cluster: Cluster = serde_json::from_slice(&reply.body).unwrap();
+    let cluster: ClusterStatus = serde_json::from_slice(&reply.body).unwrap();
     assert_eq!(cluster.cluster_id.len(), 32, "{cluster:?}");
     assert_eq!((cluster.leader.as_deref(), cluster.members.len()), (Some("alone"), 1));
     assert!(cluster.term > 0);
@@ -49,10 +49,10 @@ async fn health_checks_succeed() {
     assert_eq!(verbose["disk"], json!({ "room": "ok" }), "memory has no bound");
 }
 
-async fn changes(store: &Store, query: &str) -> ChangePage {
+async fn changes(store: &Store, query: &str) -> ChangeDetailsPage {
     let reply = store.get(&format!("/v1/changes{query}")).await;
     assert_eq!(reply.status, 200, "{reply:?}");
-    let page: ChangePage = serde_json::from_slice(&reply.body).unwrap();
+    let page: ChangeDetailsPage = serde_json::from_slice(&reply.body).unwrap();
     assert_eq!(reply.index(), page.next_after);
     page
 }
@@ -61,31 +61,31 @@ async fn changes(store: &Store, query: &str) -> ChangePage {
 async fn change_pages_join_in_log_order() {
     let store = Store::start().await;
     let (start, _) = store.position();
-    assert_eq!(changes(&store, "").await, ChangePage { changes: Vec::new(), next_after: start });
+    let empty = changes(&store, "").await;
+    assert_eq!((empty.changes.len(), empty.next_after), (0, start));
     let sold = store.send(buy(1, 1)).await.index();
     // A refused order changes nothing.
     store.send(buy(3, 1)).await;
     let restocked = store.send(request("POST", "/restock/")).await.index();
-    let change = |index, kind: &str, id, what: &str| {
-        let (kind, what) = (kind.to_owned(), what.to_owned());
-        Change { index, kind, id, what }
-    };
+    fn rows(page: &ChangeDetailsPage) -> Vec<(u64, &str, u64, &str)> {
+        page.changes.iter().map(|row| (row.index, &*row.kind, row.id, &*row.what)).collect()
+    }
     let all = changes(&store, &format!("?after={start}")).await;
     let expected = [
-        change(sold, "item", 1, "changed"),
-        change(sold, "order", 1, "created"),
-        change(restocked, "item", 3, "changed"),
+        (sold, "item", 1, "changed"),
+        (sold, "order", 1, "created"),
+        (restocked, "item", 3, "changed"),
     ];
-    assert_eq!((&all.changes[..], all.next_after), (&expected[..], restocked));
+    assert_eq!((&rows(&all)[..], all.next_after), (&expected[..], restocked));
     let orders = changes(&store, &format!("?after={start}&kinds=order")).await;
-    assert_eq!(orders.changes, [change(sold, "order", 1, "created")]);
+    assert_eq!(rows(&orders), [(sold, "order", 1, "created")]);
     let both = changes(&store, &format!("?after={start}&kinds=order,item")).await;
     assert_eq!(both, all);
     // The changes of one index are never split: the page has two although the limit is one.
     let first = changes(&store, &format!("?after={start}&limit=1")).await;
     assert_eq!((first.changes.len(), first.next_after), (2, sold));
     let rest = changes(&store, &format!("?after={}", first.next_after)).await;
-    assert_eq!(rest.changes, expected[2..]);
+    assert_eq!(rows(&rest), expected[2..]);
     let nothing = changes(&store, &format!("?after={restocked}")).await;
     assert_eq!((nothing.changes.len(), nothing.next_after), (0, restocked));
 }
@@ -116,7 +116,7 @@ async fn verify_finds_no_errors() {
     let store = Store::start().await;
     assert_eq!(store.send(buy(1, 3)).await.status, 201);
     let reply = store.get("/v1/verify?consistency=linearizable").await;
-    let found: Verification = serde_json::from_slice(&reply.body).unwrap();
+    let found: VerificationReport = serde_json::from_slice(&reply.body).unwrap();
     assert!(found.ok && found.checks.iter().all(|check| check.ok), "{found:?}");
     assert!(found.checks.len() >= 3, "{found:?}");
     let (index, hash) = store.position();

@@ -4,7 +4,7 @@ use std::{num::NonZeroU32, time::Duration};
 
 use pygmy_client::api::{
     AMOUNT_MAX, BATCH_LINES_MAX, BATCH_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, LINES_MAX,
-    ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, Problem, QUANTITY_MAX,
+    ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, ProblemDetails, QUANTITY_MAX,
     REFERENCE_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, WriteOutcome,
 };
 use pygmy_http::{
@@ -369,7 +369,7 @@ impl Listening {
     }
 
     /// Sends a request. Returns the status and the problem document, if the reply is one.
-    async fn send(&self, head: &str, body: &str) -> (u16, Option<Problem>) {
+    async fn send(&self, head: &str, body: &str) -> (u16, Option<ProblemDetails>) {
         let mut stream = TcpStream::connect(self.address).await.unwrap();
         stream.write_all(format!("{head}\r\n{body}").as_bytes()).await.unwrap();
         read_reply(&mut stream).await
@@ -382,7 +382,7 @@ impl Drop for Listening {
     }
 }
 
-async fn read_reply(stream: &mut TcpStream) -> (u16, Option<Problem>) {
+async fn read_reply(stream: &mut TcpStream) -> (u16, Option<ProblemDetails>) {
     let mut bytes = Vec::new();
     let read = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await;
     read.expect("the server replies and closes the connection").unwrap();
@@ -404,7 +404,7 @@ fn order_head(target: &str, more: &str) -> String {
     )
 }
 
-fn expect_headers_too_large((status, problem): (u16, Option<Problem>)) {
+fn expect_headers_too_large((status, problem): (u16, Option<ProblemDetails>)) {
     let problem = problem.expect("a problem document");
     assert_eq!((status, problem.code.as_str()), (431, "headers_too_large"));
     assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "the request is a write");

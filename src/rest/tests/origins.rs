@@ -1,6 +1,6 @@
 //! Requests from web pages of other origins, for every route.
 
-use pygmy_client::api::{Problem, WriteOutcome};
+use pygmy_client::api::{ProblemDetails, WriteOutcome};
 use pygmy_http::{
     endpoints::operations,
     is_write,
@@ -47,7 +47,7 @@ async fn foreign_page_changes_nothing_on_any_route() {
         // Requests of programs are not refused.
         let reply =
             store.send(request(method.as_str(), &path).header("host", "shop.example")).await;
-        let problem = serde_json::from_slice::<Problem>(&reply.body).ok();
+        let problem = serde_json::from_slice::<ProblemDetails>(&reply.body).ok();
         let code = problem.map(|problem| problem.code);
         assert_ne!(code.as_deref(), Some(Code::CrossOrigin.as_str()), "{method} {path}");
     }

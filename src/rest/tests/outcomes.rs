@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use pygmy_client::api::{Problem, WriteOutcome, header};
+use pygmy_client::api::{ProblemDetails, WriteOutcome, header};
 use pygmy_http::{
     problem::Code,
     rate_limit::{self, RateLimit},
@@ -25,7 +25,7 @@ const NOT_APPLIED: WriteOutcome = WriteOutcome::NotApplied;
 const UNKNOWN: WriteOutcome = WriteOutcome::Unknown;
 
 /// Codes that other tests cover, or that writes never get.
-const NOT_HERE: [(Code, &str); 10] = [
+const NOT_HERE: [(Code, &str); 17] = [
     (Code::Unauthenticated, "there are no tokens yet"),
     (Code::Forbidden, "there are no tokens yet"),
     (Code::CrossOrigin, "see origins"),
@@ -36,6 +36,13 @@ const NOT_HERE: [(Code, &str); 10] = [
     (Code::Recovering, "of reads only"),
     (Code::Internal, "a bug"),
     (Code::Replaced, "see refusals"),
+    (Code::KeyForgotten, "see retries"),
+    (Code::NotForSale, "see shipping"),
+    (Code::CustomerLimitExceeded, "see carts"),
+    (Code::RefundRequired, "see channels"),
+    (Code::ReferenceTaken, "see channels"),
+    (Code::ReferenceReused, "see repetitions"),
+    (Code::RevisionConflict, "see channel_orders"),
 ];
 
 /// All kinds of writes. Each succeeds on the items of [`Store::add_items`] and changes them.
@@ -57,7 +64,7 @@ fn order(quantity: u64) -> Value {
 fn code_and_outcome(reply: &TestReply) -> (Code, WriteOutcome) {
     assert!(!reply.status.is_success(), "{reply:?}");
     if reply.header(header::CODE).is_empty() {
-        let problem: Problem = serde_json::from_slice(&reply.body).unwrap();
+        let problem: ProblemDetails = serde_json::from_slice(&reply.body).unwrap();
         let code = Code::parse(&problem.code).unwrap();
         reply.problem(code, problem.outcome);
         return (code, problem.outcome.expect("an error of a write has an outcome"));

@@ -1,7 +1,7 @@
 //! `/v1/policy` and maintenance.
 
 use http::header::ETAG;
-use pygmy_client::api::{Cluster, WriteOutcome};
+use pygmy_client::api::{ClusterStatus, WriteOutcome};
 use pygmy_http::problem::Code;
 use serde_json::{Value, json};
 
@@ -107,7 +107,7 @@ async fn maintenance_refuses_writes_only() {
     let store = Store::start().await;
     let maintenance = async || {
         let reply = store.get("/v1/cluster").await;
-        serde_json::from_slice::<Cluster>(&reply.body).unwrap().maintenance
+        serde_json::from_slice::<ClusterStatus>(&reply.body).unwrap().maintenance
     };
     let first = store.send(buy(1, 1).key("before")).await;
     assert!(!maintenance().await);

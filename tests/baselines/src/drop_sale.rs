@@ -15,7 +15,7 @@ use pygmy_bench::{End, Kind, Outcome, Tally};
 use pygmy_client::{
     Client, OrderFilter,
     api::{NewItemBody, NewOrderLineBody, NewReservationBody},
-    request::{Confirm, ListOrders, Reserve},
+    request::{Confirm, CreateItem, GetItem, ListOrders, Request, Reserve},
 };
 use serde_json::json;
 
@@ -47,7 +47,8 @@ pub(crate) async fn measure(
 ) -> Result<Measured> {
     let item = NewItemBody::new("Limited edition", "Drop", 9900).stock(UNITS.into());
     let key = Client::new_key();
-    let item = cluster.admin.create_item_details(&item.customer_limit(1), &key).await?.id;
+    let item =
+        cluster.admin.execute(CreateItem::new(&item.customer_limit(1)).with_key(&key)).await?.id;
     let term = cluster.admin.cluster_status().await?.term;
     let (name, leader) = cluster.take_leader().await?;
     let sale = RefCell::new(Sale {
@@ -121,7 +122,7 @@ async fn check(admin: &Client, item: u64, confirmed: &BTreeMap<u64, String>) -> 
         }
     }
     ensure!(stored == *confirmed, "the {} stored orders are not the confirmed ones", stored.len());
-    let item = admin.item_details(item).await?;
+    let item = admin.execute(GetItem::new(item)).await?;
     let units = (item.committed, item.reserved, item.available);
     ensure!(units == (Some(UNITS.into()), 0, 0), "the sold-out item is {item:?}");
     Ok(())

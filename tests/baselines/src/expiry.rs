@@ -8,9 +8,9 @@ use anyhow::{Result, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pygmy_bench::{CART_ITEMS, Carts, Items, Plan};
 use pygmy_client::{
-    Client, Precondition,
+    Client,
     api::{NewOrderLineBody, NewReservationBody},
-    request::Reserve,
+    request::{GetPolicy, Reserve, SetPolicy},
 };
 use serde_json::json;
 
@@ -35,10 +35,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Measures checkouts without holds, and then during their expiry.
 pub(crate) async fn measure(cluster: &SecuredCluster, plan: &Plan, holds: u32) -> Result<Measured> {
     let (calm, before) = (measure_checked(cluster, plan).await?, cluster.books().await?);
-    let mut policy = cluster.admin.policy().await?.policy;
+    let mut policy = cluster.admin.execute(GetPolicy::new()).await?.policy;
     // The checkouts need reservations, too.
     policy.reservation_limit = policy.reservation_limit.max(2 * u64::from(holds));
-    cluster.admin.set_policy(&policy, Precondition::None).await?;
+    cluster.admin.execute(SetPolicy::new(&policy)).await?;
 
     let began = Instant::now();
     hold(&cluster.shop, plan.items, SAMPLE, began).await?;

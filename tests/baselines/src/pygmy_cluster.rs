@@ -1,5 +1,6 @@
 //! A Pygmy cluster: three nodes with the default configuration, and a facade.
 
+use pygmy_client::{api::FeatureLevel, request::RaiseLevel};
 use std::{path::Path, time::Duration};
 
 use anyhow::Result;
@@ -36,7 +37,7 @@ impl PygmyCluster {
         let [seed, url] = [cluster.api(0), facade.address()].map(|api| format!("http://{api}"));
         // A new cluster has its highest feature level already, unless a member was late.
         let client = pygmy_client::Client::new(&seed)?;
-        client.raise_level(None).await?;
+        client.execute(RaiseLevel::new(&FeatureLevel::new(None))).await?;
         // The single operations ship nothing, like those of the other stores.
         let policy = pygmy_client::api::StockPolicy::new(false);
         client.execute(pygmy_client::request::PutStockPolicy::new(&policy)).await?;

@@ -13,7 +13,7 @@ use pygmy_bench::{Items, STOCK, Store, Target, prepare};
 use pygmy_client::{
     Bearer, Client, OrderFilter, Timeouts, Trust,
     api::{CreateToken, Scope},
-    request::{GetItems, GetStockPolicy, ListOrders, PutStockPolicy},
+    request::{GetItems, GetStockPolicy, IssueToken, ListOrders, PutStockPolicy},
 };
 use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
@@ -151,7 +151,7 @@ impl SecuredCluster {
         policy.commit_until_shipped = true;
         admin.execute(PutStockPolicy::new(&policy)).await?;
         let scopes = vec![Scope::Read, Scope::Order];
-        let secret = admin.create_token(&CreateToken::new("web", scopes)).await?.secret;
+        let secret = admin.execute(IssueToken::new(&CreateToken::new("web", scopes))).await?.secret;
         let shop = client(&url)?.with_token(Bearer::new(&secret));
         let catalog = Store::at_client(&admin, timeout).await?;
         let checkouts = Store::at_client(&shop, timeout).await?.checkouts(items);

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::join_all;
-use pygmy_client::api::{Item, ReservationPage, policy_range};
+use pygmy_client::api::{ItemDetails, ReservationDetailsPage, policy_range};
 use rand::{SeedableRng, seq::index};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
@@ -26,8 +26,6 @@ use crate::{
     load::{Shared, buy_body, buy_path, repeat_until_known, send_follow_up},
 };
 
-/// The feature level of carts and of limits for each customer.
-const CARTS_LEVEL: u64 = 11;
 /// The timeout of a request without faults.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the creation of all items, which may include an election.
@@ -78,13 +76,9 @@ pub async fn commit_until_shipped(cluster: &Cluster, is_on: bool) -> Result<()> 
     }
 }
 
-/// Creates the item of the carts. Returns whether the cluster has the feature level for it.
-pub async fn load_cart_item(cluster: &Cluster) -> Result<bool> {
+/// Creates the item of the carts.
+pub async fn load_cart_item(cluster: &Cluster) -> Result<()> {
     let mut client = cluster.client(REQUEST_TIMEOUT);
-    let status: Value = replicas::get(&mut client, 0, "/v1/cluster").await?;
-    if status["level"].as_u64() < Some(CARTS_LEVEL) {
-        return Ok(false);
-    }
     let item = json!({
         "title": "Limited", "topic": "Misc", "price_cents": 100, "stock": CART_STOCK,
         "customer_limit": CART_LIMIT,
@@ -92,7 +86,7 @@ pub async fn load_cart_item(cluster: &Cluster) -> Result<bool> {
     let (path, deadline) = (format!("/v1/items/{CART_ITEM}"), Instant::now() + LOAD_TIMEOUT);
     loop {
         match client.put(0, &path, "limited", item.to_string()).await {
-            Ok(reply) if reply.status == 201 => return Ok(true),
+            Ok(reply) if reply.status == 201 => return Ok(()),
             _ if Instant::now() < deadline => sleep(Duration::from_millis(100)).await,
             failed => bail!("cannot create the item of the carts: {failed:?}"),
         }
@@ -114,7 +108,7 @@ pub async fn put_item(
     let path = format!("/v1/items/{id}");
     let reply = client.put(node, &path, &format!("i{id}"), body).await;
     let reply = reply.map_err(|failure| anyhow::anyhow!("cannot create item {id}: {failure:?}"))?;
-    let item: Item = match reply.status {
+    let item: ItemDetails = match reply.status {
         200 | 201 => reply.json().context("the reply to PUT of an item is not an item")?,
         status => {
             bail!("cannot create item {id}: {status} {}", String::from_utf8_lossy(&reply.body))
@@ -206,13 +200,13 @@ pub async fn await_reservations_end(cluster: &Cluster) -> Result<()> {
     let mut path = HELD_PATH.to_owned();
     loop {
         let reply = client.get(0, &path).await.ok().filter(|reply| reply.status == 200);
-        let held = reply.and_then(|reply| reply.json::<ReservationPage>().ok());
+        let held = reply.and_then(|reply| reply.json::<ReservationDetailsPage>().ok());
         // A page can be empty and still have a next one, because a node checks a limited number of
         // reservations for each page.
         match held.as_ref().filter(|page| page.reservations.is_empty()) {
-            Some(ReservationPage { next_cursor: None, .. }) => return Ok(()),
+            Some(ReservationDetailsPage { next_cursor: None, .. }) => return Ok(()),
             // Ended reservations stay ended, and new ones have higher numbers.
-            Some(ReservationPage { next_cursor: Some(cursor), .. }) => {
+            Some(ReservationDetailsPage { next_cursor: Some(cursor), .. }) => {
                 path = format!("{HELD_PATH}&cursor={}", replicas::escape(cursor));
             }
             None => sleep(Duration::from_millis(50)).await,

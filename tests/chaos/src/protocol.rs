@@ -15,7 +15,7 @@ mod tests;
 
 use std::{collections::BTreeMap, fmt::Display};
 
-use pygmy_client::api::{Problem, WriteOutcome};
+use pygmy_client::api::{ProblemDetails, WriteOutcome};
 
 pub use self::{
     kind::Kind,
@@ -125,8 +125,8 @@ impl Inspector {
         kind: Kind,
         reply: &Reply,
         subject: &dyn Display,
-    ) -> Option<Problem> {
-        match reply.json::<Problem>() {
+    ) -> Option<ProblemDetails> {
+        match reply.json::<ProblemDetails>() {
             Ok(problem) if reply.is_problem && problem.status == reply.status => Some(problem),
             _ => {
                 self.violations.add("error that is not a problem document", || {

@@ -6,7 +6,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream;
 use pygmy::{
-    api::{ItemFileRow, ItemRow},
+    api::ItemFileRow,
     http::node::{ParsedItems, parse_items, write_items},
 };
 use pygmy_storage::model::PutItemsRow;
@@ -17,13 +17,12 @@ use crate::{block_on, split_case, with_case};
 const CHUNK_BYTES: usize = 7;
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
-    let mut row = ItemFileRow::from(ItemRow {
-        id: 7,
-        title: "A \"b\", c".to_owned(),
-        topic: "Ü".to_owned(),
-        price_cents: 1250,
-        stock: Some(3),
-    });
+    let mut row = ItemFileRow::default();
+    row.id = Some(7);
+    row.title = "A \"b\", c".to_owned();
+    row.topic = "Ü".to_owned();
+    row.price_cents = 1250;
+    row.stock = Some(3);
     row.sku = Some("SKU-7".to_owned());
     let csv = write_items(true, slice::from_ref(&row));
     let row_without_id: &[u8] = b",x,y,5,,SKU-8,\"{\"\"colour\"\":\"\"red\"\"}\",2\n";
@@ -86,14 +85,12 @@ fn exported(row: PutItemsRow, is_csv: bool) -> Option<PutItemsRow> {
 }
 
 fn file_row(row: &PutItemsRow) -> ItemFileRow {
-    let mut file_row = ItemFileRow::from(ItemRow {
-        id: row.id,
-        title: row.title.clone(),
-        topic: row.topic.clone(),
-        price_cents: row.price_cents,
-        stock: row.stock,
-    });
-    file_row.id = file_row.id.filter(|_| !row.by_sku);
+    let mut file_row = ItemFileRow::default();
+    file_row.title = row.title.clone();
+    file_row.topic = row.topic.clone();
+    file_row.price_cents = row.price_cents;
+    file_row.stock = row.stock;
+    file_row.id = (!row.by_sku).then_some(row.id);
     file_row.sku = row.sku.clone();
     file_row.metadata = row.metadata.as_ref().map(|metadata| metadata.entries().collect());
     (file_row.backorder_limit, file_row.customer_limit) = (row.backorder_limit, row.customer_limit);

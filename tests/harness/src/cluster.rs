@@ -10,7 +10,7 @@ use std::{
 };
 
 use jiff::Timestamp;
-use pygmy_client::api::Cluster as ClusterDocument;
+use pygmy_client::api::ClusterStatus as ClusterDocument;
 use serde_json::Value;
 use tempfile::TempDir;
 

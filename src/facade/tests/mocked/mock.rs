@@ -18,7 +18,9 @@ use axum::{
 };
 use futures_util::StreamExt;
 use http::{HeaderMap, HeaderName, Method, StatusCode, header::HOST};
-use pygmy_client::api::{Change, ChangePage, Cluster, Member, Problem, WriteOutcome, header};
+use pygmy_client::api::{
+    ChangeDetails, ChangeDetailsPage, ClusterStatus, Member, ProblemDetails, WriteOutcome, header,
+};
 use pygmy_harness::ports::free_port;
 use pygmy_http::{
     app::App,
@@ -59,7 +61,7 @@ pub(crate) struct StoreState {
     /// The reply to each idempotency key.
     pub(crate) keys: HashMap<String, (StatusCode, String, u64)>,
     pub(crate) sales: Vec<u64>,
-    pub(crate) changes: Vec<Change>,
+    pub(crate) changes: Vec<ChangeDetails>,
     /// Changes up to this index are no longer retained.
     pub(crate) pruned_up_to: u64,
     /// The replies to requests with this method and path, except those that sell.
@@ -246,12 +248,12 @@ impl StoreState {
         let left = *stock;
         self.index += 1;
         self.sales.push(item);
-        self.changes.push(Change {
-            index: self.index,
-            kind: "item".into(),
-            id: item,
-            what: "changed".into(),
-        });
+        let mut change = ChangeDetails::default();
+        change.index = self.index;
+        change.kind = "item".into();
+        change.id = item;
+        change.what = "changed".into();
+        self.changes.push(change);
         Some(left)
     }
 }
@@ -323,15 +325,14 @@ impl Node {
         self.state().index.min(applied_up_to)
     }
 
-    fn cluster(&self) -> Cluster {
+    fn cluster(&self) -> ClusterStatus {
         let state = self.state();
-        Cluster {
-            cluster_id: state.cluster_id.clone(),
-            leader: state.leader.clone(),
-            term: state.term,
-            maintenance: false,
-            members: state.members.values().cloned().collect(),
-        }
+        let mut cluster = ClusterStatus::default();
+        cluster.cluster_id = state.cluster_id.clone();
+        cluster.leader = state.leader.clone();
+        cluster.term = state.term;
+        cluster.members = state.members.values().cloned().collect();
+        cluster
     }
 
     /// The injected failure of a request, if it has one.
@@ -368,9 +369,9 @@ impl Node {
         let (item, status) = match path.strip_prefix("/buy/") {
             Some(item) => (item.trim_end_matches('/').parse().unwrap(), StatusCode::OK),
             None => {
-                let order: pygmy_client::api::NewOrder =
+                let order: pygmy_client::api::NewOrderBody =
                     serde_json::from_slice(&seen.body).unwrap();
-                (order.lines[0].item, StatusCode::CREATED)
+                (order.lines[0].item.unwrap(), StatusCode::CREATED)
             }
         };
         let (status, body) = match state.sell(item) {
@@ -434,7 +435,7 @@ impl Node {
         let page = || {
             let state = self.state();
             let applied_up_to = self.behaviour.borrow().applied_up_to.unwrap_or(u64::MAX);
-            let changes: Vec<Change> = state
+            let changes: Vec<ChangeDetails> = state
                 .changes
                 .iter()
                 .filter(|change| change.index > after && change.index <= applied_up_to)
@@ -445,7 +446,10 @@ impl Node {
                 Some(last) if changes.len() == limit => last.index,
                 Some(_) | None => state.index.min(applied_up_to).max(after),
             };
-            ChangePage { changes, next_after }
+            let mut page = ChangeDetailsPage::default();
+            page.changes = changes;
+            page.next_after = next_after;
+            page
         };
         let held = Duration::from_millis(value("wait_ms").unwrap_or(0));
         let _ = tokio::time::timeout(held, async {
@@ -670,7 +674,7 @@ impl Reply {
         serde_json::from_slice(&self.body).unwrap()
     }
 
-    pub(crate) fn problem(&self) -> Problem {
+    pub(crate) fn problem(&self) -> ProblemDetails {
         assert_eq!(self.header("content-type"), Some("application/problem+json"), "{self:?}");
         serde_json::from_slice(&self.body).unwrap()
     }

@@ -16,7 +16,10 @@ use serde::Serialize;
 use crate::{
     api::{Member, VerificationReport},
     cli::{CommandError, CommandOutput, Exit, args::Verify, text::show},
-    client::{Client, ClientError, Timeouts},
+    client::{
+        Client, ClientError, Timeouts,
+        request::{self, GetCluster},
+    },
 };
 
 /// Maximum number of rounds. Another round is needed if the members have no index in common, for
@@ -54,7 +57,7 @@ struct MemberReport {
 
 pub(in crate::cli) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> {
     let store = args.reading.remote.client_with(&args.scheme)?;
-    let cluster = store.cluster().await?;
+    let cluster = store.execute(GetCluster::new()).await?;
     let (cluster_id, mut members) = (cluster.cluster_id, cluster.members);
     // A member that rejoined is also listed under its old id until it becomes a voter.
     let mut seen = BTreeSet::new();
@@ -106,11 +109,12 @@ async fn verification(
 ) -> Result<VerificationReport, String> {
     let client = client.map_err(|error| error.to_string())?;
     // First, because the verification of a node of another cluster may never finish.
-    let found = client.cluster().await.map_err(|error| error.to_string())?.cluster_id;
+    let found =
+        client.execute(GetCluster::new()).await.map_err(|error| error.to_string())?.cluster_id;
     if found != cluster_id {
         return Err(format!("it belongs to cluster {found}, the others to cluster {cluster_id}"));
     }
-    client.verification().await.map_err(|error| error.to_string())
+    client.execute(request::Verify::new()).await.map_err(|error| error.to_string())
 }
 
 /// Compares the replicas.
@@ -127,10 +131,7 @@ fn compare(members: Vec<MemberReport>) -> Report {
         if found.node != member.name {
             problems.push(format!("{} answers at {} as {}", member.name, member.api, found.node));
         }
-        // Earlier versions do not report their cluster.
-        if !found.cluster_id.is_empty() {
-            clusters.entry(&found.cluster_id).or_default().insert(&member.name);
-        }
+        clusters.entry(&found.cluster_id).or_default().insert(&member.name);
         let failed: Vec<_> = found.checks.iter().filter(|check| !check.ok).collect();
         for check in &failed {
             problems.push(format!("{}: {}: {}", member.name, check.name, check.detail));
@@ -224,21 +225,21 @@ fn short(hash: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::{Check, HashAt, Verification};
+    use crate::api::{Check, HashAt};
 
     fn member(name: &str, index: u64, hash: &str, ring: &[(u64, &str)]) -> MemberReport {
-        let verification = Verification {
-            node: name.into(),
-            index,
-            ok: true,
-            state_hash: hash.into(),
-            hash_ring: ring
-                .iter()
-                .map(|(index, hash)| HashAt { index: *index, hash: (*hash).into() })
-                .collect(),
-            checks: vec![Check { name: "ledger".into(), ok: true, detail: "7 items".into() }],
-        };
-        let verification = VerificationReport::new(verification, "c1".into());
+        let mut verification = VerificationReport::default();
+        verification.node = name.into();
+        verification.index = index;
+        verification.ok = true;
+        verification.state_hash = hash.into();
+        verification.hash_ring = ring
+            .iter()
+            .map(|(index, hash)| HashAt { index: *index, hash: (*hash).into() })
+            .collect();
+        verification.checks =
+            vec![Check { name: "ledger".into(), ok: true, detail: "7 items".into() }];
+        verification.cluster_id = "c1".into();
         MemberReport {
             name: name.into(),
             api: "h:1".into(),

@@ -13,7 +13,7 @@ use crate::{
         args::{Target, Wait},
         print_error,
     },
-    client::{Client, ClientError, ItemQuery, Readiness, Timeouts},
+    client::{Client, ClientError, ItemQuery, Readiness, Timeouts, request::ListItems},
 };
 
 /// Time limit for one request. It is short, because the next request may succeed.
@@ -71,7 +71,8 @@ pub(in crate::cli) async fn wait(args: Wait) -> Result<CommandOutput, CommandErr
 /// Sends a linearizable read; returns the reason if it fails. The token of this machine must be
 /// valid, too, because the next command uses it: a new member has it before the store knows it.
 async fn linearizable(client: &Client, has_token: bool) -> Result<(), String> {
-    match client.items(&ItemQuery { limit: Some(1), ..ItemQuery::default() }).await {
+    let one = ItemQuery { limit: Some(1), ..ItemQuery::default() }.into();
+    match client.execute(ListItems::new(&one)).await.map_err(ClientError::from) {
         Ok(_) => Ok(()),
         // The health check makes the same read, and needs no token.
         Err(ClientError::Refused(problem)) if problem.status == 401 && !has_token => {

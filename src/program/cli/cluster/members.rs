@@ -8,6 +8,7 @@ use crate::{
         args::{ChangeMember, Reading},
         text::show,
     },
+    client::request,
 };
 
 pub(in crate::cli) async fn change(
@@ -25,7 +26,7 @@ pub(in crate::cli) async fn change(
         let member = named.or_else(|| members.iter().find(|member| member.id == id));
         name = member.map_or(name, |member| member.name.clone());
     }
-    let cluster = client.change_member(&change).await.map_err(admin_error)?;
+    let cluster = client.execute(request::ChangeMember::new(&change)).await.map_err(admin_error)?;
     let mut output = changed(&cluster, args.reading.json);
     if action == MemberAction::Remove {
         let members: Vec<_> = cluster.members.iter().map(|member| member.name.as_str()).collect();

@@ -12,8 +12,11 @@ use crate::{
         text::{amounts::currency, show},
     },
     client::{
-        Client, PolicyInForce, Precondition,
-        request::{GetStockPolicy, PutStockPolicy, SetCurrency, SetTimeZone},
+        Client, PolicyInForce,
+        request::{
+            self, GetPolicy, GetStockPolicy, PutStockPolicy, Request, SetCurrency, SetMaintenance,
+            SetTimeZone,
+        },
     },
 };
 
@@ -25,8 +28,9 @@ const OPEN_ORDERS: &str = "open_order_limit";
 
 pub(in crate::cli) async fn show(args: Reading) -> Result<CommandOutput, CommandError> {
     let client = args.remote.client()?;
-    let policy = client.policy().await?;
-    let (currency, stock) = (currency(&client).await?, stock_policy(&client).await?);
+    let policy = client.execute(GetPolicy::new()).await?;
+    let currency = currency(&client).await?;
+    let stock = client.execute(GetStockPolicy::new()).await?;
     Ok(format_policy(&policy, currency, stock, zone_name(&client).await?, args.json))
 }
 
@@ -41,7 +45,7 @@ pub(in crate::cli) async fn set(args: SetPolicy) -> Result<CommandOutput, Comman
         settings.into_iter().partition(|(name, _)| name == TIME_ZONE);
     let mut currency = currency(&client).await?;
     change_currency(&mut currency, &of_currency)?;
-    let mut stock = stock_policy(&client).await?;
+    let mut stock = client.execute(GetStockPolicy::new()).await?;
     let wanted_stock = change_stock_policy(stock.clone(), &of_stock)?;
     // First, because only the store can refuse the name of a zone.
     let zone = match of_zone.last() {
@@ -52,35 +56,22 @@ pub(in crate::cli) async fn set(args: SetPolicy) -> Result<CommandOutput, Comman
         None => zone_name(&client).await?,
     };
     let now = match settings.is_empty() {
-        true => client.policy().await?,
+        true => client.execute(GetPolicy::new()).await?,
         false => set_policy(&client, settings).await?,
     };
     if !of_currency.is_empty() {
-        currency = match currency.decimals {
-            Some(_) => client.execute(SetCurrency::new(&currency)).await?,
-            // Stores of earlier versions know this request, too.
-            None => MoneyPolicy::new(client.set_currency(currency.currency.as_deref()).await?),
-        };
+        currency = client.execute(SetCurrency::new(&currency)).await?;
     }
     if !of_stock.is_empty() {
-        stock = Some(client.execute(PutStockPolicy::new(&wanted_stock)).await?);
+        stock = client.execute(PutStockPolicy::new(&wanted_stock)).await?;
     }
     Ok(format_policy(&now, currency, stock, zone, args.reading.json))
 }
 
-/// The stock policy. A store of an earlier version has none.
-async fn stock_policy(client: &Client) -> Result<Option<StockPolicy>, CommandError> {
-    match client.execute(GetStockPolicy::new()).await {
-        Err(error) if error.refusal().is_some_and(|problem| problem.status == 404) => Ok(None),
-        found => Ok(Some(found?)),
-    }
-}
-
 fn change_stock_policy(
-    policy: Option<StockPolicy>,
+    mut policy: StockPolicy,
     settings: &[(String, Value)],
 ) -> Result<StockPolicy, CommandError> {
-    let mut policy = policy.unwrap_or_default();
     for (name, value) in settings {
         let invalid = || CommandError::usage(format!("{name} cannot be never"));
         match name.as_str() {
@@ -129,7 +120,7 @@ async fn set_policy(
     client: &Client,
     settings: Vec<(String, Value)>,
 ) -> Result<PolicyInForce, CommandError> {
-    let now = client.policy().await?;
+    let now = client.execute(GetPolicy::new()).await?;
     let mut fields = fields(&now.policy);
     for (name, value) in settings {
         let Some(field) = fields.get_mut(&name) else {
@@ -140,7 +131,7 @@ async fn set_policy(
     }
     let policy: Policy = serde_json::from_value(fields.into())
         .map_err(|error| CommandError::usage(format!("invalid value: {error}")))?;
-    Ok(client.set_policy(&policy, Precondition::Version(now.version)).await?)
+    Ok(client.execute(request::SetPolicy::new(&policy).if_version(now.version)).await?)
 }
 
 pub(in crate::cli) async fn maintenance(
@@ -148,7 +139,7 @@ pub(in crate::cli) async fn maintenance(
     on: bool,
 ) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args)?;
-    let now = write.finish(write.client.set_maintenance_with_key(on, &write.key).await)?;
+    let now = write.execute(SetMaintenance::new(on)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&now, Exit::Ok));
     }
@@ -159,24 +150,26 @@ pub(in crate::cli) async fn maintenance(
 }
 
 pub(in crate::cli) async fn raise_level(args: RaiseLevel) -> Result<CommandOutput, CommandError> {
-    let level = args.reading.remote.client()?.raise_level(args.to).await?;
+    let wanted = FeatureLevel::new(args.to);
+    let raised = args.reading.remote.client()?.execute(request::RaiseLevel::new(&wanted)).await?;
     if args.reading.json {
-        return Ok(CommandOutput::json(&FeatureLevel::new(Some(level)), Exit::Ok));
+        return Ok(CommandOutput::json(&raised, Exit::Ok));
     }
+    let level = raised.level.unwrap_or_default();
     Ok(CommandOutput::ok(format!("The cluster has feature level {level}.")))
 }
 
 fn format_policy(
     now: &PolicyInForce,
     currency: MoneyPolicy,
-    stock: Option<StockPolicy>,
+    stock: StockPolicy,
     time_zone: Option<String>,
     json: bool,
 ) -> CommandOutput {
     let MoneyPolicy { currency, decimals, .. } = currency;
     // With the defaults, the JSON stays a body of `PUT /v1/policy`.
     let default_limit = pygmy_storage::model::StockPolicy::default().open_order_limit;
-    let stock = stock.filter(|stock| {
+    let stock = Some(stock).filter(|stock| {
         !json || !stock.commit_until_shipped || stock.open_order_limit != Some(default_limit)
     });
     if json && currency.is_none() && stock.is_none() && time_zone.is_none() {

@@ -6,7 +6,7 @@ use super::members;
 use crate::{
     api::{ClusterStatus, MemberAction, MemberChange},
     cli::{CommandError, CommandOutput, admin_error, args::Restart, no, print_error},
-    client::Client,
+    client::{Client, request::ChangeMember},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -46,12 +46,12 @@ async fn restart_one(
 ) -> Result<ClusterStatus, CommandError> {
     let mut restart = MemberChange::new(MemberAction::Restart, name);
     restart.force = force;
-    client.change_member(&restart).await.map_err(admin_error)?;
+    client.execute(ChangeMember::new(&restart)).await.map_err(admin_error)?;
     // Only the new process accepts this, and only when it has caught up.
     let (resume, began) = (MemberChange::new(MemberAction::Resume, name), Instant::now());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        match client.change_member(&resume).await {
+        match client.execute(ChangeMember::new(&resume)).await {
             Ok(cluster) => return Ok(cluster),
             Err(error) if began.elapsed() >= limit => {
                 return Err(no(format!(

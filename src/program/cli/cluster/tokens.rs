@@ -11,7 +11,10 @@ use crate::{
         args::{Admin, TokenCommand},
         text::show,
     },
-    client::{Bearer, Client},
+    client::{
+        Bearer, Client,
+        request::{IssueToken, ListTokens, RevokeToken},
+    },
     config::NodeConfig,
     private_output,
 };
@@ -22,7 +25,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             let mut new = CreateToken::new(name, scope);
             (new.ttl_seconds, new.channel, new.location) = (expires_in, channel, location);
             let client = client(&mut admin)?;
-            let created = client.create_token(&new).await.map_err(admin_error)?;
+            let created = client.execute(IssueToken::new(&new)).await.map_err(admin_error)?;
             private_output::protect();
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
@@ -31,7 +34,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
         }
         TokenCommand::List(mut admin) => {
-            let all = client(&mut admin)?.tokens().await?;
+            let all = client(&mut admin)?.execute(ListTokens::new()).await?;
             if admin.reading.json {
                 return Ok(CommandOutput::json(&all, Exit::Ok));
             }
@@ -55,7 +58,7 @@ pub(in crate::cli) async fn run(command: TokenCommand) -> Result<CommandOutput, 
             Ok(CommandOutput::ok(show::sparse_table(&headings, &["channel", "location"], rows)))
         }
         TokenCommand::Revoke { name, mut admin } => {
-            client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;
+            client(&mut admin)?.execute(RevokeToken::new(&name)).await.map_err(admin_error)?;
             Ok(match admin.reading.json {
                 true => CommandOutput::json(&serde_json::json!({ "revoked": name }), Exit::Ok),
                 false => CommandOutput::ok(format!("Revoked {name}.")),

@@ -32,7 +32,10 @@ use crate::{
         files,
         text::amounts,
     },
-    client::{Client, ClientError, Precondition, request::GetCluster},
+    client::{
+        Client, ClientError, Precondition,
+        request::{GetCluster, RequestError, SetItem},
+    },
 };
 
 /// Maximum size of a file; all of it is in memory.
@@ -162,21 +165,20 @@ async fn create(
     if is_stopped.load(Ordering::Relaxed) {
         return Ok(None);
     }
-    let key = client.unused_key();
-    let mut stored = client.put_item_details(number, &item, Precondition::Absent, &key).await;
+    let mut stored = client.execute(SetItem::new(number, &item, Precondition::Absent)).await;
     // As in an import, a barcode that two items claim refuses neither.
-    if let Err(ClientError::Refused(problem)) = &stored
+    if let Some(problem) = stored.as_ref().err().and_then(RequestError::refusal)
         && problem.code == "sku_taken"
         && item.codes.take().is_some()
     {
-        let (why, key) = (problem.detail.clone(), client.unused_key());
-        stored = client.put_item_details(number, &item, Precondition::Absent, &key).await;
+        let why = problem.detail.clone();
+        stored = client.execute(SetItem::new(number, &item, Precondition::Absent)).await;
         let why = why.split(" Nothing was changed.").next().filter(|_| stored.is_ok());
         why.inspect(|why| {
             crate::cli::print_error(&format!("Item {number} was created without codes. {why}"))
         });
     }
-    match stored {
+    match stored.map_err(ClientError::from) {
         Ok(_) => Ok(Some(true)),
         Err(ClientError::Refused(problem)) if problem.status == 412 => Ok(Some(false)),
         Err(error) => Err(error),

@@ -18,7 +18,10 @@ use crate::{
         args::RestorePrices,
         text::{amounts, show},
     },
-    client::{Client, ClientError, ItemQuery, Precondition},
+    client::{
+        Client, ClientError, ItemQuery,
+        request::{GetItem, GetPrices, ListItems, Request, RequestError, UpdateItem},
+    },
 };
 
 /// Maximum number of concurrent requests.
@@ -110,13 +113,13 @@ async fn plan(
     let mut report = Report::default();
     let mut query = ItemQuery { limit: Some(PAGE_LIMIT_MAX), ..ItemQuery::default() };
     loop {
-        let page = client.items_details(&query.clone().into()).await?;
+        let page = client.execute(ListItems::new(&query.clone().into())).await?;
         let changed = page.items.into_iter().filter(|item| is_after(&item.updated_at, at));
         let (newer, older): (Vec<_>, Vec<_>) =
             changed.partition(|item| is_after(&item.created_at, at));
         report.created_since += newer.len();
         let rows = stream::iter(older).map(|item| async move {
-            let history = unless_deleted(client.prices_details(item.id).await)?;
+            let history = unless_deleted(client.execute(GetPrices::new(item.id)).await)?;
             Ok::<_, ClientError>(history.and_then(|it| compare(item, &it.prices, at, until)))
         });
         let rows: Vec<_> = rows.buffered(REQUESTS_MAX).try_collect().await?;
@@ -161,8 +164,8 @@ fn compare(
     })
 }
 
-fn unless_deleted<T>(reply: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
-    match reply {
+fn unless_deleted<T>(reply: Result<T, RequestError>) -> Result<Option<T>, ClientError> {
+    match reply.map_err(ClientError::from) {
         Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(None),
         reply => reply.map(Some),
     }
@@ -195,13 +198,13 @@ async fn write(client: &Client, row: &mut Row) -> Result<(), ClientError> {
     let mut patch = PatchItemBody::default();
     patch.price_cents = row.earlier_price_cents;
     for _ in 0..ATTEMPTS_MAX {
-        let (condition, key) = (Precondition::Version(row.version), client.unused_key());
-        match client.patch_item_details(row.id, &patch, condition, &key).await {
+        let update = UpdateItem::new(row.id, &patch).if_version(row.version);
+        match client.execute(update).await.map_err(ClientError::from) {
             Ok(_) => return Ok(()),
             Err(ClientError::Refused(problem)) if matches!(problem.status, 404 | 412) => {}
             Err(error) => return Err(error),
         }
-        match unless_deleted(client.item_details(row.id).await)? {
+        match unless_deleted(client.execute(GetItem::new(row.id)).await)? {
             Some(item) if item.price_cents == row.price_cents => row.version = item.version,
             Some(_) | None => {
                 row.result = Verdict::ChangedSince;

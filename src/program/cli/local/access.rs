@@ -15,7 +15,10 @@ use crate::{
         args::Own,
         cluster::{serve, tokens::proof_of_secret},
     },
-    client::{Bearer, Client, ClientError, Timeouts},
+    client::{
+        Bearer, Client, ClientError, Timeouts,
+        request::{GetPolicy, IssueToken, ListTokens, RevokeToken},
+    },
     partial_file::cannot,
 };
 
@@ -41,7 +44,7 @@ pub(super) async fn provide_token(
     let (url, file, began) = (node.url()?, facade.facade_token(), Instant::now());
     let anonymous = Client::with_timeouts(&url, Timeouts::within(Duration::from_secs(2)))?;
     while began.elapsed() < timeout && nodes.iter().all(Process::is_running) {
-        match anonymous.policy().await {
+        match anonymous.execute(GetPolicy::new()).await.map_err(ClientError::from) {
             Ok(_) if file.exists() => {
                 return Ok(fs::remove_file(&file).map_err(|error| cannot("delete", &file, &error))?);
             }
@@ -59,13 +62,12 @@ async fn create_token(facade: &Process, node: &Process) -> Result<(), CommandErr
     let own = Own { config: Some(node.root.join(node.config())), ..Own::default() };
     let admin = Client::new(&node.url()?)?
         .with_token(proof_of_secret(&serve::node_config(own, serve::sources(&[]))?));
-    if admin.tokens().await?.tokens.iter().any(|token| token.name == TOKEN_NAME) {
-        admin.revoke_token(TOKEN_NAME).await?;
+    if admin.execute(ListTokens::new()).await?.tokens.iter().any(|token| token.name == TOKEN_NAME) {
+        admin.execute(RevokeToken::new(TOKEN_NAME)).await?;
     }
-    let (created, path) = (
-        admin.create_token(&CreateToken::new(TOKEN_NAME, vec![Scope::Read])).await?,
-        facade.facade_token(),
-    );
+    let token = CreateToken::new(TOKEN_NAME, vec![Scope::Read]);
+    let created = admin.execute(IssueToken::new(&token)).await?;
+    let path = facade.facade_token();
     let written = fs::create_dir_all(facade.directory()).and_then(|()| {
         let mut file =
             File::options().write(true).create(true).truncate(true).mode(0o600).open(&path)?;

@@ -32,7 +32,10 @@ use super::{
 };
 use crate::{
     api::StockPolicy,
-    client::{Client, ItemQuery, Timeouts, request::PutStockPolicy},
+    client::{
+        Client, ItemQuery, Timeouts,
+        request::{ListItems, PutStockPolicy},
+    },
     partial_file::cannot,
 };
 
@@ -178,7 +181,8 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         return Ok(CommandOutput::ok(output.text));
     }
     // Of the sample items, this finds the one that the tutorial buys.
-    let first = store.items(&ItemQuery { limit: Some(5), ..ItemQuery::default() }).await;
+    let five = ItemQuery { limit: Some(5), ..ItemQuery::default() }.into();
+    let first = store.execute(ListItems::new(&five)).await;
     let item = first.ok().and_then(|page| Some(page.items.last()?.id));
     // In a restored store, it would sell real goods.
     let item = item.filter(|_| args.restore.is_none());

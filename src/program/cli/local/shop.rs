@@ -16,7 +16,7 @@ use crate::{
     cli::text::{printable::printable, show::money},
     client::{
         Client, ClientError, ItemFilter, ItemQuery,
-        request::{PlaceOrder, Request},
+        request::{ListItems, ListTopics, PlaceOrder, Request},
     },
 };
 
@@ -38,18 +38,18 @@ const BACK: &str = "If you wish to go to the main menu press b";
 const UNREACHABLE: &str = "The store cannot be reached right now";
 
 /// Source of input lines.
-pub trait Input {
+pub(crate) trait Input {
     /// Shows `prompt` and returns the next line without its line break; `None` at the end of the
     /// input.
     fn line(&mut self, prompt: &str) -> io::Result<Option<String>>;
 }
 
 /// A terminal with line editing and a history that is not stored.
-pub struct Terminal(rustyline::DefaultEditor);
+pub(crate) struct Terminal(rustyline::DefaultEditor);
 
 impl Terminal {
     /// Uses the terminal of this process.
-    pub fn new() -> io::Result<Self> {
+    pub(crate) fn new() -> io::Result<Self> {
         rustyline::DefaultEditor::new().map(Self).map_err(io::Error::other)
     }
 }
@@ -71,14 +71,14 @@ impl Input for Terminal {
 }
 
 /// A pipe or a file. The output contains each prompt with its input line, like a terminal session.
-pub struct Pipe<R, W> {
+pub(crate) struct Pipe<R, W> {
     reader: R,
     writer: W,
 }
 
 impl<R: BufRead, W: Write> Pipe<R, W> {
     /// Reads lines from `reader` and writes prompts to `writer`.
-    pub fn new(reader: R, writer: W) -> Self {
+    pub(crate) fn new(reader: R, writer: W) -> Self {
         Self { reader, writer }
     }
 }
@@ -97,7 +97,7 @@ impl<R: BufRead, W: Write> Input for Pipe<R, W> {
 }
 
 /// The menu and its connection to the store.
-pub struct Shop<I, W> {
+pub(crate) struct Shop<I, W> {
     client: Client,
     runtime: Handle,
     input: I,
@@ -115,14 +115,14 @@ enum Next {
 impl<I: Input, W: Write> Shop<I, W> {
     /// Creates a menu that sends requests with `client` on `runtime`. [`visit`](Self::visit) blocks
     /// its thread.
-    pub fn new(client: Client, runtime: Handle, input: I, output: W) -> Self {
+    pub(crate) fn new(client: Client, runtime: Handle, input: I, output: W) -> Self {
         // Reads need no leader, and still reflect the customer's own purchases.
         Self { client: client.with_consistency(Consistency::Session), runtime, input, output }
     }
 
     /// Runs the menu until the customer quits or the input ends. Returns only errors of input and
     /// output; errors of the store are shown to the customer.
-    pub fn visit(mut self) -> io::Result<()> {
+    pub(crate) fn visit(mut self) -> io::Result<()> {
         self.say(format_args!("{WELCOME}"))?;
         loop {
             self.say(format_args!("{MENU}"))?;
@@ -178,13 +178,14 @@ impl<I: Input, W: Write> Shop<I, W> {
 
     /// Lists the topics, and searches until the customer returns to the main menu.
     fn search(&mut self) -> io::Result<Next> {
-        let topics: Vec<String> = match self.runtime.block_on(self.client.topics()) {
-            Ok(found) => found.topics.into_iter().map(|row| row.topic).collect(),
-            Err(error) => {
-                self.show_error(&error)?;
-                return Ok(Next::Menu);
-            }
-        };
+        let topics: Vec<String> =
+            match self.runtime.block_on(self.client.execute(ListTopics::new())) {
+                Ok(found) => found.topics.into_iter().map(|row| row.topic).collect(),
+                Err(error) => {
+                    self.show_error(&error.into())?;
+                    return Ok(Next::Menu);
+                }
+            };
         let mut question = SEARCH.to_owned();
         for (number, topic) in (1..).zip(topics.iter().take(LISTED_TOPICS_MAX)) {
             question += &format!("\n{number:>2}. {topic}");
@@ -208,7 +209,7 @@ impl<I: Input, W: Write> Shop<I, W> {
             None => {
                 let query = ItemQuery { q: Some(input.to_owned()), ..ItemQuery::default() };
                 let filter = ItemFilter::from(query);
-                let found = self.runtime.block_on(self.client.items_details(&filter));
+                let found = self.runtime.block_on(self.client.execute(ListItems::new(&filter)));
                 found.map(|page| (page.items, page.next_cursor.is_some()))
             }
         };
@@ -224,7 +225,7 @@ impl<I: Input, W: Write> Shop<I, W> {
                     self.say(format_args!("There are more titles; another word finds fewer."))?;
                 }
             }
-            Err(error) => self.show_error(&error)?,
+            Err(error) => self.show_error(&error.into())?,
         }
         Ok(Next::Menu)
     }

@@ -5,7 +5,7 @@ use pygmy_table::amount::{self, DECIMALS, DECIMALS_DEFAULT};
 use crate::{
     api::MoneyPolicy,
     cli::CommandError,
-    client::{Client, ClientError, request::GetCurrency},
+    client::{Client, request::GetCurrency},
 };
 
 /// An amount in an argument. Its value depends on the decimals, which only the store knows.
@@ -42,16 +42,7 @@ pub(in crate::cli) fn cents(
 
 /// The currency of the store.
 pub(in crate::cli) async fn currency(client: &Client) -> Result<MoneyPolicy, CommandError> {
-    // Stores of earlier versions have no decimals, or no currency either.
-    match client.execute(GetCurrency::new()).await {
-        Err(error) if error.refusal().is_some_and(|why| why.status == 404) => {
-            match client.currency().await {
-                Err(ClientError::Refused(why)) if why.status == 404 => Ok(MoneyPolicy::default()),
-                found => Ok(MoneyPolicy::new(found?)),
-            }
-        }
-        found => Ok(found?),
-    }
+    Ok(client.execute(GetCurrency::new()).await?)
 }
 
 /// The decimals of the store's prices.

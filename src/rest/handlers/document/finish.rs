@@ -7,7 +7,7 @@ use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
     access::authorize,
     endpoints,
-    problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code},
+    problem::{CONTENT_TYPE_PROBLEM, Code},
 };
 use serde_json::{Map, Value, json};
 
@@ -74,7 +74,7 @@ pub(super) fn finish(mut document: Value) -> Value {
     // Released documents have no pattern for the name of a member.
     schemas.filter(|(name, _)| *name != "MemberChange").for_each(|(_, it)| add_text_patterns(it));
     finish_schemas(&mut document);
-    let codes = Code::ALL.map(Code::as_str).into_iter().chain(AddedCode::ALL.map(|code| code.name));
+    let codes = Code::ALL.into_iter().map(Code::as_str);
     let codes = codes.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
     let code = &mut document["components"]["schemas"]["Problem"]["properties"]["code"];
     let description = code["description"].as_str().unwrap_or_default();

@@ -1,7 +1,7 @@
 //! The export of items.
 
 use bytes::Bytes;
-use pygmy_client::api::{ItemFileRow, ItemRow, PAGE_LIMIT_MAX};
+use pygmy_client::api::{ItemFileRow, PAGE_LIMIT_MAX};
 use pygmy_storage::{model::Item, query::View};
 use pygmy_table::{HasOptionalFields, ItemColumns, TableWriter};
 
@@ -42,13 +42,12 @@ impl Source for Items {
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
         let page = view.items(None, self.after, PAGE_LIMIT_MAX);
         for item in &page.rows {
-            let mut row = ItemFileRow::from(ItemRow {
-                id: item.id,
-                title: item.title.to_string(),
-                topic: item.topic.to_string(),
-                price_cents: item.price_cents,
-                stock: Some(item.on_hand()),
-            });
+            let mut row = ItemFileRow::default();
+            row.id = Some(item.id);
+            row.title = item.title.to_string();
+            row.topic = item.topic.to_string();
+            row.price_cents = item.price_cents;
+            row.stock = Some(item.on_hand());
             row.sku = item.sku.as_deref().map(str::to_owned);
             row.replace_optional(item_fields::exported(item, &self.unused));
             match out.is_csv() {

@@ -33,7 +33,7 @@ use pygmy_client::api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, hea
 use pygmy_http::{
     audit::Action,
     endpoints::paths,
-    problem::{self, ApiError, Code},
+    problem::{ApiError, Code},
     request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
@@ -244,16 +244,15 @@ async fn run(
     problems.reported.sort();
     problems.reported.truncate(IMPORT_PROBLEMS_MAX);
     let reported = problems.reported.len() as u64;
-    let mut report = api::ImportReport::from(api::Import {
-        dry_run: options.dry_run,
-        rows: file.rows,
-        created: progress.created,
-        replaced: progress.replaced,
-        unchanged: progress.unchanged,
-        refused,
-        problems: problems.reported,
-        problems_left_out: refused - reported,
-    });
+    let mut report = api::ImportReport::default();
+    report.dry_run = options.dry_run;
+    report.rows = file.rows;
+    report.created = progress.created;
+    report.replaced = progress.replaced;
+    report.unchanged = progress.unchanged;
+    report.refused = refused;
+    report.problems = problems.reported;
+    report.problems_left_out = refused - reported;
     report.stock_kept = progress.stock_kept;
     (report.repeated, report.repeated_items) = (progress.repeats.count, progress.repeats.first);
     let needs_warning = file.header.may_be_delivery && progress.changes.has_title_price_or_stock;
@@ -306,13 +305,13 @@ async fn run(
 /// The reply to an import that failed before the end of the file.
 fn incomplete(error: ApiError, progress: &Progress) -> Response {
     // Replayed rows before a reused key are those of another file.
-    let is_other_file = problem::is_recorded(&error) && !progress.has_new && !progress.is_in_doubt;
+    let is_other_file = error.is_recorded() && !progress.has_new && !progress.is_in_doubt;
     if is_other_file || progress.index == 0 && !progress.is_in_doubt {
         let outcome = error.write_outcome().unwrap_or(WriteOutcome::NotApplied);
         return error.outcome(outcome).into_response();
     }
     // The import is applied in part. No outcome says that; `unknown` makes clients send it again.
-    let mut error = problem::recorded(error.outcome(WriteOutcome::Unknown), false);
+    let mut error = error.outcome(WriteOutcome::Unknown).recorded(false);
     if progress.index > 0 {
         let detail = format!(
             "{} The rows up to line {} are stored: {} in all.",

@@ -271,7 +271,7 @@ async fn open(
 pub(in crate::handlers) fn refused(refusal: Refusal) -> ApiError {
     let code = if refusal.is_too_large { Code::TooLarge } else { Code::Malformed };
     let error = ApiError::new(code, refusal.detail).columns(refusal.columns);
-    pygmy_http::problem::advised(error, refusal.advice)
+    error.advice(refusal.advice)
 }
 
 #[cfg(test)]

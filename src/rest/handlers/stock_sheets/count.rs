@@ -9,7 +9,7 @@ use std::{
 };
 
 use pygmy_client::api::StockSheet;
-use pygmy_http::problem::{self, ApiError, Code};
+use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
     model::{FinishCount, ItemId, StockChange, StockroomRefusal},
     query::{Stocktake, View},
@@ -64,7 +64,7 @@ pub(super) fn complete(
             (false, _) => Ok(Ok(())),
             (true, true) => {
                 let why = StockroomRefusal::CountBooked(reference).into();
-                Ok(Err(problem::recorded(errors::rejection(&why), false)))
+                Ok(Err(errors::rejection(&why).recorded(false)))
             }
             (true, false) => refusal(
                 Code::WrongState,

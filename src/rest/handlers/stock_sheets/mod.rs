@@ -16,11 +16,7 @@ use axum::{
 };
 use http::HeaderMap;
 use pygmy_client::api::{self, WriteOutcome};
-use pygmy_http::{
-    endpoints::paths,
-    problem::{self, ApiError},
-    request_headers::write_key,
-};
+use pygmy_http::{endpoints::paths, problem::ApiError, request_headers::write_key};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     model::{Author, Command, KeyClaim, Outcome, Rejection, StockBooked},
@@ -198,7 +194,7 @@ async fn book(
     let Outcome::StockBooked(booked) = reply.applied.outcome.clone() else {
         return Ok(match (&reply.applied.outcome, unknown) {
             (Outcome::Rejected(Rejection::Location(_)), Some(error)) => {
-                let error = problem::recorded(not_applied(error), true);
+                let error = not_applied(error).recorded(true);
                 with_write_headers(&reply, error.into_response())
             }
             _ => errors::refused_item(&reply),
@@ -260,6 +256,6 @@ fn preview(
     }
     match view.preview_stock((&sheet.request, author), wall_clock_ms())? {
         Ok((booked, after)) => report([view, &after], sheet, (&booked, false)).map(Ok),
-        Err(why) => Ok(Err(problem::recorded(errors::rejection(&why), false))),
+        Err(why) => Ok(Err(errors::rejection(&why).recorded(false))),
     }
 }

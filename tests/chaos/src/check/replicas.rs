@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt::Debug};
 
-use pygmy_client::api::Verification;
+use pygmy_client::api::VerificationReport;
 
 use super::Check;
 use crate::history::Replica;
@@ -82,7 +82,7 @@ pub(super) fn same_hash(replicas: &[Replica]) -> Check {
     check
 }
 
-fn hashes(verification: &Verification) -> BTreeMap<u64, &str> {
+fn hashes(verification: &VerificationReport) -> BTreeMap<u64, &str> {
     let ring = verification.hash_ring.iter().map(|at| (at.index, at.hash.as_str()));
     ring.chain([(verification.index, verification.state_hash.as_str())]).collect()
 }

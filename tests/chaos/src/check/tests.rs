@@ -9,7 +9,7 @@ mod scenes;
 mod shipments;
 mod stock;
 
-use pygmy_client::api::{HashAt, Verification};
+use pygmy_client::api::{HashAt, VerificationReport};
 
 use super::check;
 use crate::history::{
@@ -130,13 +130,14 @@ fn replica(name: &str, index: u64) -> Replica {
             FinalItem { id: 2, stock: 8, reserved: 0, committed: 0 },
         ],
         reservations: Vec::new(),
-        verification: Ok(Verification {
-            node: name.to_owned(),
-            index,
-            ok: true,
-            state_hash: format!("hash-{index}"),
-            hash_ring: vec![hash(10), hash(16)],
-            checks: Vec::new(),
+        verification: Ok({
+            let mut report = VerificationReport::default();
+            report.node = name.to_owned();
+            report.index = index;
+            report.ok = true;
+            report.state_hash = format!("hash-{index}");
+            report.hash_ring = vec![hash(10), hash(16)];
+            report
         }),
     }
 }

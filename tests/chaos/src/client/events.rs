@@ -6,7 +6,7 @@ use bytes::Bytes;
 use http::{Request, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
-use pygmy_client::api::Change;
+use pygmy_client::api::ChangeDetails;
 use tokio::time::timeout;
 
 use super::{Connection, connect};
@@ -48,11 +48,11 @@ impl Events {
 
     /// The index and the changes of the next event. `None` if the feed has ended, or if no event
     /// arrives within this time.
-    pub async fn next(&mut self, silence_max: Duration) -> Option<(LogIndex, Vec<Change>)> {
+    pub async fn next(&mut self, silence_max: Duration) -> Option<(LogIndex, Vec<ChangeDetails>)> {
         timeout(silence_max, self.read()).await.ok()?
     }
 
-    async fn read(&mut self) -> Option<(LogIndex, Vec<Change>)> {
+    async fn read(&mut self) -> Option<(LogIndex, Vec<ChangeDetails>)> {
         loop {
             while let Some(end) = self.unread.windows(END.len()).position(|bytes| bytes == END) {
                 let event: Vec<u8> = self.unread.drain(..end + END.len()).collect();
@@ -68,7 +68,7 @@ impl Events {
 }
 
 /// The index and the changes of an event. `None` for comments, and for events with an index only.
-fn parse(event: &[u8]) -> Option<(LogIndex, Vec<Change>)> {
+fn parse(event: &[u8]) -> Option<(LogIndex, Vec<ChangeDetails>)> {
     let text = std::str::from_utf8(event).ok()?;
     let field = |name| text.lines().find_map(|line| line.strip_prefix(name));
     Some((field("id: ")?.parse().ok()?, serde_json::from_str(field("data: ")?).ok()?))

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, header};
-use pygmy_client::api::{Problem, header as names};
+use pygmy_client::api::{ProblemDetails, header as names};
 use serde::de::DeserializeOwned;
 
 use crate::history::LogIndex;
@@ -64,6 +64,6 @@ impl Reply {
     /// Whether the node refused the request with the code `overloaded`.
     pub fn is_overload(&self) -> bool {
         self.status == 503
-            && self.json::<Problem>().is_ok_and(|problem| problem.code == "overloaded")
+            && self.json::<ProblemDetails>().is_ok_and(|problem| problem.code == "overloaded")
     }
 }

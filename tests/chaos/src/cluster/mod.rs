@@ -308,13 +308,13 @@ impl Cluster {
     /// The leader and its term, from the reply with the highest term.
     pub async fn leader(&self) -> Option<(usize, u64)> {
         let mut client = self.client(STATUS_TIMEOUT);
-        let mut newest: Option<api::Cluster> = None;
+        let mut newest: Option<api::ClusterStatus> = None;
         for (index, node) in self.nodes.iter().enumerate() {
             if node.condition() != Condition::Up {
                 continue;
             }
             let Ok(reply) = client.get(index, "/v1/cluster").await else { continue };
-            let Ok(status) = reply.json::<api::Cluster>() else { continue };
+            let Ok(status) = reply.json::<api::ClusterStatus>() else { continue };
             if status.leader.is_some() && newest.as_ref().is_none_or(|n| n.term < status.term) {
                 newest = Some(status);
             }
@@ -355,7 +355,7 @@ impl Cluster {
             let mut members = Vec::new();
             if let Some((leader, _term)) = self.leader().await
                 && let Ok(reply) = self.client(STATUS_TIMEOUT).get(leader, "/v1/cluster").await
-                && let Ok(status) = reply.json::<api::Cluster>()
+                && let Ok(status) = reply.json::<api::ClusterStatus>()
             {
                 members = status.members;
             }

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use pygmy_client::api::{
-    ChangePage, ItemDetails, ItemDetailsPage, JournalPage, LedgerPage, LedgerRow, Order,
-    OrderDetailsPage, OrderPage, Reservation, ReservationPage, Verification,
+    ChangeDetailsPage, ItemDetails, ItemDetailsPage, JournalPage, LedgerDetailsPage,
+    LedgerRowDetails, OrderDetails, OrderDetailsPage, ReservationDetails, ReservationDetailsPage,
+    VerificationReport,
 };
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
@@ -116,7 +117,7 @@ async fn read_replica(
     let mut cursor: Option<String> = None;
     loop {
         let path = page("orders", consistency, cursor.as_deref());
-        let page: OrderPage = get(&mut client, node, &path).await?;
+        let page: OrderDetailsPage = get(&mut client, node, &path).await?;
         replica.orders.extend(page.orders.iter().map(final_order));
         cursor = page.next_cursor;
         if cursor.is_none() {
@@ -125,7 +126,7 @@ async fn read_replica(
     }
     loop {
         let path = page("reservations", consistency, cursor.as_deref());
-        let page: ReservationPage = get(&mut client, node, &path).await?;
+        let page: ReservationDetailsPage = get(&mut client, node, &path).await?;
         for reservation in &page.reservations {
             replica.reservations.push(final_reservation(reservation)?);
         }
@@ -152,7 +153,7 @@ async fn read_movements(cluster: &Cluster, history: &mut History) -> Result<()> 
         loop {
             let ledger = format!("items/{}/ledger", item.id);
             let path = page(&ledger, "linearizable", cursor.as_deref());
-            let page: LedgerPage = get(&mut client, 0, &path).await?;
+            let page: LedgerDetailsPage = get(&mut client, 0, &path).await?;
             let rows = page.rows.iter().map(|row| movement(item.id, row));
             history.movements.extend(rows);
             cursor = page.next_cursor;
@@ -170,7 +171,7 @@ async fn read_reservation_ends(cluster: &Cluster, history: &mut History) -> Resu
     let mut after = 0;
     loop {
         let path = format!("/v1/changes?kinds=reservation&limit=1000&after={after}");
-        let page: ChangePage = get(&mut client, 0, &path).await?;
+        let page: ChangeDetailsPage = get(&mut client, 0, &path).await?;
         for change in &page.changes {
             // "created" is not a status.
             if let Some(status) = Status::parse(&change.what) {
@@ -198,7 +199,7 @@ pub(super) fn escape(text: &str) -> String {
         .collect()
 }
 
-fn final_order(order: &Order) -> FinalOrder {
+fn final_order(order: &OrderDetails) -> FinalOrder {
     FinalOrder {
         id: order.id,
         index: order.index,
@@ -222,7 +223,7 @@ fn final_item(item: &ItemDetails) -> FinalItem {
     }
 }
 
-fn final_reservation(reservation: &Reservation) -> Result<FinalReservation> {
+fn final_reservation(reservation: &ReservationDetails) -> Result<FinalReservation> {
     Ok(FinalReservation {
         id: reservation.id,
         index: reservation.index,
@@ -242,12 +243,12 @@ fn millis(time: &str) -> Result<LogTimeMs> {
     Ok(time.as_millisecond())
 }
 
-fn movement(item: ItemId, row: &LedgerRow) -> Movement {
+fn movement(item: ItemId, row: &LedgerRowDetails) -> Movement {
     let kind = MovementKind::of(&row.reason, row.order);
     Movement { item, delta: row.delta, kind, index: row.index }
 }
 
-async fn verify(cluster: &Cluster, node: usize) -> Result<Verification> {
+async fn verify(cluster: &Cluster, node: usize) -> Result<VerificationReport> {
     let mut client = cluster.client(VERIFY_TIMEOUT);
     get(&mut client, node, "/v1/verify").await
 }

@@ -1,7 +1,7 @@
 //! The contents of the replicas at the end of a run, when the load has stopped and all faults are
 //! healed.
 
-use pygmy_client::api::Verification;
+use pygmy_client::api::VerificationReport;
 
 use super::{ItemId, Key, Lines, LogIndex, LogTimeMs, Series, Status};
 
@@ -17,7 +17,7 @@ pub struct Replica {
     /// The reservations, as listed.
     pub reservations: Vec<FinalReservation>,
     /// The result of the node's verification, or the reason why it is missing.
-    pub verification: Result<Verification, String>,
+    pub verification: Result<VerificationReport, String>,
 }
 
 /// An order.

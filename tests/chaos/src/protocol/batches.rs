@@ -1,6 +1,6 @@
 //! Replies to batches of orders.
 
-use pygmy_client::api::{OrderBatch, OrderResult, OrderResultStatus};
+use pygmy_client::api::{OrderBatchDetails, OrderResultDetails, OrderResultStatus};
 
 use super::{
     Inspector, Kind, brief,
@@ -28,7 +28,8 @@ impl Inspector {
         if reply.status != 200 {
             return all(by_outcome(self.error(Kind::Batch, reply, first)));
         }
-        let results = reply.json::<OrderBatch>().map(|batch| batch.results).unwrap_or_default();
+        let results =
+            reply.json::<OrderBatchDetails>().map(|batch| batch.results).unwrap_or_default();
         if results.len() != orders.len() {
             self.violations.add("batch without a result for each order", || brief(first, reply));
             return all(BuyReply::Unknown);
@@ -38,7 +39,13 @@ impl Inspector {
         each.map(|((key, lines), result)| self.result(reply, *key, *lines, result)).collect()
     }
 
-    fn result(&mut self, reply: &Reply, key: Key, lines: Lines, result: &OrderResult) -> BuyReply {
+    fn result(
+        &mut self,
+        reply: &Reply,
+        key: Key,
+        lines: Lines,
+        result: &OrderResultDetails,
+    ) -> BuyReply {
         let code = result.problem.as_ref().map(|problem| problem.code.as_str());
         match (result.status, &result.order, code) {
             (OrderResultStatus::Placed, Some(order), None) => {

@@ -1,6 +1,6 @@
 //! Replies to cancellations, shipments, refunds, confirmations and releases.
 
-use pygmy_client::api::{Order, OrderDetails, Problem, Reservation, WriteOutcome};
+use pygmy_client::api::{OrderDetails, ProblemDetails, ReservationDetails, WriteOutcome};
 
 use super::{Inspector, Kind, brief};
 use crate::{
@@ -56,7 +56,7 @@ impl Inspector {
         self.problem_document(kind, reply, &key);
         let is_refund = key.series == Series::Refund;
         let code = if is_refund { "invalid" } else { "wrong_state" };
-        let problem = reply.json::<Problem>().ok().filter(|p| p.code == code);
+        let problem = reply.json::<ProblemDetails>().ok().filter(|p| p.code == code);
         if problem.as_ref().is_some_and(|p| p.outcome != Some(WriteOutcome::NotApplied)) {
             self.violations.add("refusal without outcome not_applied", || brief(&key, reply));
         }
@@ -78,7 +78,7 @@ impl Inspector {
 fn result(reply: &Reply, series: Series, target: u64) -> Option<(LogIndex, Option<u64>)> {
     match (series, reply.status) {
         (Series::Cancel, 200) => {
-            let order = reply.json::<Order>().ok()?;
+            let order = reply.json::<OrderDetails>().ok()?;
             let is_cancelled = order.status == "cancelled" && order.cancelled_at.is_some();
             (order.id == target && is_cancelled).then_some((reply.index?, Some(order.id)))
         }
@@ -92,14 +92,14 @@ fn result(reply: &Reply, series: Series, target: u64) -> Option<(LogIndex, Optio
             (order.id == target && reply.index == Some(index)).then_some((index, Some(order.id)))
         }
         (Series::Confirm, 201) => {
-            let order = reply.json::<Order>().ok()?;
+            let order = reply.json::<OrderDetails>().ok()?;
             let is_confirmed = order.reservation == Some(target)
                 && order.status == "placed"
                 && (reply.replayed || reply.index == Some(order.index));
             is_confirmed.then_some((order.index, Some(order.id)))
         }
         (Series::Release, 200) => {
-            let released = reply.json::<Reservation>().ok()?;
+            let released = reply.json::<ReservationDetails>().ok()?;
             let is_released = released.status == "released" && released.ended_at.is_some();
             (released.id == target && is_released).then_some((reply.index?, None))
         }

@@ -1,6 +1,8 @@
 //! Replies to purchases and reservations.
 
-use pygmy_client::api::{Order, OrderLine, Problem, Reservation, WriteOutcome};
+use pygmy_client::api::{
+    OrderDetails, OrderLineDetails, ProblemDetails, ReservationDetails, WriteOutcome,
+};
 
 use super::{Inspector, Kind, brief};
 use crate::{
@@ -27,7 +29,7 @@ impl Inspector {
     pub fn key_reuse(&mut self, response: Result<&Reply, Failure>, key: Key) {
         let Ok(reply) = self.receive(Kind::KeyReuse, response) else { return };
         if reply.status == 422 {
-            let problem = reply.json::<Problem>();
+            let problem = reply.json::<ProblemDetails>();
             if problem.is_ok_and(|problem| problem.code == "idempotency_key_reused") {
                 self.tally(Kind::KeyReuse, "refused");
                 return;
@@ -43,9 +45,9 @@ impl Inspector {
     fn confirmed(&mut self, reply: &Reply, key: Key, lines: Lines) -> BuyReply {
         let created = match key.series {
             Series::Reserve => {
-                reply.json::<Reservation>().map(|created| Created::of_reservation(&created))
+                reply.json::<ReservationDetails>().map(|created| Created::of_reservation(&created))
             }
-            _ => reply.json::<Order>().map(|created| Created::of_order(&created)),
+            _ => reply.json::<OrderDetails>().map(|created| Created::of_order(&created)),
         };
         let Ok(created) = created else {
             self.violations.add("order that cannot be decoded", || brief(&key, reply));
@@ -71,7 +73,7 @@ impl Inspector {
 
     fn out_of_stock(&mut self, reply: &Reply, key: Key) -> BuyReply {
         self.problem_document(key.series.into(), reply, &key);
-        let problem = reply.json::<Problem>().ok().filter(|p| p.code == "out_of_stock");
+        let problem = reply.json::<ProblemDetails>().ok().filter(|p| p.code == "out_of_stock");
         if problem.as_ref().is_some_and(|p| p.outcome != Some(WriteOutcome::NotApplied)) {
             self.violations.add("refusal without outcome not_applied", || brief(&key, reply));
         }
@@ -120,7 +122,7 @@ pub(super) struct Created {
 }
 
 impl Created {
-    pub(super) fn of_order(order: &Order) -> Self {
+    pub(super) fn of_order(order: &OrderDetails) -> Self {
         Self {
             id: order.id,
             key: key_of(order.reference.as_deref()),
@@ -131,7 +133,7 @@ impl Created {
         }
     }
 
-    fn of_reservation(reservation: &Reservation) -> Self {
+    fn of_reservation(reservation: &ReservationDetails) -> Self {
         Self {
             id: reservation.id,
             key: key_of(reservation.reference.as_deref()),
@@ -153,7 +155,7 @@ impl Created {
 }
 
 /// The lines sorted by item number. `None` if no client could have sent them.
-pub fn lines_of(order_lines: &[OrderLine]) -> Option<Lines> {
+pub fn lines_of(order_lines: &[OrderLineDetails]) -> Option<Lines> {
     let mut lines = Vec::with_capacity(order_lines.len());
     for line in order_lines {
         let item = ItemId::try_from(line.item).ok()?;

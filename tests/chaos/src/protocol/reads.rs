@@ -1,6 +1,6 @@
 //! Replies to reads of items and orders.
 
-use pygmy_client::api::{ItemDetails, ItemDetailsPage, Order};
+use pygmy_client::api::{ItemDetails, ItemDetailsPage, OrderDetails};
 
 use super::{Inspector, Kind, brief, key_of, lines_of};
 use crate::{
@@ -83,7 +83,7 @@ impl Inspector {
         let reply = self.receive(Kind::OrderRead, response).ok()?;
         let mut cancelled = false;
         let found = match reply.status {
-            200 => match reply.json::<Order>() {
+            200 => match reply.json::<OrderDetails>() {
                 Ok(found) if found.id == order && has_contents(&found, key, lines) => {
                     cancelled = found.status == "cancelled";
                     Found::Same
@@ -135,6 +135,6 @@ impl Inspector {
     }
 }
 
-fn has_contents(order: &Order, key: Key, lines: Lines) -> bool {
+fn has_contents(order: &OrderDetails, key: Key, lines: Lines) -> bool {
     key_of(order.reference.as_deref()) == Some(key) && lines_of(&order.lines) == Some(lines)
 }

@@ -50,7 +50,7 @@ impl Monitor {
             node = (node + 1) % self.cluster.len();
             if self.cluster.node(node).condition() == Condition::Up
                 && let Ok(reply) = client.get(node, "/v1/cluster").await
-                && let Ok(status) = reply.json::<api::Cluster>()
+                && let Ok(status) = reply.json::<api::ClusterStatus>()
                 && status.leader.is_some()
             {
                 self.terms.borrow_mut().insert(status.term);

@@ -11,7 +11,7 @@ use pygmy_table::stock::Purpose;
 
 use super::{Job, file, report};
 use crate::{
-    api::{Problem, StockReport, StockSheet, StockSheetLine, Transfer},
+    api::{ProblemDetails, StockReport, StockSheet, StockSheetLine, Transfer},
     cli::{CommandError, Exit, no},
     client::{
         Client, ClientError,
@@ -245,7 +245,7 @@ fn check_starts(preview: &StockReport) -> Result<(), CommandError> {
 
 /// Names all rows that the catalog lacks. The detail of a refusal has only the first ones, and its
 /// pointers are those of the request.
-fn unknown_rows(problems: &[Box<Problem>]) -> Option<CommandError> {
+fn unknown_rows(problems: &[Box<ProblemDetails>]) -> Option<CommandError> {
     let rows: Vec<_> = problems.iter().flat_map(|it| &it.errors).map(|it| &*it.detail).collect();
     let is_cut = rows.len() > NAMED_BY_STORE || problems.len() > 1;
     let detail = [&*problems.first()?.detail].into_iter();

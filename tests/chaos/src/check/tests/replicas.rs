@@ -13,7 +13,7 @@ fn different_contents_are_found() {
 }
 
 /// A correct history with a change to the verification of one replica.
-fn with_verification(replica: usize, change: fn(&mut Verification)) -> History {
+fn with_verification(replica: usize, change: fn(&mut VerificationReport)) -> History {
     let mut history = history();
     change(history.replicas[replica].verification.as_mut().unwrap());
     history

@@ -161,7 +161,7 @@ impl Injector {
     async fn member_id(&self, node: usize) -> Option<u64> {
         self.cluster.await_ready(node, CHANGE_TIMEOUT).await.ok()?;
         let reply = self.cluster.client(REQUEST_TIMEOUT).get(node, "/v1/cluster").await.ok()?;
-        let members = reply.json::<api::Cluster>().ok()?.members.into_iter();
+        let members = reply.json::<api::ClusterStatus>().ok()?.members.into_iter();
         members.filter(|member| member.name == self.cluster.name(node)).map(|m| m.id).max()
     }
 }

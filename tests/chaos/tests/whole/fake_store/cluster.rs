@@ -1,7 +1,7 @@
 //! The status of the cluster and the verification of a node.
 
 use axum::{Router, extract::State, http::StatusCode, response::Response, routing::get};
-use pygmy_client::api::{Cluster, HashAt, Member, Verification};
+use pygmy_client::api::{ClusterStatus, HashAt, Member, VerificationReport};
 
 use super::{NODES, Node, state::respond};
 
@@ -24,25 +24,21 @@ async fn status(State(node): State<Node>) -> Response {
         lag: None,
         version: None,
     };
-    let cluster = Cluster {
-        cluster_id: "fake".into(),
-        leader: Some("node1".into()),
-        term: 1,
-        maintenance: false,
-        members: (1..=NODES).map(member).collect(),
-    };
+    let mut cluster = ClusterStatus::default();
+    cluster.cluster_id = "fake".into();
+    cluster.leader = Some("node1".into());
+    cluster.term = 1;
+    cluster.members = (1..=NODES).map(member).collect();
     respond(&node, StatusCode::OK, index, &cluster)
 }
 
 async fn verify(State(node): State<Node>) -> Response {
     let index = node.store.lock().unwrap().index;
-    let verification = Verification {
-        node: node.name.clone(),
-        index,
-        ok: true,
-        state_hash: "0".into(),
-        hash_ring: vec![HashAt { index: 1, hash: "1".into() }],
-        checks: Vec::new(),
-    };
+    let mut verification = VerificationReport::default();
+    verification.node = node.name.clone();
+    verification.index = index;
+    verification.ok = true;
+    verification.state_hash = "0".into();
+    verification.hash_ring = vec![HashAt { index: 1, hash: "1".into() }];
     respond(&node, StatusCode::OK, index, &verification)
 }

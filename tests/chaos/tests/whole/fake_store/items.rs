@@ -9,7 +9,9 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use pygmy_client::api::{ChangeStock, Item, ItemPage, LedgerPage, PutItem};
+use pygmy_client::api::{
+    ChangeStockBody, ItemDetails, ItemDetailsPage, LedgerDetailsPage, PutItemBody,
+};
 
 use super::{
     Node, TIME,
@@ -25,24 +27,24 @@ pub(super) fn router() -> Router<Node> {
 }
 
 impl Store {
-    fn item_with(&self, id: u64, counts: &Counts) -> Item {
+    fn item_with(&self, id: u64, counts: &Counts) -> ItemDetails {
         let stock = counts.stock[&id].max(0) as u64;
         let reserved = stock.saturating_sub(counts.available(id).max(0) as u64);
-        Item {
-            id,
-            title: format!("Item {id}"),
-            topic: "Misc".into(),
-            price_cents: self.prices[&id],
-            stock,
-            reserved,
-            available: stock - reserved,
-            version: counts.versions[&id],
-            created_at: TIME.into(),
-            updated_at: TIME.into(),
-        }
+        let mut item = ItemDetails::default();
+        item.id = id;
+        item.title = format!("Item {id}");
+        item.topic = "Misc".into();
+        item.price_cents = self.prices[&id];
+        item.stock = stock;
+        item.reserved = reserved;
+        item.available = stock - reserved;
+        item.version = counts.versions[&id];
+        item.created_at = TIME.into();
+        item.updated_at = TIME.into();
+        item
     }
 
-    fn item(&self, id: u64) -> Item {
+    fn item(&self, id: u64) -> ItemDetails {
         self.item_with(id, &self.counts)
     }
 }
@@ -51,7 +53,7 @@ async fn put(
     State(node): State<Node>,
     Path(id): Path<u64>,
     headers: HeaderMap,
-    Json(put): Json<PutItem>,
+    Json(put): Json<PutItemBody>,
 ) -> Response {
     let mut store = node.store.lock().unwrap();
     store.reply_once(&node, &headers, format!("{put:?}"), |store| {
@@ -65,7 +67,7 @@ async fn change_stock(
     State(node): State<Node>,
     Path(id): Path<u64>,
     headers: HeaderMap,
-    Json(change): Json<ChangeStock>,
+    Json(change): Json<ChangeStockBody>,
 ) -> Response {
     let delta = change.delta.unwrap();
     let mut store = node.store.lock().unwrap();
@@ -104,12 +106,13 @@ async fn list(State(node): State<Node>) -> Response {
     let mut store = node.store.lock().unwrap();
     store.expire_reservations(node.bug);
     let items = store.counts.stock.keys().map(|id| store.item(*id)).collect();
-    respond(&node, StatusCode::OK, store.index, &ItemPage { items, next_cursor: None })
+    respond(&node, StatusCode::OK, store.index, &ItemDetailsPage::new(items, None))
 }
 
 async fn ledger(State(node): State<Node>, Path(id): Path<u64>) -> Response {
     let store = node.store.lock().unwrap();
     let rows = store.ledger.iter().rev().filter(|(item, _)| *item == id);
-    let page = LedgerPage { rows: rows.map(|(_, row)| row.clone()).collect(), next_cursor: None };
+    let mut page = LedgerDetailsPage::default();
+    page.rows = rows.map(|(_, row)| row.clone()).collect();
     respond(&node, StatusCode::OK, store.index, &page)
 }

@@ -11,8 +11,9 @@ use axum::{
 };
 use jiff::Timestamp;
 use pygmy_client::api::{
-    CancelOrder, NewBatchOrder, NewOrder, NewOrderBatch, NewOrderLine, Order, OrderBatch,
-    OrderLine, OrderPage, OrderResult, OrderResultStatus, Problem,
+    CancelBody, NewBatchOrderBody, NewOrderBatchBody, NewOrderBody, NewOrderLineBody,
+    OrderBatchDetails, OrderDetails, OrderDetailsPage, OrderLineDetails, OrderResultDetails,
+    OrderResultStatus,
 };
 
 use super::{
@@ -29,7 +30,7 @@ pub(super) fn router() -> Router<Node> {
 }
 
 impl Store {
-    fn sell(&mut self, bug: Bug, request: &NewOrder) -> (StatusCode, String) {
+    fn sell(&mut self, bug: Bug, request: &NewOrderBody) -> (StatusCode, String) {
         self.purchases += 1;
         if let Err(refusal) = self.check_stock(bug, &request.lines) {
             return refusal;
@@ -46,53 +47,54 @@ impl Store {
     pub(super) fn check_stock(
         &self,
         bug: Bug,
-        lines: &[NewOrderLine],
+        lines: &[NewOrderLineBody],
     ) -> Result<(), (StatusCode, String)> {
         let oversold = i64::from(bug == Bug::Oversells);
         for (position, line) in lines.iter().enumerate() {
-            let available = self.counts.available(line.item);
+            let item = line.item.unwrap();
+            let available = self.counts.available(item);
             if available + oversold < line.quantity as i64 {
-                let refusal = Problem {
-                    item: Some(line.item),
-                    line: Some(position),
-                    requested: Some(line.quantity),
-                    available: Some(available.max(0) as u64),
-                    ..problem(409, "out_of_stock")
-                };
+                let mut refusal = problem(409, "out_of_stock");
+                refusal.item = Some(item);
+                refusal.line = Some(position);
+                refusal.requested = Some(line.quantity);
+                refusal.available = Some(available.max(0) as u64);
                 return Err((StatusCode::CONFLICT, serde_json::to_string(&refusal).unwrap()));
             }
         }
         Ok(())
     }
 
-    pub(super) fn order_lines(&self, lines: &[NewOrderLine]) -> Vec<OrderLine> {
-        let lines = lines.iter().map(|line| OrderLine {
-            item: line.item,
-            title: format!("Item {}", line.item),
-            quantity: line.quantity,
-            unit_price_cents: self.prices[&line.item],
+    pub(super) fn order_lines(&self, lines: &[NewOrderLineBody]) -> Vec<OrderLineDetails> {
+        let lines = lines.iter().map(|line| {
+            let mut sold = OrderLineDetails::default();
+            sold.item = line.item.unwrap();
+            sold.title = format!("Item {}", sold.item);
+            sold.quantity = line.quantity;
+            sold.unit_price_cents = self.prices[&sold.item];
+            sold
         });
         lines.collect()
     }
 
     /// The next order, which is not placed yet.
-    pub(super) fn new_order(&self, lines: Vec<OrderLine>, reference: Option<String>) -> Order {
-        Order {
-            id: self.orders.len() as u64 + 1,
-            total_cents: total_cents(&lines),
-            lines,
-            status: "placed".into(),
-            customer: None,
-            reference,
-            placed_at: TIME.into(),
-            index: self.index,
-            reservation: None,
-            cancelled_at: None,
-            cancel_reason: None,
-        }
+    pub(super) fn new_order(
+        &self,
+        lines: Vec<OrderLineDetails>,
+        reference: Option<String>,
+    ) -> OrderDetails {
+        let mut order = OrderDetails::default();
+        order.id = self.orders.len() as u64 + 1;
+        order.total_cents = total_cents(&lines);
+        order.lines = lines;
+        order.status = "placed".into();
+        order.reference = reference;
+        order.placed_at = TIME.into();
+        order.index = self.index;
+        order
     }
 
-    pub(super) fn place(&mut self, order: Order) {
+    pub(super) fn place(&mut self, order: OrderDetails) {
         for line in &order.lines {
             self.change_stock(line.item, -(line.quantity as i64), "sold", Some(order.id));
         }
@@ -107,11 +109,9 @@ impl Store {
             return wrong_state("cancelled");
         }
         self.cancellations += 1;
-        let cancelled = Order {
-            status: "cancelled".into(),
-            cancelled_at: Some(Timestamp::now().to_string()),
-            ..order.clone()
-        };
+        let mut cancelled = order.clone();
+        cancelled.status = "cancelled".into();
+        cancelled.cancelled_at = Some(Timestamp::now().to_string());
         let body = serde_json::to_string(&cancelled).unwrap();
         if bug == Bug::LosesCancellations && self.cancellations.is_multiple_of(5) {
             return (StatusCode::OK, body);
@@ -125,17 +125,18 @@ impl Store {
     }
 }
 
-pub(super) fn total_cents(lines: &[OrderLine]) -> u64 {
+pub(super) fn total_cents(lines: &[OrderLineDetails]) -> u64 {
     lines.iter().map(|line| line.quantity * line.unit_price_cents).sum()
 }
 
 async fn buy(State(node): State<Node>, headers: HeaderMap, body: String) -> Response {
-    let request: NewOrder = serde_json::from_str(&body).unwrap();
+    let request: NewOrderBody = serde_json::from_str(&body).unwrap();
     let mut store = node.store.lock().unwrap();
     if node.bug == Bug::ErrorsWithoutOutcome {
         store.purchases += 1;
         if store.purchases.is_multiple_of(100) {
-            let problem = Problem { outcome: None, ..problem(504, "timeout") };
+            let mut problem = problem(504, "timeout");
+            problem.outcome = None;
             return respond(&node, StatusCode::GATEWAY_TIMEOUT, store.index, &problem);
         }
     }
@@ -144,29 +145,32 @@ async fn buy(State(node): State<Node>, headers: HeaderMap, body: String) -> Resp
 }
 
 /// The form in which requests are compared, so that a key of a batch can be repeated alone.
-fn encode(request: &NewOrder) -> String {
+fn encode(request: &NewOrderBody) -> String {
     serde_json::to_string(request).unwrap()
 }
 
 /// Places each order independently.
-async fn batch(State(node): State<Node>, Json(batch): Json<NewOrderBatch>) -> Response {
+async fn batch(State(node): State<Node>, Json(batch): Json<NewOrderBatchBody>) -> Response {
     let mut store = node.store.lock().unwrap();
     let mut results = Vec::new();
-    for NewBatchOrder { lines, customer, reference, idempotency_key } in batch.orders {
-        let request = NewOrder { lines, customer, reference };
+    for NewBatchOrderBody { lines, customer, reference, idempotency_key, .. } in batch.orders {
+        let mut request = NewOrderBody::new(lines);
+        request.customer = customer;
+        request.reference = reference;
         let (encoded, key) = (encode(&request), idempotency_key.unwrap());
         let applied =
             store.apply_once(node.bug, &key, encoded, |store| store.sell(node.bug, &request));
         let (reply, replayed) = applied.unwrap();
         let is_placed = reply.status.is_success();
-        results.push(OrderResult {
-            status: if is_placed { OrderResultStatus::Placed } else { OrderResultStatus::Refused },
-            replayed,
-            order: is_placed.then(|| serde_json::from_str(&reply.body).unwrap()),
-            problem: (!is_placed).then(|| serde_json::from_str(&reply.body).unwrap()),
-        });
+        let mut result = OrderResultDetails::default();
+        result.status =
+            if is_placed { OrderResultStatus::Placed } else { OrderResultStatus::Refused };
+        result.replayed = replayed;
+        result.order = is_placed.then(|| serde_json::from_str(&reply.body).unwrap());
+        result.problem = (!is_placed).then(|| serde_json::from_str(&reply.body).unwrap());
+        results.push(result);
     }
-    respond(&node, StatusCode::OK, store.index, &OrderBatch { results })
+    respond(&node, StatusCode::OK, store.index, &OrderBatchDetails::new(results))
 }
 
 async fn read(State(node): State<Node>, Path(id): Path<u64>) -> Response {
@@ -185,17 +189,17 @@ async fn list(State(node): State<Node>, Query(query): Query<HashMap<String, Stri
     // The cursor begins with characters that clients must encode.
     let from = query.get("cursor").map_or(0, |cursor| cursor[2..].parse::<usize>().unwrap());
     let store = node.store.lock().unwrap();
-    let orders: Vec<Order> = store.orders.iter().skip(from).take(limit).cloned().collect();
+    let orders: Vec<OrderDetails> = store.orders.iter().skip(from).take(limit).cloned().collect();
     let until = from + orders.len();
     let next_cursor = (until < store.orders.len()).then(|| format!("&={until}"));
-    respond(&node, StatusCode::OK, store.index, &OrderPage { orders, next_cursor })
+    respond(&node, StatusCode::OK, store.index, &OrderDetailsPage::new(orders, next_cursor))
 }
 
 async fn cancel(
     State(node): State<Node>,
     Path(id): Path<u64>,
     headers: HeaderMap,
-    Json(_): Json<CancelOrder>,
+    Json(_): Json<CancelBody>,
 ) -> Response {
     let mut store = node.store.lock().unwrap();
     let bug = node.bug;

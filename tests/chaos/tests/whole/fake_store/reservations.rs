@@ -11,7 +11,8 @@ use axum::{
 };
 use jiff::{SignedDuration, Timestamp};
 use pygmy_client::api::{
-    Change, ChangePage, NewReservation, Order, OrderLine, Reservation, ReservationPage,
+    ChangeDetails, ChangeDetailsPage, NewReservationBody, OrderLineDetails, ReservationDetails,
+    ReservationDetailsPage,
 };
 
 use super::{
@@ -49,7 +50,7 @@ impl Store {
     }
 
     /// Reserves the units of these lines if `sign` is 1, and releases them if it is -1.
-    fn change_reserved(&mut self, lines: &[OrderLine], sign: i64) {
+    fn change_reserved(&mut self, lines: &[OrderLineDetails], sign: i64) {
         for line in lines {
             let units = sign * line.quantity as i64;
             *self.counts.reserved.entry(line.item).or_default() += units;
@@ -64,11 +65,15 @@ impl Store {
     }
 
     fn add_change(&mut self, id: u64, what: &str) {
-        let (index, kind) = (self.index, "reservation".to_owned());
-        self.changes.push(Change { index, kind, id, what: what.into() });
+        let mut change = ChangeDetails::default();
+        change.index = self.index;
+        change.kind = "reservation".into();
+        change.id = id;
+        change.what = what.into();
+        self.changes.push(change);
     }
 
-    fn reserve(&mut self, bug: Bug, request: NewReservation) -> (StatusCode, String) {
+    fn reserve(&mut self, bug: Bug, request: NewReservationBody) -> (StatusCode, String) {
         if let Err(refusal) = self.check_stock(bug, &request.lines) {
             return refusal;
         }
@@ -77,19 +82,15 @@ impl Store {
         let id = self.reservations.len() as u64 + 1;
         self.change_reserved(&lines, 1);
         let duration = SignedDuration::from_secs(request.ttl_seconds as i64);
-        let reservation = Reservation {
-            id,
-            total_cents: total_cents(&lines),
-            lines,
-            status: "held".into(),
-            order: None,
-            customer: None,
-            reference: request.reference,
-            created_at: now.to_string(),
-            expires_at: (now + duration).to_string(),
-            ended_at: None,
-            index: self.index,
-        };
+        let mut reservation = ReservationDetails::default();
+        reservation.id = id;
+        reservation.total_cents = total_cents(&lines);
+        reservation.lines = lines;
+        reservation.status = "held".into();
+        reservation.reference = request.reference;
+        reservation.created_at = now.to_string();
+        reservation.expires_at = (now + duration).to_string();
+        reservation.index = self.index;
         self.add_change(id, "created");
         let body = serde_json::to_string(&reservation).unwrap();
         self.reservations.push(reservation);
@@ -115,9 +116,10 @@ impl Store {
             Ok(position) => position,
             Err(refusal) => return refusal,
         };
-        let Reservation { lines, reference, .. } = self.reservations[position].clone();
+        let ReservationDetails { lines, reference, .. } = self.reservations[position].clone();
         self.change_reserved(&lines, -1);
-        let order = Order { reservation: Some(id), ..self.new_order(lines, reference) };
+        let mut order = self.new_order(lines, reference);
+        order.reservation = Some(id);
         self.reservations[position].order = Some(order.id);
         let body = serde_json::to_string(&order).unwrap();
         self.place(order);
@@ -138,7 +140,7 @@ impl Store {
 }
 
 async fn reserve(State(node): State<Node>, headers: HeaderMap, body: String) -> Response {
-    let request: NewReservation = serde_json::from_str(&body).unwrap();
+    let request: NewReservationBody = serde_json::from_str(&body).unwrap();
     let mut store = node.store.lock().unwrap();
     store.reply_once(&node, &headers, body, |store| store.reserve(node.bug, request))
 }
@@ -156,9 +158,10 @@ async fn release(State(node): State<Node>, Path(id): Path<u64>, headers: HeaderM
 async fn list(State(node): State<Node>, Query(query): Query<HashMap<String, String>>) -> Response {
     let mut store = node.store.lock().unwrap();
     store.expire_reservations(node.bug);
-    let is_wanted = |one: &&Reservation| query.get("status").is_none_or(|is| *is == one.status);
+    let is_wanted =
+        |one: &&ReservationDetails| query.get("status").is_none_or(|is| *is == one.status);
     let reservations = store.reservations.iter().filter(is_wanted).cloned().collect();
-    let page = ReservationPage { reservations, next_cursor: None };
+    let page = ReservationDetailsPage::new(reservations, None);
     respond(&node, StatusCode::OK, store.index, &page)
 }
 
@@ -172,13 +175,15 @@ async fn changes(
     if let Some(last) = headers.get("last-event-id") {
         let last: u64 = last.to_str().unwrap().parse().unwrap();
         let later = store.changes.iter().filter(|change| change.index > last);
-        let event = |change: &Change| {
+        let event = |change: &ChangeDetails| {
             format!("id: {}\ndata: [{}]\n\n", change.index, serde_json::to_string(change).unwrap())
         };
         return later.map(event).collect::<String>().into_response();
     }
     let after: u64 = query["after"].parse().unwrap();
     let later = store.changes.iter().filter(|change| change.index > after);
-    let page = ChangePage { changes: later.cloned().collect(), next_after: store.index };
+    let mut page = ChangeDetailsPage::default();
+    page.changes = later.cloned().collect();
+    page.next_after = store.index;
     respond(&node, StatusCode::OK, store.index, &page)
 }

@@ -6,7 +6,9 @@ use axum::{
     http::{HeaderMap, StatusCode},
     response::{IntoResponse, Response},
 };
-use pygmy_client::api::{Change, LedgerRow, Order, Problem, Reservation, WriteOutcome};
+use pygmy_client::api::{
+    ChangeDetails, LedgerRowDetails, OrderDetails, ProblemDetails, ReservationDetails, WriteOutcome,
+};
 
 use super::{Bug, Node, TIME};
 
@@ -15,11 +17,11 @@ pub(super) struct Store {
     pub(super) index: u64,
     pub(super) counts: Counts,
     pub(super) prices: BTreeMap<u64, u64>,
-    pub(super) orders: Vec<Order>,
-    pub(super) reservations: Vec<Reservation>,
+    pub(super) orders: Vec<OrderDetails>,
+    pub(super) reservations: Vec<ReservationDetails>,
     /// The rows of all ledgers with their items, oldest first.
-    pub(super) ledger: Vec<(u64, LedgerRow)>,
-    pub(super) changes: Vec<Change>,
+    pub(super) ledger: Vec<(u64, LedgerRowDetails)>,
+    pub(super) changes: Vec<ChangeDetails>,
     /// For each key, the first request and its reply.
     keys: HashMap<String, (String, Reply)>,
     pub(super) purchases: u64,
@@ -56,15 +58,12 @@ impl Store {
     pub(super) fn change_stock(&mut self, id: u64, delta: i64, reason: &str, order: Option<u64>) {
         *self.counts.stock.entry(id).or_default() += delta;
         self.counts.versions.insert(id, self.index);
-        let row = LedgerRow {
-            delta,
-            reason: reason.into(),
-            reference: None,
-            order,
-            reservation: None,
-            index: self.index,
-            at: TIME.into(),
-        };
+        let mut row = LedgerRowDetails::default();
+        row.delta = delta;
+        row.reason = reason.into();
+        row.order = order;
+        row.index = self.index;
+        row.at = TIME.into();
         self.ledger.push((id, row));
     }
 
@@ -144,25 +143,15 @@ pub(super) fn respond(
     Reply { status, index, body: serde_json::to_string(body).unwrap() }.into_response(node)
 }
 
-pub(super) fn problem(status: u16, code: &str) -> Problem {
-    Problem {
-        kind: format!("about:blank#{code}"),
-        title: code.into(),
-        status,
-        detail: code.into(),
-        instance: None,
-        code: code.into(),
-        outcome: Some(WriteOutcome::NotApplied),
-        retryable: false,
-        item: None,
-        line: None,
-        requested: None,
-        available: None,
-        current_version: None,
-        state: None,
-        oldest_after: None,
-        errors: Vec::new(),
-    }
+pub(super) fn problem(status: u16, code: &str) -> ProblemDetails {
+    let mut problem = ProblemDetails::default();
+    problem.kind = format!("about:blank#{code}");
+    problem.title = code.into();
+    problem.status = status;
+    problem.detail = code.into();
+    problem.code = code.into();
+    problem.outcome = Some(WriteOutcome::NotApplied);
+    problem
 }
 
 /// The refusal of a write for an order or reservation that does not exist.
@@ -172,7 +161,8 @@ pub(super) fn not_found() -> (StatusCode, String) {
 
 /// The refusal of a write that the status of the order or reservation does not allow.
 pub(super) fn wrong_state(state: &str) -> (StatusCode, String) {
-    let refusal = Problem { state: Some(state.into()), ..problem(409, "wrong_state") };
+    let mut refusal = problem(409, "wrong_state");
+    refusal.state = Some(state.into());
     (StatusCode::CONFLICT, serde_json::to_string(&refusal).unwrap())
 }
 
