@@ -12,7 +12,7 @@ use std::{
 use self::imports::Modules;
 
 /// The crates of the workspace, by directory.
-const CRATES: [&str; 16] = [
+const CRATES: [&str; 15] = [
     "",
     "base",
     "bench",
@@ -28,7 +28,6 @@ const CRATES: [&str; 16] = [
     "tests/harness",
     "tests/instructions",
     "tests/baselines",
-    "tests/released-client",
 ];
 /// The folders of `storage/src`, from the bottom up.
 const STORAGE_LAYERS: [&str; 7] = ["disk", "model", "packed", "state", "apply", "query", "persist"];
@@ -138,7 +137,7 @@ fn bincode_is_named_in_one_file() {
 
 #[test]
 fn openraft_is_named_in_one_crate() {
-    let words = ["openraft::", "openraft_rt::", "openraft_rt_tokio::", "openraft_rt_sim::"];
+    let words = ["openraft::", "openraft_rt::", "openraft_rt_tokio::"];
     let found = forbidden_uses(&words, |file| file.starts_with("raft/"));
     expect_none(&found, "only raft/ may name openraft");
 }
@@ -226,7 +225,10 @@ fn dependencies_point_one_way() {
     );
     assert_eq!(own("tests/harness"), set(&["pygmy-client"]));
     assert_eq!(own("tests/chaos"), set(&["pygmy-bench", "pygmy-client", "pygmy-harness"]));
-    assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));
+    assert_eq!(
+        own("tests/fuzz"),
+        set(&["pygmy", "pygmy-http", "pygmy-raft", "pygmy-rest", "pygmy-storage"])
+    );
     assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
     assert_eq!(
         own("tests/baselines"),
@@ -239,8 +241,6 @@ fn dependencies_point_one_way() {
             "pygmy-storage"
         ])
     );
-    let released = ["pygmy", "pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"];
-    assert_eq!(own("tests/released-client"), set(&released));
     assert_eq!(members(), set(&CRATES[1..]));
 }
 
@@ -254,7 +254,7 @@ fn storage_layers_point_one_way() {
     let sources = sources();
     let files = sources.keys().filter_map(|file| file.strip_prefix("storage/src/"));
     let top: BTreeSet<_> = files.filter_map(|file| file.split('/').next()).collect();
-    assert_eq!(top, STORAGE_LAYERS.into_iter().chain(["lib.rs", "released.rs"]).collect());
+    assert_eq!(top, STORAGE_LAYERS.into_iter().chain(["lib.rs"]).collect());
     let found = Modules::read(&sources).upward_uses(STORAGE_ROOT, &STORAGE_LAYERS);
     expect_none(&found, &format!("each of {STORAGE_LAYERS:?} uses only those before it"));
 }
@@ -410,65 +410,6 @@ fn rules_of_feature_levels_have_names() {
         }
     }
     expect_none(&found, "give the rule a name in storage/src/disk/level.rs");
-}
-
-#[test]
-fn released_storage_paths_are_unused() {
-    let mut sources = sources();
-    sources.retain(|file, _| !file.starts_with("tests/released-client/"));
-    sources.get_mut("storage/src/released.rs").expect("it defines the paths").clear();
-    let allowed = [&STORAGE_LAYERS[..], &["Error", "Result"]].concat();
-    let found = Modules::read(&sources).other_entries("pygmy_storage", STORAGE_ROOT, &allowed);
-    expect_none(&found, "storage/src/released.rs is for other programs; name the layer");
-}
-
-/// Behind a glob, a new `pub` would become a promise unnoticed.
-#[test]
-fn exports_are_named() {
-    let mut found = Vec::new();
-    for (file, text) in sources().iter().filter(|(file, _)| !file.contains("tests")) {
-        let exports = text.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next());
-        // That module is a list of names itself.
-        let globs = exports.filter(|export| export.contains('*') && *export != "released::*");
-        found.extend(globs.map(|glob| format!("{file}: {glob}")));
-    }
-    expect_none(&found, "name each exported item");
-}
-
-/// It compares names, so it misses new variants, and items with the name of a released one.
-#[test]
-fn new_internals_are_private_or_hidden() {
-    let sources = sources();
-    let split = |c: char| !c.is_alphanumeric() && c != '_';
-    let lists = sources.iter().filter(|(file, _)| file.starts_with("tests/released-client/"));
-    let released: BTreeSet<_> = lists.flat_map(|(_, text)| text.split(split)).collect();
-    let is_internal = |file: &str| {
-        let is_hidden = ["raft/src/inline.rs", "raft/src/production.rs"].contains(&file);
-        !is_hidden && (file.starts_with("raft/src/") || file.starts_with("storage/src/"))
-    };
-    let kinds = ["async", "const", "enum", "fn", "mod", "static", "struct", "trait", "type"];
-    let mut found = Vec::new();
-    for (file, text) in sources.iter().filter(|(file, _)| is_internal(file)) {
-        // The indentation of the hidden or private item that contains this line.
-        let mut within = None;
-        for (number, line) in code(text).filter(|(_, line)| !line.trim().is_empty()) {
-            let depth = line.len() - line.trim_start().len();
-            if line.trim() == "#[doc(hidden)]"
-                || ["pub(", "struct "].iter().any(|start| line.starts_with(start))
-            {
-                within.get_or_insert(depth);
-            }
-            if let Some(item) = line.trim().strip_prefix("pub ")
-                && let Some(name) = item.split(split).find(|word| !kinds.contains(word))
-                && !released.contains(name)
-                && within.is_none()
-            {
-                found.push(format!("{file}:{number}: {name}"));
-            }
-            within.take_if(|start| depth == *start && line.ends_with(['}', ';', ',']));
-        }
-    }
-    expect_none(&found, "make it private, or mark it #[doc(hidden)]");
 }
 
 #[test]
@@ -689,10 +630,6 @@ fn rules_about_imports_detect_violations() {
 
     let circle = "a uses b (x/a/inner.rs: crate::b)\n    b uses a (x/b.rs: crate::a::A)";
     assert_eq!(Modules::read(&crate_with("use crate::b;")).circles(), [circle]);
-    let sources = crate_with("use {x::{a::A, old}, crate::Renamed, super::super::Root};");
-    let entries = Modules::read(&sources).other_entries("x", "x/lib.rs", &["a", "b", "*"]);
-    let expected = ["crate::Renamed", "super::super::Root", "x::old"];
-    assert_eq!(entries, expected.map(|path| format!("x/a/inner.rs: {path}")));
 }
 
 #[test]

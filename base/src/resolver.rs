@@ -65,7 +65,6 @@ impl fmt::Debug for Resolver {
 }
 
 impl Resolver {
-    #[doc(hidden)]
     pub fn with_lookup(
         lookup: impl Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync + 'static,
     ) -> Self {
@@ -89,7 +88,6 @@ impl Resolver {
     }
 
     /// The socket addresses of `host:port`.
-    #[doc(hidden)]
     pub async fn resolve_address(&self, address: &str) -> io::Result<Vec<SocketAddr>> {
         if let Ok(literal) = address.parse() {
             return Ok(vec![literal]);
@@ -102,7 +100,6 @@ impl Resolver {
 
     /// Waits until a lookup of the name in `host:port` has ended, now or earlier. A call to the
     /// address reports a failure.
-    #[doc(hidden)]
     pub async fn await_first_lookup(&self, address: &str) {
         let name = split(address).filter(|_| address.parse::<SocketAddr>().is_err());
         let Some(Ok(mut state)) = name.map(|(host, _)| self.refresh(host)) else { return };
@@ -111,7 +108,6 @@ impl Resolver {
     }
 
     /// Describes the lookup that connections to `host:port` are waiting for, if there is one.
-    #[doc(hidden)]
     pub fn pending(&self, address: &str) -> Option<String> {
         let (host, _) = split(address)?;
         let names = self.names.lock();

@@ -5,7 +5,6 @@
 pub const IGNORE_FILE_LIMIT: &str = "ignore_file_limit";
 
 /// A facade takes an attempt whose connection has failed for one that was not sent.
-#[doc(hidden)]
 pub const FORGET_LOST_ANSWER: &str = "forget_lost_answer";
 
 /// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.

@@ -281,7 +281,6 @@ pub struct StoreSession {
 
 impl StoreSession {
     /// Sends a JSON body without an idempotency key, for a load that [`Kind`] does not have.
-    #[doc(hidden)]
     pub async fn send(&mut self, method: Method, path: &str, body: String) -> Result<(), Fault> {
         let uri = Uri::try_from(path).map_err(|why| Fault::refusal("bad path", why.to_string()))?;
         self.exchange(request(method, uri, None, body.into()), false).await.map(drop)

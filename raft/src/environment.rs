@@ -26,7 +26,6 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
 
     /// Calls [`blocking`](Self::blocking), and boxes its future: Rust 1.90 cannot prove generic
     /// code `Send` that awaits it directly.
-    #[doc(hidden)]
     fn offload<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
     ) -> BoxFuture<'static, T> {
@@ -38,7 +37,6 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
     ///
     /// sled and the allocator keep megabytes of freed memory for each thread until that thread uses
     /// them again. In a pool, each thread would keep its share.
-    #[doc(hidden)]
     fn offload_bulk<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
     ) -> BoxFuture<'static, T> {
@@ -65,7 +63,6 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
 
     /// The time since the machine has booted, including its sleep. Without it, log time uses the
     /// monotonic clock of the runtime.
-    #[doc(hidden)]
     fn uptime() -> Option<Duration> {
         None
     }

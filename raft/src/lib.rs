@@ -1,21 +1,20 @@
-//! Pygmy's replication: the only crate that names openraft.
+//! Internal to Pygmy: the replication, and the only crate that names openraft.
 //!
 //! Generic over the [`environment::Environment`], so that the same log store, state machine and
 //! node run on tokio and in a deterministic simulation. From the bottom up: [`log_store`] and
 //! [`state_machine`] adapt `pygmy-storage` to openraft, `peer` carries calls between members,
 //! [`node`] is one member, and [`network`] passes the calls of the others to it.
-//!
-//! Items that this documentation hides and no release has shown are internal, and may change.
+
+// Most items are public for the other crates of Pygmy only.
+#![allow(missing_docs)]
 
 pub mod archive;
 mod backoff;
-mod compat;
 pub mod credentials;
 pub mod disk_state;
 pub mod environment;
 mod hash_samples;
 pub mod identity;
-#[doc(hidden)]
 pub mod inline;
 pub mod log_store;
 pub mod log_throttle;
@@ -25,7 +24,6 @@ pub mod network;
 pub mod node;
 pub mod offline_backup;
 mod peer;
-#[doc(hidden)]
 pub mod production;
 pub mod proposal;
 pub mod read_view;
@@ -36,5 +34,3 @@ pub mod snapshot_file;
 pub mod state_machine;
 pub mod types;
 mod watermark;
-
-pub use pygmy_base::coalesce;

@@ -19,7 +19,6 @@ pub struct Proposed {
     /// The command.
     pub command: Command,
     /// The token that has sent it.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub author: Author,
 }

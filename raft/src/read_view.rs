@@ -253,7 +253,6 @@ impl ReadViews {
     }
 
     /// The same, even if it was revoked.
-    #[doc(hidden)]
     pub fn token_or_revoked(&self, hash: &TokenHash) -> Option<Arc<Token>> {
         self.tokens.load().get_or_revoked(hash).cloned()
     }
@@ -362,7 +361,6 @@ fn next_index(state: &State) -> u64 {
 ///
 /// In the form of the first feature level the first byte is 0 or 1, the tag of an `Option`. In
 /// later forms it is the number of the level.
-#[doc(hidden)]
 pub fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -> Arc<[u8]> {
     let Record { level, mut bytes } = Record::of(&(Encode(&last_applied), Encode(membership)));
     if level > Level::FIRST {
@@ -372,7 +370,6 @@ pub fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -
 }
 
 /// Decodes the form of [`encode_raft`].
-#[doc(hidden)]
 pub fn decode_raft(bytes: &[u8]) -> Result<(Option<LogId>, StoredMembership), Error> {
     let what = "last applied and membership";
     let (Decode(last_applied), Decode(membership)) = match bytes {

@@ -5,9 +5,7 @@ use std::{cmp::Ordering, fmt, marker::PhantomData};
 use futures_util::FutureExt;
 use openraft::{RaftTypeConfig, impls, type_config::TypeConfigExt};
 
-// Programs of 0.1.0 import these from here.
-#[doc(hidden)]
-pub use crate::{
+use crate::{
     environment::{Environment, Tokio},
     member::{ClusterId, Member, NodeId, Role},
     proposal::{EntryData, Reply},

@@ -129,9 +129,57 @@ pub struct Facade {
 }
 
 impl Facade {
-    /// Starts the background tasks. Must be called within a tokio runtime.
-    pub fn start(settings: Settings) -> Arc<Self> {
-        start_with(settings, None)
+    /// Starts the background tasks. Must be called within a tokio runtime. `tls` is for the
+    /// connections to the members.
+    pub fn start(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Self> {
+        let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
+        let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
+        let semaphore =
+            |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
+        let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
+        let body_budget = settings.body_budget.max(longest_bodies);
+        let via = format!("{FACADE_VIA}{:016x}", rand::random::<u64>());
+        let (read_index, pending_reads) = ReadIndex::new();
+        let names = resolver::NameService::default();
+        let core = Arc::new(Core {
+            client: upstream::client(
+                settings.connect_timeout,
+                settings.max_in_flight,
+                tls.clone(),
+                names.clone(),
+            ),
+            stream_client: upstream::stream_client(settings.connect_timeout, tls, names),
+            members: Members::new(&settings.seeds, backoff),
+            cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
+            cache_hits: AtomicU64::new(0),
+            tokens: authentication::KnownTokens::new(),
+            own_token: tokio::sync::watch::Sender::new(settings.authorization.clone()),
+            is_unauthorized: AtomicBool::new(false),
+            metrics: RequestMetrics::start(),
+            read_index,
+            requests: semaphore(settings.max_in_flight),
+            writes: semaphore(writes_max),
+            feeds: semaphore(settings.max_feeds),
+            body_budget: semaphore(body_budget / proxy::BODY_UNIT),
+            replies: ReplyBudget::default(),
+            #[cfg(test)]
+            network: std::sync::OnceLock::new(),
+            via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
+            loop_detected: AtomicBool::new(false),
+            stopping: tokio::sync::watch::Sender::new(false),
+            settings,
+        });
+        let tasks = vec![
+            tokio::spawn(health_check::run(Arc::clone(&core))).abort_handle(),
+            tokio::spawn(invalidation::run(Arc::clone(&core))).abort_handle(),
+            tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
+        ];
+        Arc::new(Self { core, tasks: Mutex::new(tasks) })
+    }
+
+    /// Replaces the token of a facade that has one.
+    pub fn replace_token(&self, authorization: HeaderValue) {
+        self.core.own_token.send_replace(Some(authorization));
     }
 
     /// The whole API, for [`pygmy_http::serve::serve`].
@@ -152,57 +200,6 @@ impl Facade {
             task.abort();
         }
     }
-}
-
-/// [`Facade::start`], with TLS to the members if it is given.
-pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
-    let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
-    let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
-    let semaphore = |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
-    let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
-    let body_budget = settings.body_budget.max(longest_bodies);
-    let via = format!("{FACADE_VIA}{:016x}", rand::random::<u64>());
-    let (read_index, pending_reads) = ReadIndex::new();
-    let names = resolver::NameService::default();
-    let core = Arc::new(Core {
-        client: upstream::client(
-            settings.connect_timeout,
-            settings.max_in_flight,
-            tls.clone(),
-            names.clone(),
-        ),
-        stream_client: upstream::stream_client(settings.connect_timeout, tls, names),
-        members: Members::new(&settings.seeds, backoff),
-        cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
-        cache_hits: AtomicU64::new(0),
-        tokens: authentication::KnownTokens::new(),
-        own_token: tokio::sync::watch::Sender::new(settings.authorization.clone()),
-        is_unauthorized: AtomicBool::new(false),
-        metrics: RequestMetrics::start(),
-        read_index,
-        requests: semaphore(settings.max_in_flight),
-        writes: semaphore(writes_max),
-        feeds: semaphore(settings.max_feeds),
-        body_budget: semaphore(body_budget / proxy::BODY_UNIT),
-        replies: ReplyBudget::default(),
-        #[cfg(test)]
-        network: std::sync::OnceLock::new(),
-        via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
-        loop_detected: AtomicBool::new(false),
-        stopping: tokio::sync::watch::Sender::new(false),
-        settings,
-    });
-    let tasks = vec![
-        tokio::spawn(health_check::run(Arc::clone(&core))).abort_handle(),
-        tokio::spawn(invalidation::run(Arc::clone(&core))).abort_handle(),
-        tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
-    ];
-    Arc::new(Facade { core, tasks: Mutex::new(tasks) })
-}
-
-/// Replaces the token of a facade that has one.
-pub fn replace_token(facade: &Facade, authorization: HeaderValue) {
-    facade.core.own_token.send_replace(Some(authorization));
 }
 
 struct Interface(Arc<Facade>);

@@ -20,7 +20,7 @@ use crate::{
 /// The operations come from the endpoint table, so they include each new one.
 #[tokio::test]
 async fn foreign_page_changes_nothing_on_any_route() {
-    let facade = Facade::start(Settings::default());
+    let facade = Facade::start(Settings::default(), None);
     let mut refused = 0;
     for (method, path) in operations() {
         for path in [path.clone(), format!("/{path}")] {

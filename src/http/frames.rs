@@ -88,13 +88,10 @@ struct Shared {
 }
 
 /// Wraps an app so that it also accepts requests as frames.
-pub fn with_frames(app: App) -> (App, Frames) {
-    with_guarded_frames(app, || false)
-}
-
-/// [`with_frames`] for an app that may require tokens. Then the upgrade needs one, too, so that
-/// anonymous clients cannot use up the connections. Each request still carries its own token.
-pub fn with_guarded_frames(
+///
+/// If the app requires tokens, the upgrade needs one, too, so that anonymous clients cannot use up
+/// the connections. Each request still carries its own token.
+pub fn with_frames(
     app: App,
     requires_token: impl Fn() -> bool + Send + Sync + 'static,
 ) -> (App, Frames) {
@@ -255,11 +252,11 @@ mod tests {
     #[tokio::test]
     async fn unread_answers_count_for_all_connections() {
         let router = Router::new().route("/long", get(async || vec![0u8; 1 << 20]));
-        let (app, _frames) = with_frames(router.into());
+        let (app, _frames) = with_frames(router.into(), || false);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (limits, never) = (serve::Limits::default(), std::future::pending());
-        tokio::spawn(serve::serve(listener, app, limits, never, Duration::ZERO));
+        tokio::spawn(serve::serve(listener, None, app, limits, never, Duration::ZERO));
         let last = (&header::TIMEOUT_MS, &HeaderValue::from(1000));
         let read = |path| encode_request(&http::Method::GET, path, &HeaderMap::new(), last, b"");
 

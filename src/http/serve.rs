@@ -101,8 +101,8 @@ impl Default for Limits {
     }
 }
 
-/// Serves `app` on `listener` until `stop` resolves. Then waits up to `drain` for the requests in
-/// flight, closes the remaining connections, and returns.
+/// Serves `app` on `listener`, with TLS if it is given, until `stop` resolves. Then waits up to
+/// `drain` for the requests in flight, closes the remaining connections, and returns.
 ///
 /// Dropping the future closes all connections at once.
 ///
@@ -110,17 +110,6 @@ impl Default for Limits {
 ///
 /// The listener has failed to accept connections for about a minute.
 pub async fn serve(
-    listener: TcpListener,
-    app: impl Into<App>,
-    limits: Limits,
-    stop: impl Future<Output = ()> + Send + 'static,
-    drain: Duration,
-) -> Result<()> {
-    serve_with(listener, None, app, limits, stop, drain).await
-}
-
-/// [`serve`], with TLS if it is given.
-pub async fn serve_with(
     listener: TcpListener,
     tls: Option<Arc<Tls>>,
     app: impl Into<App>,

@@ -1,19 +1,18 @@
 //! Pygmy: a replicated catalog and order store with an HTTP facade.
 //!
-//! The client and the load generator are crates of their own, which this one re-exports. A program
-//! that only talks to a store can depend on `pygmy-client` alone.
+//! The interface for Rust programs is [`client`], which is also the crate `pygmy-client`. A program
+//! that depends on that crate alone builds no server.
 
-pub use pygmy_bench as bench;
 pub use pygmy_client as client;
-pub use pygmy_client::api;
-
-pub use self::exports::{facade, http, shop};
+use pygmy_client::api;
 
 mod backup;
+// Public only for the program and its tests.
+#[doc(hidden)]
 pub mod cli;
+#[doc(hidden)]
 pub mod config;
-mod exports;
-pub mod logging;
+mod logging;
 mod machine;
 mod ownership;
 mod partial_file;
@@ -21,4 +20,4 @@ mod permissions;
 mod private_output;
 mod relay;
 mod secret;
-pub mod server;
+mod server;

@@ -4,7 +4,6 @@
 //! first event.
 
 mod stderr;
-mod targets;
 
 use std::{io::IsTerminal, sync::OnceLock};
 
@@ -20,7 +19,7 @@ static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
 /// # Errors
 ///
 /// The filter is invalid, or the log is already set up.
-pub fn init(config: &LogSection) -> Result<(), String> {
+pub(crate) fn init(config: &LogSection) -> Result<(), String> {
     let (filter, handle) = reload::Layer::new(parse_filter(&config.filter)?);
     let log = tracing_subscriber::registry().with(filter);
     let lines = tracing_subscriber::fmt::layer()
@@ -48,6 +47,6 @@ pub(crate) fn set_filter(text: &str) -> Result<(), String> {
 fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     // A lower level must not hide the audit log by accident. Of two directives for a target, the
     // later one counts.
-    EnvFilter::try_new(format!("audit=info,{}", targets::with_moved(text)))
+    EnvFilter::try_new(format!("audit=info,{text}"))
         .map_err(|error| format!("log.filter: {text:?} is not a log filter: {error}"))
 }

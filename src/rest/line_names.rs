@@ -48,6 +48,6 @@ pub(super) fn field_of(name: &LineName) -> &'static str {
     match name {
         LineName::Item(_) => "item",
         LineName::Sku(_) => "sku",
-        _ => "line",
+        LineName::Position(_) => "line",
     }
 }

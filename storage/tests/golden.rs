@@ -81,8 +81,10 @@ fn withheld_units_have_golden_bytes() {
     let mut which = pygmy_storage::model::Dismissal::from(7);
     (which.location, which.counted_ms) = (Some("t".to_owned()), Some(9));
     check_sealed(&Command::DismissWithheld(which), "1029070101740109");
-    let mut location = pygmy_storage::model::Location::default();
-    location.withholds_found = Some(true);
+    let location = pygmy_storage::model::Location {
+        withholds_found: Some(true),
+        ..pygmy_storage::model::Location::default()
+    };
     check_sealed(&location, "100000000101");
 }
 
@@ -566,13 +568,12 @@ fn chunk_summaries_have_golden_bytes() {
 
 #[test]
 fn additions_of_level_17_have_golden_bytes() {
-    let mut policy = StockPolicy::default();
-    policy.is_undecided = true;
+    let policy = StockPolicy { is_undecided: true, ..StockPolicy::default() };
     let mut fact = StockFact::default();
     fact.note = Some("n".into());
     let creation = CreateItem { is_stock_omitted: true, ..CreateItem::default() };
-    let mut sender = Sender::default();
-    sender.ignored = Some(IgnoredReports { count: 2, last_ms: 3 });
+    let sender =
+        Sender { ignored: Some(IgnoredReports { count: 2, last_ms: 3 }), ..Sender::default() };
     check_sealed(&policy, "1100fc40420f0001");
     check_sealed(&fact, "11000000000001016e");
     check_sealed(&creation, "11000000000000000000000000000001");

@@ -3,10 +3,7 @@
 use std::{cell::RefCell, rc::Rc};
 
 use futures_util::StreamExt;
-use pygmy::{
-    api::ChangeDetails,
-    client::{ChangeQuery, Client},
-};
+use pygmy::client::{ChangeQuery, Client, api::ChangeDetails};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,

@@ -5,11 +5,10 @@ use std::{cell::Cell, collections::BTreeMap, io};
 
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt, stream};
-use pygmy::{
+use pygmy::client::{
+    Client, ClientError, ExportFile, Exported, FileFormat, ImportOptions,
     api::{ImportReport, ItemFileRow, LedgerDetailsPage, WriteOutcome},
-    client::{
-        Client, ClientError, ExportFile, Exported, FileFormat, ImportOptions, request::GetItem,
-    },
+    request::GetItem,
 };
 use pygmy_harness::{
     cluster::{Cluster, Spec},
@@ -54,11 +53,18 @@ async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemFileRow, u64
     let mut cursor = String::new();
     loop {
         let url = cluster.node(node, &format!("/v1/items?limit=1000{cursor}"));
-        let page: pygmy::api::ItemDetailsPage =
+        let page: pygmy::client::api::ItemDetailsPage =
             serde_json::from_str(&cluster.http.get(&url).await.body).unwrap();
         for item in page.items {
-            let pygmy::api::ItemDetails { id, title, topic, price_cents, stock, version, .. } =
-                item;
+            let pygmy::client::api::ItemDetails {
+                id,
+                title,
+                topic,
+                price_cents,
+                stock,
+                version,
+                ..
+            } = item;
             let mut row = ItemFileRow::default();
             row.id = Some(id);
             row.title = title;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use pygmy::api::{ClusterStatus as Status, Member};
+use pygmy::client::api::{ClusterStatus as Status, Member};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     ports::free_port,

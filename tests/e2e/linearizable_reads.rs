@@ -3,7 +3,7 @@
 
 use std::cell::Cell;
 
-use pygmy::api::header;
+use pygmy::client::api::header;
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     until,

@@ -6,9 +6,11 @@ mod second_faults;
 use std::{cell::Cell, fs, io::Read, path::PathBuf, process::Output};
 
 use jiff::Timestamp;
-use pygmy::{
+use pygmy::client::{
+    Bearer, Client, Timeouts, Trust,
     api::{ClusterStatus, Machines, NewOrderBody, NewOrderLineBody},
-    client::{Bearer, Client, Timeouts, Trust, request::PlaceOrder, tls::certificates},
+    request::PlaceOrder,
+    tls::certificates,
 };
 use pygmy_harness::{
     DEADLINE,

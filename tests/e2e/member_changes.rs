@@ -1,6 +1,6 @@
 //! `pygmy cluster remove`, `promote`, `demote` and `transfer`.
 
-use pygmy::api::Member;
+use pygmy::client::api::Member;
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,

@@ -1,7 +1,7 @@
 //! Reservations, cancellations and idempotency keys survive a fail-over, a restart of all nodes and
 //! a snapshot.
 
-use pygmy::api::header;
+use pygmy::client::api::header;
 use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     http::Reply,

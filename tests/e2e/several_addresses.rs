@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use pygmy::{
+use pygmy::client::{
+    Client, Timeouts,
     api::{NewOrderBody, NewOrderLineBody},
-    client::{Client, Timeouts, request::GetOrder},
+    request::GetOrder,
 };
 use pygmy_harness::cluster::{Cluster, Spec};
 

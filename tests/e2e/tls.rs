@@ -170,9 +170,9 @@ async fn commands_and_browsers_work_over_tls() {
         }
     }
     let client = ca.client().http1_only().build().unwrap();
-    let frames = client.get(https(&cluster.node("node2", pygmy::http::frames::PATH)));
+    let frames = client.get(https(&cluster.node("node2", pygmy_http::frames::PATH)));
     let frames = frames.header("connection", "upgrade");
-    let reply = frames.header("upgrade", pygmy::http::frames::PROTOCOL).send().await;
+    let reply = frames.header("upgrade", pygmy_http::frames::PROTOCOL).send().await;
     assert_eq!(reply.unwrap().status(), 101);
 
     let nodes: Vec<_> = cluster.names().iter().map(|name| cluster.node(name, "")).collect();

@@ -299,22 +299,4 @@ impl<'a> Modules<'a> {
         let upward = self.edges().into_iter().filter(|((from, to), _)| is_upward(from, to));
         upward.flat_map(|(_, places)| places).collect()
     }
-
-    /// The places, in tests too, where a path enters the crate `name`, whose file is `root`, at an
-    /// item that is not `allowed`.
-    pub(super) fn other_entries(&self, name: &str, root: &str, allowed: &[&str]) -> Vec<String> {
-        let mut found = BTreeSet::new();
-        for (user, module) in &self.all {
-            for path in &module.paths {
-                let supers = path.iter().take_while(|segment| **segment == "super").count();
-                let is_at_root = path[0] == "crate" || (supers > 0 && supers + 1 == user.len());
-                if (path[0] == name || (user[0] == root && is_at_root))
-                    && path.get(supers.max(1)).is_some_and(|entry| !allowed.contains(entry))
-                {
-                    found.insert(format!("{}: {}", module.file, path.join("::")));
-                }
-            }
-        }
-        found.into_iter().collect()
-    }
 }

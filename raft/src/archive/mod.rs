@@ -14,7 +14,6 @@ pub use self::{
 
 /// A place in the log, and the numbers that the store had given there.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Position {
     /// The index of an entry.
     pub index: LogIndex,
@@ -41,7 +40,6 @@ impl Position {
 /// How far the archive has come. The leader writes it, and the other members learn this from its
 /// replies to the survey.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Progress {
     /// The index of the first entry that the archive still needs from the log.
     pub next: LogIndex,

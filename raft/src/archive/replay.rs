@@ -35,7 +35,6 @@ const CHECKPOINT_BYTES: usize = 8 << 20;
 
 /// The end of a replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Until {
     /// The entry with this index is the last one.
     Index(LogIndex),

@@ -11,6 +11,7 @@ use std::{
 };
 
 use openraft::{entry::RaftEntry, storage::IOFlushed, type_config::TypeConfigExt};
+use pygmy_base::coalesce::coalesce;
 use pygmy_storage::{
     Result,
     disk::{Batch, Engine, Key, blob},
@@ -23,7 +24,6 @@ use super::{
     format::{self, RECORD_BYTES, Records},
 };
 use crate::{
-    coalesce::coalesce,
     environment::Environment,
     sabotage,
     types::{

@@ -81,7 +81,6 @@ pub enum PeerRequest<E: Environment> {
 
 /// What one member knows of the log of another one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Reminder {
     /// The highest `durable_index` that the receiver is known to have had.
     pub durable_index: Option<u64>,

@@ -81,7 +81,7 @@ impl Fixture {
         let network = Arc::new(network);
         let stock = json!({ "set": 1_000_000, "reason": "count" });
         writes::send(&network, "POST", "/v1/items/1/stock", &stock);
-        let facade = Facade::start(Settings { cache_entries: 0, ..Settings::default() });
+        let facade = Facade::start(Settings { cache_entries: 0, ..Settings::default() }, None);
         facade.tasks.lock().drain(..).for_each(|task| task.abort());
         assert!(facade.core.network.set(Arc::clone(&network)).is_ok());
         facade.core.members.publish(ClusterView {

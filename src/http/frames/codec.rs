@@ -42,7 +42,6 @@ pub fn encode_request(
 }
 
 /// Decodes a request; `None` if the frame is invalid. Public for the fuzzer only.
-#[doc(hidden)]
 pub fn decode_request(frame: &Bytes) -> Option<Request> {
     let mut reader = Reader { frame, rest: frame };
     let mut request = Request::new(Body::empty());
@@ -58,7 +57,6 @@ pub fn decode_request(frame: &Bytes) -> Option<Request> {
 }
 
 /// Encodes a reply as a frame. Public for the fuzzer only.
-#[doc(hidden)]
 pub fn encode_reply(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Vec<u8> {
     let mut frame = Writer::for_body(body);
     frame.number(status.as_u16().into());

@@ -71,7 +71,7 @@ impl Running {
         let stopped = async move {
             let _ = stopped.await;
         };
-        let served = tokio::spawn(serve(listener, app, limits, stopped, drain));
+        let served = tokio::spawn(serve(listener, None, app, limits, stopped, drain));
         Self { address, stop: Some(stop), served, entered, release, _port: port }
     }
 
@@ -390,7 +390,14 @@ async fn reply_to_head_has_no_body_on_http2() {
     }
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
-    tokio::spawn(serve(listener, App::new(Hello), long_limits(), std::future::pending(), LONG));
+    tokio::spawn(serve(
+        listener,
+        None,
+        App::new(Hello),
+        long_limits(),
+        std::future::pending(),
+        LONG,
+    ));
     let reply = http2_client().head(url).send().await.unwrap();
     assert_eq!(reply.headers()["content-length"], "5");
     assert_eq!(reply.text().await.unwrap(), "");

@@ -24,7 +24,6 @@ use rustls::{
 use super::{Validity, member::MemberVerifier};
 
 /// The PEM files for one kind of connections.
-// `pygmy` exports this type, and would export its methods. So it has none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsFiles {
     kind: Kind,
@@ -52,7 +51,7 @@ struct PemFile {
 /// The checked content of [`TlsFiles`].
 pub struct Loaded {
     pub files: TlsFiles,
-    /// See [`digest`].
+    /// See [`TlsFiles::digest`].
     pub digest: blake3::Hash,
     pub(super) server: Option<Arc<ServerConfig>>,
     pub(super) client: Option<Arc<ClientConfig>>,
@@ -73,122 +72,125 @@ impl PemFile {
     }
 }
 
-fn of(kind: Kind) -> TlsFiles {
-    TlsFiles { kind, is_optional: false }
-}
-
-/// Allows connections without TLS too, or not.
-pub fn set_optional(files: &mut TlsFiles, is_optional: bool) {
-    files.is_optional = is_optional;
-}
-
-/// Whether a listener with these files accepts only connections with TLS.
-pub fn is_required(files: Option<&TlsFiles>) -> bool {
-    files.is_some_and(|files| !files.is_optional)
-}
-
-/// The files of a listener for clients.
-pub fn listener(section: &str, cert: &Path, key: &Path) -> TlsFiles {
-    of(Kind::Listener {
-        cert: PemFile::new(section, "tls_cert_file", cert),
-        key: PemFile::new(section, "tls_key_file", key),
-    })
-}
-
-/// The files for both directions between members.
-pub fn member(cert: &Path, key: &Path, ca: &Path) -> TlsFiles {
-    of(Kind::Member {
-        cert: PemFile::new("peer", "tls_cert_file", cert),
-        key: PemFile::new("peer", "tls_key_file", key),
-        ca: PemFile::new("peer", "tls_ca_file", ca),
-        address: None,
-    })
-}
-
-/// The files for the connections of a facade to nodes.
-pub fn nodes(ca: &Path) -> TlsFiles {
-    of(Kind::Nodes { ca: PemFile::new("facade", "nodes_ca_file", ca) })
-}
-
-/// Sets the address at which the other members reach this one.
-pub fn set_address(files: &mut TlsFiles, own: &str) {
-    if let Kind::Member { address, .. } = &mut files.kind {
-        *address = Some(own.to_owned());
+impl TlsFiles {
+    fn of(kind: Kind) -> Self {
+        Self { kind, is_optional: false }
     }
-}
 
-fn all(files: &TlsFiles) -> Vec<&PemFile> {
-    match &files.kind {
-        Kind::Listener { cert, key } => vec![cert, key],
-        Kind::Member { cert, key, ca, .. } => vec![cert, key, ca],
-        Kind::Nodes { ca } => vec![ca],
+    /// Allows connections without TLS too, or not.
+    pub fn set_optional(&mut self, is_optional: bool) {
+        self.is_optional = is_optional;
     }
-}
 
-/// The settings that name the files, as `section.key`.
-pub fn settings(files: &TlsFiles) -> Vec<&str> {
-    all(files).into_iter().map(|file| file.setting.as_str()).collect()
-}
-
-/// A hash of the content of the files. Their times would miss a replaced symbolic link.
-pub fn digest(files: &TlsFiles) -> Result<blake3::Hash> {
-    let mut hasher = blake3::Hasher::new();
-    for file in all(files) {
-        hasher.update(&file.read()?);
+    /// Whether a listener with these files accepts only connections with TLS.
+    pub fn is_required(&self) -> bool {
+        !self.is_optional
     }
-    Ok(hasher.finalize())
-}
 
-/// Reads and checks the files.
-pub fn load(files: &TlsFiles) -> Result<Loaded> {
-    // The digest is taken first, so that a change in between is loaded the next time.
-    let digest = digest(files)?;
-    let mut loaded =
-        Loaded { files: files.clone(), digest, server: None, client: None, validities: vec![] };
-    let provider = Arc::new(aws_lc_rs::default_provider());
-    let server = ServerConfig::builder_with_provider(Arc::clone(&provider));
-    match &files.kind {
-        Kind::Listener { cert, key } => {
-            let identity = loaded.identity(cert, key)?;
-            // Each client needs the issuer. Later certificates may be for old clients only.
-            if let Some(issuer) = identity.cert.get(1).and_then(|der| Validity::of(der)) {
-                let refuse = |reason| cert.refuse(format!("its intermediate is invalid: {reason}"));
-                issuer.check(Timestamp::now()).map_err(refuse)?;
+    /// The files of a listener for clients.
+    pub fn listener(section: &str, cert: &Path, key: &Path) -> Self {
+        Self::of(Kind::Listener {
+            cert: PemFile::new(section, "tls_cert_file", cert),
+            key: PemFile::new(section, "tls_key_file", key),
+        })
+    }
+
+    /// The files for both directions between members.
+    pub fn member(cert: &Path, key: &Path, ca: &Path) -> Self {
+        Self::of(Kind::Member {
+            cert: PemFile::new("peer", "tls_cert_file", cert),
+            key: PemFile::new("peer", "tls_key_file", key),
+            ca: PemFile::new("peer", "tls_ca_file", ca),
+            address: None,
+        })
+    }
+
+    /// The files for the connections of a facade to nodes.
+    pub fn nodes(ca: &Path) -> Self {
+        Self::of(Kind::Nodes { ca: PemFile::new("facade", "nodes_ca_file", ca) })
+    }
+
+    /// Sets the address at which the other members reach this one.
+    pub fn set_address(&mut self, own: &str) {
+        if let Kind::Member { address, .. } = &mut self.kind {
+            *address = Some(own.to_owned());
+        }
+    }
+
+    fn all(&self) -> Vec<&PemFile> {
+        match &self.kind {
+            Kind::Listener { cert, key } => vec![cert, key],
+            Kind::Member { cert, key, ca, .. } => vec![cert, key, ca],
+            Kind::Nodes { ca } => vec![ca],
+        }
+    }
+
+    /// The settings that name the files, as `section.key`.
+    pub fn settings(&self) -> Vec<&str> {
+        self.all().into_iter().map(|file| file.setting.as_str()).collect()
+    }
+
+    /// A hash of the content of the files. Their times would miss a replaced symbolic link.
+    pub fn digest(&self) -> Result<blake3::Hash> {
+        let mut hasher = blake3::Hasher::new();
+        for file in self.all() {
+            hasher.update(&file.read()?);
+        }
+        Ok(hasher.finalize())
+    }
+
+    /// Reads and checks the files.
+    pub fn load(&self) -> Result<Loaded> {
+        // The digest is taken first, so that a change in between is loaded the next time.
+        let digest = self.digest()?;
+        let mut loaded =
+            Loaded { files: self.clone(), digest, server: None, client: None, validities: vec![] };
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let server = ServerConfig::builder_with_provider(Arc::clone(&provider));
+        match &self.kind {
+            Kind::Listener { cert, key } => {
+                let identity = loaded.identity(cert, key)?;
+                // Each client needs the issuer. Later certificates may be for old clients only.
+                if let Some(issuer) = identity.cert.get(1).and_then(|der| Validity::of(der)) {
+                    let refuse =
+                        |reason| cert.refuse(format!("its intermediate is invalid: {reason}"));
+                    issuer.check(Timestamp::now()).map_err(refuse)?;
+                }
+                let identity = Arc::new(SingleCertAndKey::from(identity));
+                let server = server.with_safe_default_protocol_versions()?;
+                let mut server = server.with_no_client_auth().with_cert_resolver(identity);
+                server.alpn_protocols = vec![b"h2".into(), b"http/1.1".into(), b"http/1.0".into()];
+                loaded.server = Some(Arc::new(server));
             }
-            let identity = Arc::new(SingleCertAndKey::from(identity));
-            let server = server.with_safe_default_protocol_versions()?;
-            let mut server = server.with_no_client_auth().with_cert_resolver(identity);
-            server.alpn_protocols = vec![b"h2".into(), b"http/1.1".into(), b"http/1.0".into()];
-            loaded.server = Some(Arc::new(server));
+            Kind::Member { cert, key, ca, address } => {
+                let identity = loaded.identity(cert, key)?;
+                let verifier = Arc::new(MemberVerifier::new(loaded.authorities(ca)?, provider)?);
+                let name = address.as_deref().map(server_name).transpose();
+                let name = name.map_err(|error| cert.refuse(error))?;
+                let checked = verifier.check_own(&identity.cert, name.as_ref());
+                checked.map_err(|error| cert.refuse(describe(&error)))?;
+                let identity = Arc::new(SingleCertAndKey::from(identity));
+                let mut server = server
+                    .with_protocol_versions(&[&TLS13])?
+                    .with_client_cert_verifier(verifier.clone())
+                    .with_cert_resolver(identity.clone());
+                let mut client = config_builder()
+                    .dangerous()
+                    .with_custom_certificate_verifier(verifier)
+                    .with_client_cert_resolver(identity);
+                // A resumed session would skip the check of the certificates.
+                server.session_storage = Arc::new(NoServerSessionStorage {});
+                server.send_tls13_tickets = 0;
+                client.resumption = Resumption::disabled();
+                (loaded.server, loaded.client) = (Some(Arc::new(server)), Some(Arc::new(client)));
+            }
+            Kind::Nodes { ca } => {
+                let client = config_builder().with_root_certificates(loaded.authorities(ca)?);
+                loaded.client = Some(Arc::new(client.with_no_client_auth()));
+            }
         }
-        Kind::Member { cert, key, ca, address } => {
-            let identity = loaded.identity(cert, key)?;
-            let verifier = Arc::new(MemberVerifier::new(loaded.authorities(ca)?, provider)?);
-            let name = address.as_deref().map(server_name).transpose();
-            let name = name.map_err(|error| cert.refuse(error))?;
-            let checked = verifier.check_own(&identity.cert, name.as_ref());
-            checked.map_err(|error| cert.refuse(describe(&error)))?;
-            let identity = Arc::new(SingleCertAndKey::from(identity));
-            let mut server = server
-                .with_protocol_versions(&[&TLS13])?
-                .with_client_cert_verifier(verifier.clone())
-                .with_cert_resolver(identity.clone());
-            let mut client = config_builder()
-                .dangerous()
-                .with_custom_certificate_verifier(verifier)
-                .with_client_cert_resolver(identity);
-            // A resumed session would skip the check of the certificates.
-            server.session_storage = Arc::new(NoServerSessionStorage {});
-            server.send_tls13_tickets = 0;
-            client.resumption = Resumption::disabled();
-            (loaded.server, loaded.client) = (Some(Arc::new(server)), Some(Arc::new(client)));
-        }
-        Kind::Nodes { ca } => {
-            let client = config_builder().with_root_certificates(loaded.authorities(ca)?);
-            loaded.client = Some(Arc::new(client.with_no_client_auth()));
-        }
+        Ok(loaded)
     }
-    Ok(loaded)
 }
 
 impl Loaded {

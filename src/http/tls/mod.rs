@@ -44,7 +44,7 @@ impl Tls {
     /// Loads the files, if TLS is configured.
     pub fn open(files: Option<&TlsFiles>) -> anyhow::Result<Option<Arc<Self>>> {
         let Some(files) = files else { return Ok(None) };
-        let loaded = RwLock::new(Arc::new(files::load(files)?));
+        let loaded = RwLock::new(Arc::new(files.load()?));
         let (is_optional, failures) = (files.is_optional, LogThrottle::default());
         let tls = Arc::new(Self { loaded, is_optional, failures });
         let mut open = OPEN.lock();

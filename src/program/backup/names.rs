@@ -25,13 +25,13 @@ pub(crate) fn position(at: Position) -> String {
 /// The inverse of [`position`].
 pub(crate) fn parse_position(text: &str) -> Option<Position> {
     let [index, time, order, reservation] = text.split('-').collect::<Vec<_>>().try_into().ok()?;
-    let mut at = Position::default();
-    // Adding one to an index must not overflow.
-    at.index = index.parse().ok().filter(|index| *index < u64::MAX)?;
-    at.log_time_ms = time.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok()?;
-    at.last_order = order.strip_prefix('o')?.parse().ok()?;
-    at.last_reservation = reservation.strip_prefix('r')?.parse().ok()?;
-    Some(at)
+    Some(Position {
+        // Adding one to an index must not overflow.
+        index: index.parse().ok().filter(|index| *index < u64::MAX)?,
+        log_time_ms: time.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok()?,
+        last_order: order.strip_prefix('o')?.parse().ok()?,
+        last_reservation: reservation.strip_prefix('r')?.parse().ok()?,
+    })
 }
 
 /// The folder of the segments that end in the hour of this time. The names sort by time.

@@ -42,8 +42,8 @@ impl Sources {
 }
 
 impl NodeConfig {
-    /// [`Self::load`] for the program, which also accepts `[credentials]`.
-    pub(crate) fn load_with_credentials(sources: &Sources) -> Result<Self, ConfigError> {
+    /// Reads and checks the configuration, with the defaults that `[credentials]` gives.
+    pub fn load(sources: &Sources) -> Result<Self, ConfigError> {
         let (mut document, credentials) = load(sources, &node::SECTIONS)?;
         let Some(credentials) = credentials else { return Self::read(document) };
         let (facts, secrets) = (usable(credentials.facts())?, usable(credentials.secrets())?);
@@ -69,8 +69,8 @@ impl NodeConfig {
 }
 
 impl FacadeConfig {
-    /// [`Self::load`] for the program, which also accepts `[credentials]`.
-    pub(crate) fn load_with_credentials(sources: &Sources) -> Result<Self, ConfigError> {
+    /// Reads and checks the configuration, with the defaults that `[credentials]` gives.
+    pub fn load(sources: &Sources) -> Result<Self, ConfigError> {
         let (mut document, credentials) = load(sources, &facade::SECTIONS)?;
         if let Some(credentials) = credentials {
             let seeds = usable(credentials.facts())?.others().into_iter().map(Value::Text);

@@ -1,6 +1,6 @@
 //! Configuration of a facade.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use pygmy_facade::Settings;
 use pygmy_http::{
@@ -10,8 +10,7 @@ use pygmy_http::{
 };
 
 use super::{
-    ConfigError, LogSection, SHUTDOWN_DELAY, Sources, TlsFiles, document::Document, limits,
-    reader::Reader,
+    ConfigError, LogSection, SHUTDOWN_DELAY, TlsFiles, document::Document, limits, reader::Reader,
 };
 use crate::client::Bearer;
 
@@ -79,14 +78,11 @@ pub struct FacadeSection {
     pub batch_scheduling: bool,
     /// The facade's own token, from `token_file`. With it, clients need tokens, too.
     pub token: Option<Bearer>,
+    /// The file of that token.
+    pub token_file: Option<PathBuf>,
 }
 
 impl FacadeConfig {
-    /// Reads and checks a facade's configuration.
-    pub fn load(sources: &Sources) -> Result<Self, ConfigError> {
-        Self::read(Document::load(sources, &SECTIONS)?)
-    }
-
     pub(super) fn read(mut document: Document) -> Result<Self, ConfigError> {
         let facade = FacadeSection::read(document.section("facade"));
         let log = LogSection::read(document.section("log"));
@@ -102,7 +98,8 @@ impl FacadeSection {
         let insecure = reader.switch("insecure", false).value;
         let (tls, nodes_tls) = (reader.listener_tls(), reader.nodes_tls());
         let name = reader.name("name", Some(&default.name)).value;
-        let token = reader.text_if_given("token_file").and_then(|file| {
+        let token_file = reader.text_if_given("token_file");
+        let token = token_file.as_ref().and_then(|file| {
             let read = Bearer::read(file.value.as_ref());
             read.map_err(|why| reader.refuse(&file.origin, "token_file", why.to_string())).ok()
         });
@@ -161,6 +158,7 @@ impl FacadeSection {
             max_feeds,
             batch_scheduling,
             token,
+            token_file: token_file.map(|file| file.value.into()),
         }
     }
 

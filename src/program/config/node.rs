@@ -1,10 +1,6 @@
 //! Configuration of a node.
 
-use std::{
-    collections::BTreeMap,
-    net::SocketAddr,
-    path::{Path, PathBuf},
-};
+use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
 
 use pygmy_raft::node::Settings;
 
@@ -67,11 +63,6 @@ pub struct PeerSection {
 }
 
 impl NodeConfig {
-    /// Reads and checks a node's configuration.
-    pub fn load(sources: &Sources) -> Result<Self, ConfigError> {
-        Self::read(Document::load(sources, &SECTIONS)?)
-    }
-
     /// Reads the configuration of a single node, which needs no file: a cluster of one member with
     /// id 1 and a random secret that is never stored. `sources` can override the defaults.
     pub fn load_single(sources: &Sources) -> Result<Self, ConfigError> {
@@ -103,14 +94,6 @@ impl NodeConfig {
             member.api = config.api.listen.to_string();
             member.peer = config.peer.listen.to_string();
         }
-        Ok(config)
-    }
-
-    /// [`NodeConfig::load_single`] with a data directory and an address, without other sources.
-    pub fn single(data_dir: &Path, listen: SocketAddr) -> Result<Self, ConfigError> {
-        let sources = Sources::default().with_flag("--listen", "api.listen", listen.to_string());
-        let mut config = Self::load_single(&sources)?;
-        config.node.data_dir = data_dir.into();
         Ok(config)
     }
 
@@ -161,7 +144,7 @@ impl NodeConfig {
         let log = LogSection::read(document.section("log"));
         let own = cluster.members.iter().find(|member| member.name == node.name);
         if let (Some(tls), Some(own)) = (&mut peer.tls, own) {
-            pygmy_http::tls::files::set_address(tls, &own.peer);
+            tls.set_address(&own.peer);
         }
         document.check_tls([&api.tls, &peer.tls]);
         document.finish()?;

@@ -489,7 +489,7 @@ fn described(value: &Value) -> String {
 /// TLS as a guard for [`Reader::listen`].
 pub(super) fn tls_guard(tls: Option<&TlsFiles>) -> (&'static str, bool) {
     let key = if tls.is_some() { "tls_optional = false" } else { "tls_cert_file" };
-    (key, tls::files::is_required(tls))
+    (key, tls.is_some_and(TlsFiles::is_required))
 }
 
 /// Whether `text` is `host:port` with a port other than 0.

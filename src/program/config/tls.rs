@@ -42,31 +42,31 @@ impl Reader<'_> {
     pub(super) fn listener_tls(&mut self) -> Option<TlsFiles> {
         let files = self.files(["tls_cert_file", "tls_key_file"]);
         self.maybe_optional(
-            files.map(|[cert, key]| tls::files::listener(self.section(), &cert, &key)),
+            files.map(|[cert, key]| TlsFiles::listener(self.section(), &cert, &key)),
         )
     }
 
     pub(super) fn member_tls(&mut self) -> Option<TlsFiles> {
         let files = self.files(["tls_cert_file", "tls_key_file", "tls_ca_file"]);
-        self.maybe_optional(files.map(|[cert, key, ca]| tls::files::member(&cert, &key, &ca)))
+        self.maybe_optional(files.map(|[cert, key, ca]| TlsFiles::member(&cert, &key, &ca)))
     }
 
     fn maybe_optional(&mut self, files: Option<TlsFiles>) -> Option<TlsFiles> {
         let is_optional = self.switch("tls_optional", false).value;
         let mut files = files?;
-        tls::files::set_optional(&mut files, is_optional);
+        files.set_optional(is_optional);
         Some(files)
     }
 
     pub(super) fn nodes_tls(&mut self) -> Option<TlsFiles> {
-        self.file_if_given("nodes_ca_file").map(|ca| tls::files::nodes(&ca.value))
+        self.file_if_given("nodes_ca_file").map(|ca| TlsFiles::nodes(&ca.value))
     }
 }
 
 impl Document {
     /// Reports the problems with the content of the files.
     pub(super) fn check_tls(&mut self, all: [&Option<TlsFiles>; 2]) {
-        for error in all.into_iter().flatten().filter_map(|files| tls::files::load(files).err()) {
+        for error in all.into_iter().flatten().filter_map(|files| files.load().err()) {
             self.problems.push((self.base.clone(), error.to_string()));
         }
     }

@@ -29,16 +29,6 @@ impl Sources {
         }
         Ok(values)
     }
-
-    /// The path in `facade.token_file`. The released configuration has only the token.
-    pub(crate) fn facade_token_file(&self) -> Option<std::path::PathBuf> {
-        let sections = Document::load(self, &facade::SECTIONS).ok()?.sections;
-        let (_, table) = sections.into_iter().find(|(section, _)| section == "facade")?;
-        match table.into_iter().find(|(key, _)| key == "token_file")?.1.value {
-            Value::Text(path) | Value::Raw(path) => Some(path.into()),
-            _ => None,
-        }
-    }
 }
 
 /// A text that is the same for equal values, also if they have moved to other lines.

@@ -18,7 +18,7 @@ pub(super) async fn follow(facade: Arc<Facade>, file: PathBuf, mut current: Bear
         let file = file.clone();
         match spawn_blocking(move || Bearer::read(&file)).await.unwrap_or_else(|e| Err(e.into())) {
             Ok(token) if token != current => {
-                pygmy_facade::replace_token(&facade, token.header_value());
+                facade.replace_token(token.header_value());
                 current = token;
                 tracing::info!("loaded the changed facade.token_file");
             }

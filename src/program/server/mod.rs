@@ -24,11 +24,10 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use futures_util::future::BoxFuture;
 use pygmy_base::task::{spawn, spawn_blocking};
 use pygmy_http::{
     app::App,
-    frames::with_guarded_frames,
+    frames::with_frames,
     lifecycle::Lifecycle,
     scheduling,
     serve::{self, Limits},
@@ -61,7 +60,7 @@ const STORAGE_THREADS: usize = 16;
 
 /// The worker threads of a server.
 #[derive(Debug, Clone, Copy)]
-pub struct Threads {
+pub(crate) struct Threads {
     /// Number of threads.
     pub count: usize,
     /// Run them under SCHED_BATCH, which preempts other threads less; see sched(7).
@@ -69,7 +68,7 @@ pub struct Threads {
 }
 
 /// Runs a server in a runtime of its own, and shuts the runtime down afterwards.
-pub async fn on_threads(
+pub(crate) async fn on_threads(
     threads: Threads,
     server: impl Future<Output = anyhow::Result<()>> + Send + 'static,
 ) -> anyhow::Result<()> {
@@ -155,24 +154,14 @@ async fn start_node(
     result.await.context("the start was aborted")?
 }
 
-/// Runs a node until a signal or a fault stops it.
+/// Runs a node until a signal or a fault stops it. SIGHUP reloads the configuration from `sources`.
 ///
 /// # Errors
 ///
 /// The node cannot start, or a fault stopped it. The process must then exit with an error code.
-// Boxed, or each crate that awaits it would generate the code of the whole node again.
-#[inline(never)]
-pub fn serve_node(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<()>> {
-    Box::pin(run_node(config, None))
-}
-
-/// [`serve_node`]. SIGHUP reloads the configuration from `sources`.
-pub(crate) async fn run_node(
-    mut config: NodeConfig,
-    sources: Option<Sources>,
-) -> anyhow::Result<()> {
+pub(crate) async fn run_node(mut config: NodeConfig, sources: Sources) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
-    let credentials = sources.as_ref().and_then(Sources::credentials);
+    let credentials = sources.credentials();
     let reloader = Reloader::new(sources, [&config.api.tls, &config.peer.tls])?;
     let [api_tls, peer_tls] = reloader.tls();
     let files = open_files::raise_limit();
@@ -209,11 +198,11 @@ pub(crate) async fn run_node(
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
     let running = Arc::<OnceLock<Weak<Node>>>::default();
     let (in_file, asked) = (config.api.require_token, Arc::clone(&running));
-    let (app, frames) = with_guarded_frames(App::new(lifecycle.clone()), move || {
+    let (app, frames) = with_frames(App::new(lifecycle.clone()), move || {
         let registry = asked.get().and_then(Weak::upgrade).map(|node| node.read_views().registry());
         in_file || registry.is_some_and(|registry| cluster_settings::requires_token(&registry))
     });
-    let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
+    let api = serve::serve(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
     let mut api = spawn(api);
 
     let start = |config| start_node(config, peer_tls.clone());
@@ -248,9 +237,7 @@ pub(crate) async fn run_node(
             _ = returned => {}
         }
     });
-    if let Some(prepare) = restart::hook() {
-        node.allow_restarts(prepare);
-    }
+    node.allow_restarts(restart::prepare);
     let comparison = token_requirement::compare(Arc::downgrade(&node), in_file);
     supervise(&node, "the comparison of api.require_token", comparison);
     // Not supervised, because it ends once the store has a zone.
@@ -260,7 +247,7 @@ pub(crate) async fn run_node(
     let backups = backups::Backups::start(&node, &config);
 
     let (peer_stop, peer_stopping) = watch::channel(false);
-    let mut peers = spawn(serve::serve_with(
+    let mut peers = spawn(serve::serve(
         peer_listener,
         peer_tls,
         peer_router(node.clone()),
@@ -327,27 +314,18 @@ pub(crate) async fn run_node(
     Ok(())
 }
 
-/// Runs a facade until a signal stops it.
+/// Runs a facade until a signal stops it. SIGHUP reloads the configuration from `sources`.
 ///
 /// # Errors
 ///
 /// The facade cannot start, or its listener failed.
-pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
-    run_facade(config, None).await
-}
-
-/// [`serve_facade`]. SIGHUP reloads the configuration from `sources`.
-pub(crate) async fn run_facade(
-    config: FacadeConfig,
-    sources: Option<Sources>,
-) -> anyhow::Result<()> {
+pub(crate) async fn run_facade(config: FacadeConfig, sources: Sources) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let section = config.facade;
     // A pipe cannot be read a second time.
-    let readable = sources.as_ref().filter(|all| all.file.as_ref().is_none_or(|f| f.is_file()));
-    let token_file = readable.and_then(Sources::facade_token_file).filter(|file| file.is_file());
-    let renewal = |all: &Sources| Some(machines::run_facade(all.credentials()?, all.seeds()));
-    let _renewal = JoinSet::from_iter(sources.as_ref().and_then(renewal));
+    let token_file = section.token_file.clone().filter(|file| file.is_file());
+    let renewal = sources.credentials().map(|own| machines::run_facade(own, sources.seeds()));
+    let _renewal = JoinSet::from_iter(renewal);
     let reloader = Reloader::new(sources, [&section.tls, &section.nodes_tls])?;
     let [tls, nodes_tls] = reloader.tls();
     let _reloading = reloader.start();
@@ -368,7 +346,7 @@ pub(crate) async fn run_facade(
     let settings = pygmy_facade::Settings { max_feeds: files.feeds, ..section.settings() };
     let lifecycle = Lifecycle::new(&section.name, settings.deadline);
     let delay = Duration::from_millis(section.shutdown_delay_ms);
-    let facade = pygmy_facade::start_with(settings, nodes_tls);
+    let facade = pygmy_facade::Facade::start(settings, nodes_tls);
     lifecycle.serve(facade.app());
     service_manager::report_started("running");
     let token = token_file.zip(section.token.clone());
@@ -379,7 +357,7 @@ pub(crate) async fn run_facade(
         signals.stop_after_delay(&lifecycle, delay).await;
         stopping.begin_shutdown();
     };
-    let served = serve::serve_with(listener, tls, app, limits, stop, DRAIN).await;
+    let served = serve::serve(listener, tls, app, limits, stop, DRAIN).await;
     facade.shutdown();
     tracing::info!("stopped");
     served.context("the listener failed")

@@ -8,9 +8,6 @@
 use pygmy_raft::sabotage;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The released target of log lines.
-const LOG: &str = "pygmy::open_files";
-
 /// Maximum number of descriptors reserved for each of four purposes: refused clients, other
 /// members, and two halves of the storage. If the limit is low, each gets an eighth of it.
 const SHARE_MAX: usize = 64;
@@ -40,7 +37,7 @@ pub(crate) fn raise_limit() -> Option<usize> {
         Ok(()) => limit.maximum,
         // macOS refuses "unlimited".
         Err(error) => {
-            tracing::debug!(target: LOG, %error, "cannot raise the limit on open files");
+            tracing::debug!(%error, "cannot raise the limit on open files");
             limit.current
         }
     };
@@ -89,7 +86,6 @@ fn report(limit: usize, connections: &Connections, (section, configured): (&str,
     let Connections { clients, feeds, .. } = *connections;
     if clients < configured || limit < LIMIT_MIN {
         tracing::warn!(
-            target: LOG,
             limit,
             connections = clients,
             feeds,
@@ -97,7 +93,7 @@ fn report(limit: usize, connections: &Connections, (section, configured): (&str,
              ({configured}): raise it with `ulimit -Hn` or LimitNOFILE="
         );
     } else {
-        tracing::info!(target: LOG, limit, connections = clients, feeds, "open files");
+        tracing::info!(limit, connections = clients, feeds, "open files");
     }
 }
 

@@ -36,7 +36,7 @@ pub(crate) async fn run(config: RelayConfig) -> anyhow::Result<()> {
         let signal = signals.next().await;
         tracing::info!(signal, "stopping");
     };
-    let serving = serve(listener, app, limits, pending(), DRAIN);
+    let serving = serve(listener, None, app, limits, pending(), DRAIN);
     service_manager::report_started("running");
     tokio::select! {
         ended = relay.run(stop) => ended,

@@ -23,9 +23,6 @@ use crate::{
     logging,
 };
 
-/// The released target of log lines.
-const LOG: &str = "pygmy::reload";
-
 /// The interval at which certificate files are compared with the loaded ones.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -37,7 +34,7 @@ type RunningNode = Arc<Node>;
 
 /// The parts of a server that a reload changes.
 pub(crate) struct Reloader {
-    /// `None` in a program that embeds the server, and if the file cannot be read a second time.
+    /// `None` if the file cannot be read a second time.
     sources: Option<Sources>,
     /// The values at the start, by key.
     started_with: BTreeMap<String, String>,
@@ -54,8 +51,9 @@ pub(crate) struct Reloader {
 impl Reloader {
     /// Loads the certificates towards clients and towards members. A SIGHUP from now on is handled
     /// after [`Self::start`].
-    pub(crate) fn new(sources: Option<Sources>, files: [&Option<TlsFiles>; 2]) -> Result<Self> {
-        let sources = sources.filter(|all| all.file.as_ref().is_none_or(|file| file.is_file()));
+    pub(crate) fn new(sources: Sources, files: [&Option<TlsFiles>; 2]) -> Result<Self> {
+        let sources =
+            Some(sources).filter(|all| all.file.as_ref().is_none_or(|file| file.is_file()));
         Ok(Self {
             started_with: sources.as_ref().map(Sources::values).transpose()?.unwrap_or_default(),
             sources,
@@ -103,13 +101,12 @@ impl Reloader {
 
     fn on_signal(&mut self) {
         let Some(sources) = &self.sources else {
-            tracing::info!(target: LOG, "ignoring SIGHUP: the configuration cannot be read again");
+            tracing::info!("ignoring SIGHUP: the configuration cannot be read again");
             return;
         };
         if let Err(error) = self.reload(sources) {
             let error = error.to_string().replace('\n', "; ");
             tracing::error!(
-                target: LOG,
                 %error,
                 "the reload failed and changed nothing; correct the mistake and send SIGHUP again"
             );
@@ -120,12 +117,12 @@ impl Reloader {
         let (log, files, cluster) = if self.node.is_some() {
             // Only a single node runs without a file.
             let config = match sources.file {
-                Some(_) => NodeConfig::load_with_credentials(sources)?,
+                Some(_) => NodeConfig::load(sources)?,
                 None => NodeConfig::load_single(sources)?,
             };
             (config.log, [config.api.tls, config.peer.tls], Some(config.cluster))
         } else {
-            let config = FacadeConfig::load_with_credentials(sources)?;
+            let config = FacadeConfig::load(sources)?;
             (config.log, [config.facade.tls, config.facade.nodes_tls], None)
         };
         let values = sources.values()?;
@@ -133,8 +130,8 @@ impl Reloader {
         // Turning TLS on or off needs a restart.
         for pair in self.tls.iter().zip(&files) {
             if let (Some(tls), Some(files)) = pair {
-                certificates.push((tls, tls::files::load(files)?));
-                applied.extend(tls::files::settings(files));
+                certificates.push((tls, files.load()?));
+                applied.extend(files.settings());
             }
         }
         logging::set_filter(&log.filter).map_err(|error| anyhow!(error))?;
@@ -153,11 +150,10 @@ impl Reloader {
         let pending: Vec<&str> = changed.filter(|key| !applied.contains(key)).collect();
         if !pending.is_empty() {
             let keys = pending.join(", ");
-            tracing::warn!(target: LOG, %keys, "these changed keys need a restart");
+            tracing::warn!(%keys, "these changed keys need a restart");
         }
         let accepted_secrets = cluster.map(|cluster| cluster.accepted_secrets.len());
         tracing::info!(
-            target: LOG,
             filter = log.filter,
             accepted_secrets,
             "reloaded the configuration on SIGHUP"
@@ -176,7 +172,6 @@ impl Reloader {
             // Not at the first poll, which may fall between the writes of certificate and key.
             if *polls == 2 {
                 tracing::error!(
-                    target: LOG,
                     %error,
                     "changed certificates are refused; the old ones stay"
                 );
@@ -191,7 +186,7 @@ impl Reloader {
             match &self.node {
                 Some(node) => node.warn(format!("{}: {warning}", node.name())),
                 None if self.warnings.due(&warning).is_some() => {
-                    tracing::warn!(target: LOG, "{warning}")
+                    tracing::warn!("{warning}")
                 }
                 None => {}
             }
@@ -201,10 +196,10 @@ impl Reloader {
 
 fn load_if_changed(tls: &Tls) -> Result<()> {
     let current = tls.current();
-    if tls::files::digest(&current.files)? != current.digest {
-        tls.replace(tls::files::load(&current.files)?);
-        let keys = tls::files::settings(&current.files).join(", ");
-        tracing::info!(target: LOG, %keys, "loaded changed certificates");
+    if current.files.digest()? != current.digest {
+        tls.replace(current.files.load()?);
+        let keys = current.files.settings().join(", ");
+        tracing::info!(%keys, "loaded changed certificates");
     }
     Ok(())
 }

@@ -17,7 +17,6 @@ use std::{
 
 use anyhow::Context;
 use futures_util::future::BoxFuture;
-use pygmy_raft::node::PrepareRestart;
 use tokio::{
     signal::unix::{SignalKind, signal},
     sync::watch,
@@ -25,7 +24,7 @@ use tokio::{
 
 const CHECK_TIMEOUT: Duration = Duration::from_secs(7);
 
-/// The arguments that start the node again. Programs that embed a node have none.
+/// The arguments that start the node again.
 static ARGUMENTS: OnceLock<Vec<OsString>> = OnceLock::new();
 static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 static IS_REQUESTED: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
@@ -55,11 +54,6 @@ pub(crate) async fn supervise(
     Err(command().exec()).context("cannot start the program again")
 }
 
-/// The function that prepares a restart, if this process can restart.
-pub(crate) fn hook() -> Option<PrepareRestart> {
-    ARGUMENTS.get().is_some().then_some(prepare)
-}
-
 /// Refuses later restarts, because the process is stopping.
 pub(crate) fn forbid() {
     IS_STOPPING.store(true, Ordering::Relaxed);
@@ -72,7 +66,7 @@ pub(crate) async fn requested() {
 }
 
 /// Lets the installed program check the configuration, while this one still serves.
-fn prepare() -> BoxFuture<'static, Result<fn(), String>> {
+pub(super) fn prepare() -> BoxFuture<'static, Result<fn(), String>> {
     Box::pin(async {
         let mut check = tokio::process::Command::from(command());
         let program = check.as_std().get_program().display().to_string();

@@ -13,17 +13,12 @@ use std::{
     ffi::OsStr,
     io::{self, IsTerminal},
     os::unix::net::{SocketAddr, UnixDatagram},
-    sync::atomic::{AtomicBool, Ordering},
 };
 
 use tokio::signal::unix::{SignalKind, signal};
 
-/// A program that embeds a server decides for itself when it has started.
-static IS_ATTACHED: AtomicBool = AtomicBool::new(false);
-
 /// Makes this process a server. From now on SIGHUP does not end it, unless it has a terminal.
 pub(crate) fn attach() {
-    IS_ATTACHED.store(true, Ordering::Relaxed);
     if !io::stderr().is_terminal() {
         // The handler outlives its receiver. The server reports a failure when it installs its own.
         drop(signal(SignalKind::hangup()));
@@ -32,8 +27,7 @@ pub(crate) fn attach() {
 
 /// Ends the start. `status` appears in `systemctl status`, and a later call replaces it.
 pub(crate) fn report_started(status: &str) {
-    if IS_ATTACHED.load(Ordering::Relaxed)
-        && let Some(socket) = env::var_os("NOTIFY_SOCKET")
+    if let Some(socket) = env::var_os("NOTIFY_SOCKET")
         && let Err(error) = notify(&socket, &format!("READY=1\nSTATUS={status}\n"))
     {
         tracing::warn!(%error, "cannot report the start to the socket in NOTIFY_SOCKET");

@@ -347,7 +347,7 @@ async fn slow_subscriber_is_disconnected() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let limits = Limits { write_timeout: Duration::from_millis(200), ..Limits::default() };
-    let serving = serve(listener, store.app.clone(), limits, std::future::pending(), TIMEOUT);
+    let serving = serve(listener, None, store.app.clone(), limits, std::future::pending(), TIMEOUT);
     let serving = tokio::spawn(serving);
 
     let socket = TcpSocket::new_v4().unwrap();

@@ -31,7 +31,6 @@ pub const BYTES_MAX: u64 = 32 << 20;
 
 /// What the units of a file are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Purpose {
     /// They have arrived.
     Delivery,
@@ -45,7 +44,6 @@ pub enum Purpose {
 
 /// The fields that the client gives to columns.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct StockColumnMap(Map<Field>);
 
 impl StockColumnMap {
@@ -57,7 +55,6 @@ impl StockColumnMap {
 
 /// What the client says about a file, and its limits.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct StockOptions {
     pub map: StockColumnMap,
     pub encoding: Option<&'static Encoding>,
@@ -92,7 +89,6 @@ impl Default for StockOptions {
 
 /// A row with a quantity.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StockRow {
     /// Its line in the file, from 1.
     pub line: u64,
@@ -112,7 +108,6 @@ pub struct StockRow {
 
 /// The content of a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StockFile {
     /// At least one, in the order of the file. Rows of one SKU are not added up.
     pub rows: Vec<StockRow>,

@@ -51,13 +51,10 @@ pub enum Key {
     /// The counts against customers' limits of the orders or reservations on this page.
     CustomerCountPage(u64),
     /// The hashes of the references in this chunk of orders.
-    #[doc(hidden)]
     References(u64),
     /// The part of an open count on this page.
-    #[doc(hidden)]
     CountPartPage(u64),
     /// The sales of unknown SKUs in the orders on this page.
-    #[doc(hidden)]
     UnknownSalePage(u64),
 }
 

@@ -73,7 +73,6 @@ pub(crate) const KEPT_INACTIVE: Level = Level(14);
 pub const SHIPPING_FLAGS: Level = Level(14);
 
 /// Writes have an author, facts have their own time, and items have that of their last count.
-#[doc(hidden)]
 pub const FACTS: Level = Level(15);
 /// Units that a reservation frees, or that are unshipped, serve the oldest waiting order first.
 pub(crate) const ONE_QUEUE: Level = Level(15);
@@ -93,7 +92,6 @@ pub(crate) const SHELF_DEBTS: Level = Level(16);
 /// A parcel that has left is booked although its units were cancelled.
 pub(crate) const LATE_PARCELS: Level = Level(16);
 /// An item with shelves books an import, and a dated sale without a shipment, like any other.
-#[doc(hidden)]
 pub const EQUAL_BOOKS: Level = Level(16);
 /// A dated line of a report, or a baseline, may name a removed location.
 pub(crate) const OLD_LINES: Level = Level(16);
@@ -112,14 +110,11 @@ pub(crate) const ADDED_IN_PLACE: Level = Level(16);
 /// A summary has the rare kinds of rows, the span of the items, and the references of deliveries.
 pub(crate) const SUMMARIZED_KINDS: Level = Level(16);
 /// Items have codes, deliveries can be expected and corrected, and counts can have parts.
-#[doc(hidden)]
 pub const STOCKROOM: Level = Level(16);
 /// The store remembers revoked tokens, the reports and refusals of each token, and the sales of
 /// unknown SKUs.
-#[doc(hidden)]
 pub const SENDERS: Level = Level(16);
 /// A token can have the scope `shop`, and with it the orders whose references name its channel.
-#[doc(hidden)]
 pub const SHOPS: Level = Level(16);
 /// The back-orders of a hold take no units of other reservations when they are reported.
 pub(crate) const KEPT_BACKORDERS: Level = Level(16);
@@ -130,7 +125,6 @@ pub(crate) const SHIPPING_TAX: Level = Level(17);
 /// its credit notes have.
 pub(crate) const IMPORTED_RETURNS: Level = Level(17);
 /// An item that is created without a stock loses the units that were sold of its SKU before.
-#[doc(hidden)]
 pub const OMITTED_STOCK: Level = Level(17);
 /// Each channel has idempotency keys of its own, whatever the scope of its token.
 pub(crate) const CHANNEL_KEYS: Level = Level(17);
@@ -144,7 +138,6 @@ pub(crate) const COMPARED_REFUNDS: Level = Level(17);
 pub(crate) const COMMITS_BY_DEFAULT: Level = Level(17);
 /// A full count is the last count of every item at its location, and the ledger has the items that
 /// a count has left out or could not judge.
-#[doc(hidden)]
 pub const FULL_COUNTS: Level = Level(17);
 /// A report corrects the place of a line that the same entry has booked for a SKU that was unknown.
 pub(crate) const CORRECTED_UNKNOWN_SKUS: Level = Level(17);
@@ -154,16 +147,13 @@ pub(crate) const GOODS_IN_HAND: Level = Level(17);
 pub(crate) const SETTLED_COUNTS: Level = Level(17);
 /// A delivery is compared only with recent ones, and a correction leaves other deliveries with its
 /// reference alone.
-#[doc(hidden)]
 pub const RECENT_DELIVERIES: Level = Level(17);
 /// Only the request and its location say whether found units are withheld, and by default they are.
 /// A count that is sent again with new goods releases its units.
-#[doc(hidden)]
 pub const WITHHOLDS_BY_DEFAULT: Level = Level(17);
 /// A past transfer that a count may have seen needs its time.
 pub(crate) const DATED_TRANSFERS: Level = Level(17);
 /// A delivery can name the order that it fulfils.
-#[doc(hidden)]
 pub const NAMED_ORDERS: Level = Level(17);
 
 // The rules of the crates above this one.
@@ -183,17 +173,13 @@ pub const REMINDERS: Level = Level(12);
 /// Backups can be encrypted to post-quantum keys.
 pub const POST_QUANTUM_KEYS: Level = Level(12);
 /// The leader announces a jump of log time, so that it ages no reservation and no key.
-#[doc(hidden)]
 pub const SKIPPED_TIME: Level = Level(15);
 /// The leader announces the time before its start, so that it ages no key.
-#[doc(hidden)]
 pub const SKIPPED_DOWNTIME: Level = Level(16);
 /// Every member accepts an item that is sent back with its unbooked units.
-#[doc(hidden)]
 pub const SHOWN_UNBOOKED: Level = Level(16);
 /// A fact is booked once for its reference by default. Earlier levels would take any other fact
 /// with that reference for a repetition.
-#[doc(hidden)]
 pub const UNIQUE_FACTS: Level = COMPARED_REPETITIONS;
 /// A token with a location hands over no order that is collected at another one.
 pub(crate) const OWN_COLLECTIONS: Level = Level(17);

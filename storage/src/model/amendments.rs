@@ -48,19 +48,15 @@ pub struct Amendment {
     #[serde(with = "Since::<8>")]
     pub cancel_refund: Option<Money>,
     /// The channel of an order that was open, for the same reason as `commits`.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<Arc<str>>,
     /// The client's own reference of the cancellation.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub cancel_reference: Option<Arc<str>>,
     /// The lines that it has got since.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub growth: Option<Arc<Growth>>,
     /// The location to which its unshipped units are bound; `None` for the pool.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup_location: Option<Arc<str>>,
 }
@@ -94,18 +90,15 @@ pub struct Return {
     #[serde(with = "Since::<14>")]
     pub subject: RefundSubject,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
     /// What the shop has kept of the value of its units.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub fee: Money,
 }
 
 /// What a refund without returned units is for. The default is an amount alone.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RefundSubject {
     /// The units that were cancelled with it, by the position of their line.
     pub cancelled: Vec<(u32, u64)>,
@@ -266,7 +259,6 @@ impl Amendment {
     }
 }
 
-#[doc(hidden)]
 impl Amendment {
     pub fn additions(&self) -> &[Addition] {
         match self.growth.as_deref() {

@@ -11,9 +11,7 @@ use super::ItemId;
 pub(crate) const PICKUP_TTL_MAX_MS: u64 = 14 * super::DAY_MS;
 
 /// Where the customer of a reservation gets the goods.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Pickup {
     pub location: Arc<str>,
     /// Whether the customer holds them already, so that they never wait.

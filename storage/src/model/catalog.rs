@@ -88,37 +88,29 @@ pub struct Item {
     #[serde(with = "Since::<14>")]
     pub unbooked: u64,
     /// The time of its last count. The shelf has no further movements from before it.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub counted_ms: Option<LogTimeMs>,
     /// The available units at or below which the shop wants to order more.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub reorder_point: Option<u64>,
     /// Whether the counters of a sale have a hash of their own. Its first sale sets this, so that
     /// raising the level hashes no item again.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub has_split_hash: bool,
     /// Its units by location. They replace `unbooked` and `counted_ms`.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub shelves: Option<Arc<Shelves>>,
     /// Its codes besides the SKU.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<Arc<ItemCodes>>,
     /// Shelves below zero lower the offer only with this record, which earlier levels never write.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub discrepancies: Option<Arc<Discrepancies>>,
     /// Its lines of expected deliveries.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub expected: Option<Arc<Vec<ExpectedLine>>>,
     /// Whether it was created without a stock. A first stock already lacks the units that had been
     /// sold while its SKU was unknown. Without one, these sales are still to be subtracted.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub lacks_first_stock: bool,
 }
@@ -156,26 +148,22 @@ impl Item {
     }
 
     /// The units in the pool that are safety stocks.
-    #[doc(hidden)]
     pub fn kept(&self) -> u64 {
         self.of_shelves(|all| all.kept)
     }
 
     /// The units that have left shelves whose books lacked them, and that no count has settled.
-    #[doc(hidden)]
     pub fn below_zero(&self) -> u64 {
         self.unbooked.saturating_add(self.of_shelves(|all| all.unbooked))
     }
 
     /// The units that counts have found, and that another shelf may still have in its books.
-    #[doc(hidden)]
     pub fn withheld(&self) -> u64 {
         self.discrepancies.as_ref().map_or(0, |known| known.withheld())
     }
 
     /// The counts that withhold units. The item can withhold further ones, whose count is
     /// forgotten.
-    #[doc(hidden)]
     pub fn withholding_counts(&self) -> impl Iterator<Item = Withholding<'_>> {
         self.discrepancies.iter().flat_map(|known| known.withholding_counts())
     }
@@ -189,7 +177,6 @@ impl Item {
     }
 
     /// The units in the pool that are not offered, although no customer waits because of them.
-    #[doc(hidden)]
     pub fn unoffered(&self) -> u64 {
         self.kept().saturating_add(self.uncertain())
     }
@@ -201,7 +188,6 @@ impl Item {
     }
 
     /// Whether it is for sale, and is at its reorder point even with the units that are on order.
-    #[doc(hidden)]
     pub fn needs_reorder(&self) -> bool {
         let unsold = || self.incoming(None).saturating_sub(self.backordered());
         !self.is_inactive
@@ -449,7 +435,6 @@ impl Item {
     }
 
     /// Its barcodes, and the numbers of its suppliers.
-    #[doc(hidden)]
     pub fn further_codes(&self) -> &[Arc<str>] {
         self.codes.as_deref().map_or(&[], |all| &all.codes)
     }

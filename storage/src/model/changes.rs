@@ -24,9 +24,7 @@ pub struct Change {
 }
 
 /// A change as the history stores it. [`Change`] is `Copy`, so it cannot have texts.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangeRow {
     pub change: Change,
     /// It has no time. A stored row without one has that of the row before, if they share their
@@ -87,7 +85,6 @@ impl ChangeRow {
 
 /// What has happened to an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Event {
     /// The item was created.
     Created,
@@ -136,10 +133,8 @@ pub enum Event {
     /// A shipment of the order, or with units of the item, was taken back.
     Unshipped,
     /// The order is a return without a receipt. It is no sale, so its action is not that of one.
-    #[doc(hidden)]
     Credited,
     /// The order has got further lines or amounts.
-    #[doc(hidden)]
     UnitsAdded,
 }
 

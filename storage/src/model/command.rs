@@ -173,33 +173,25 @@ pub enum Command {
     /// keys do not age by that.
     SkipTime(#[serde(with = "Added::<15>")] LogTimeMs),
     /// Books a delivery, a count, a transfer or the safety stocks of many items: all, or none.
-    #[doc(hidden)]
     BookStock(#[serde(with = "Added::<15>")] BookStock),
     /// Holds or reports the units of an order that another system keeps.
-    #[doc(hidden)]
     ChannelOrder(#[serde(with = "Added::<15>")] ChannelOrder),
     /// Creates or replaces a location, or removes it with `None`.
-    #[doc(hidden)]
     SetLocation {
         #[serde(with = "Added::<15>")]
         name: String,
         location: Option<Location>,
     },
     /// Offers the units again that a count has withheld.
-    #[doc(hidden)]
     DismissWithheld(#[serde(with = "Added::<16>")] Dismissal),
     /// Adds or replaces a part of an open count. Without lines, it removes the part.
-    #[doc(hidden)]
     SetCountPart(CountPart),
     /// Books the sales of a channel order whose SKUs were unknown, and that items have now.
-    #[doc(hidden)]
     BookUnknownSkus(#[serde(with = "Added::<16>")] OrderId),
     /// Records requests that a member has refused, for the view of the channels.
-    #[doc(hidden)]
     NoteRefusals(#[serde(with = "Added::<16>")] Vec<super::NotedRefusal>),
     /// Moves log time forward to this time, at which the leader has started. Reservations age by
     /// that, and idempotency keys do not.
-    #[doc(hidden)]
     SkipDowntime(#[serde(with = "Added::<16>")] LogTimeMs),
 }
 
@@ -371,30 +363,24 @@ pub struct PlaceOrder {
     #[serde(with = "Since::<14>")]
     pub unique: Option<ReferenceSearch>,
     /// The channel; `None` for the author's.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
     /// When it has happened; `None` for now.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub happened_ms: Option<LogTimeMs>,
     /// Makes it a return without a receipt.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub credit: Option<Box<Credit>>,
     /// Where it has happened; `None` for the author's location.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
     /// The location to which it is bound; `None` for the pool.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup_location: Option<String>,
 }
 
 /// A sale that has happened elsewhere. No rule of an item refuses it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum RecordedSale {
     /// The customer has paid, as at a marketplace. It takes units from reservations.
     Promised,
@@ -474,7 +460,6 @@ pub struct ErasedOrder {
     #[serde(with = "Since::<8>")]
     pub is_former: bool,
     /// The stand-in that replaces its reference.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub stand_in: Option<String>,
 }
@@ -497,11 +482,9 @@ pub struct Reserve {
     #[serde(with = "Since::<8>")]
     pub separate_lines: bool,
     /// The channel; `None` for the author's.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
     /// The location to which it is bound; `None` for the pool.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup_location: Option<String>,
 }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::{Item, MAIN, clamped};
 
 /// Why some units are not available.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeductionKind {
     /// Reservations hold them.
@@ -35,7 +34,6 @@ impl DeductionKind {
 }
 
 /// Units that are subtracted from those on hand.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deduction {
     pub kind: DeductionKind,
@@ -46,7 +44,6 @@ pub struct Deduction {
     pub count_at: Vec<Arc<str>>,
 }
 
-#[doc(hidden)]
 impl Item {
     /// The units on hand less these are the [available](Self::available) ones, or at least 0.
     pub fn deductions(&self) -> Vec<Deduction> {

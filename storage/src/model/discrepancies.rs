@@ -35,7 +35,6 @@ use crate::disk::{Level, Since, level::SETTLED_COUNTS};
 /// question, unless some shelf has fallen below zero in between.
 const VOUCHING_AGE_MS: u64 = DAY_MS;
 
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancies {
     /// Units that a counted shelf has had beyond its books. The books of another shelf probably

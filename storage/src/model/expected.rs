@@ -13,7 +13,6 @@ const OPEN_LINES_MAX: usize = 64;
 /// The complete lines that an item keeps, for a correction of their deliveries.
 const COMPLETE_LINES_MAX: usize = 4;
 
-#[doc(hidden)]
 impl Item {
     /// Oldest first.
     pub fn expected_lines(&self) -> &[ExpectedLine] {

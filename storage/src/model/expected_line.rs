@@ -8,7 +8,6 @@ use super::{LogTimeMs, spelling::spelling};
 use crate::disk::Since;
 
 /// The units of one item that are on order for one location.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpectedLine {
     #[serde(deserialize_with = "crate::disk::texts::shared")]
@@ -26,7 +25,6 @@ pub struct ExpectedLine {
     pub(crate) deliveries: Vec<Arc<str>>,
 }
 
-#[doc(hidden)]
 impl ExpectedLine {
     pub fn incoming(&self) -> u64 {
         self.units.saturating_sub(self.arrived)

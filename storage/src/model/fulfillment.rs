@@ -24,7 +24,6 @@ pub(crate) const GROWN_LINES_MAX: usize = 1000;
 
 /// The unshipped units of an order line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OpenLine {
     /// Position of the line, from 0.
     pub line: u32,
@@ -81,7 +80,6 @@ impl OpenLine {
 
 /// Units of an order that left the shelf together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Shipment {
     /// The position of each line, and its units.
     pub lines: Vec<(u32, u64)>,
@@ -95,7 +93,6 @@ pub struct Shipment {
     #[serde(with = "Since::<14>")]
     pub taken_back: Option<(LogIndex, LogTimeMs)>,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
     /// Without a location: the units that it has taken from others than `main`.
@@ -105,7 +102,6 @@ pub struct Shipment {
 
 /// How far an order is on its way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Fulfillment {
     /// Some units wait for stock.
     Waiting,
@@ -136,7 +132,6 @@ impl Fulfillment {
 
 /// What has become of the units of an order line.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LineProgress {
     /// Units that wait for stock.
     pub waiting: u64,

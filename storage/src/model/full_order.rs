@@ -12,7 +12,6 @@ use crate::disk::Since;
 
 /// An order with its later changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FullOrder {
     /// The sale, with the lines and amounts that were added since.
     pub order: Arc<Order>,
@@ -27,7 +26,6 @@ pub struct FullOrder {
 /// The parts of an order that later changes overwrite, as they were after one change. Returns,
 /// shipments and the cancellation are only added, so their log indexes tell which ones it had.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Revision {
     /// The order's number.
     pub order: OrderId,
@@ -162,7 +160,6 @@ impl FullOrder {
     }
 
     /// The location to which it is bound.
-    #[doc(hidden)]
     pub fn pickup_location(&self) -> Option<&str> {
         self.amendment.as_ref()?.pickup_location.as_deref()
     }

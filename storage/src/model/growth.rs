@@ -12,9 +12,7 @@ use super::{
 use crate::disk::Since;
 
 /// Where the later lines of an order come from.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Growth {
     /// Edits, oldest first.
     Added(Vec<Addition>),
@@ -23,9 +21,7 @@ pub enum Growth {
 }
 
 /// A further sale within an order, with amounts of its own.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Addition {
     pub lines: Vec<OrderLine>,
     /// At the prices of the catalog.
@@ -40,7 +36,6 @@ pub struct Addition {
     pub(crate) is_late_parcel: bool,
 }
 
-#[doc(hidden)]
 impl Addition {
     /// What the customer pays for it.
     pub fn paid(&self) -> Money {

@@ -8,13 +8,11 @@ use serde::{Deserialize, Serialize};
 /// The SKUs that an item remembers. Part of the effect of commands, so it never changes.
 const FORMER_SKUS_MAX: usize = 4;
 /// The most codes of an item. It never changes either.
-#[doc(hidden)]
 pub const CODES_MAX: usize = 16;
 /// The digits of an EAN-8, a UPC, an EAN and a GTIN-14.
 const GTIN_DIGITS: [usize; 4] = [8, 12, 13, 14];
 
 /// Most items have none, so they are behind one pointer.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ItemCodes {
     /// Oldest first. No item has had one of them since.
@@ -47,7 +45,6 @@ impl ItemCodes {
 }
 
 /// The codes that a command gives to an item.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NewCodes {
     /// They replace the others.
@@ -57,7 +54,6 @@ pub enum NewCodes {
     Offered(Vec<String>),
 }
 
-#[doc(hidden)]
 impl NewCodes {
     pub fn texts(&self) -> &[String] {
         let (Self::Only(codes) | Self::Added(codes) | Self::Offered(codes)) = self;
@@ -75,7 +71,6 @@ fn is_gtin(code: &str) -> bool {
 
 /// The text by which codes are compared. A scanner may send the UPC `036000291452` as the EAN
 /// `0036000291452`, so the zeros before a barcode do not count.
-#[doc(hidden)]
 pub fn code_key(code: &str) -> Cow<'_, str> {
     if is_gtin(code) { format!("{code:0>14}").into() } else { code.into() }
 }

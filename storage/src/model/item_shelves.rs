@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::{Item, LocationRefusal, LogIndex, MAIN, Shelf, Shelves, Spot, describe_item};
 
-#[doc(hidden)]
 impl Item {
     /// Its shelf at a location, if it has one.
     pub fn shelf_at(&self, location: &str) -> Option<Shelf> {

@@ -27,23 +27,17 @@ pub enum StockReason {
     /// A cancelled order.
     Cancelled,
     /// Units that an order has got after its sale.
-    #[doc(hidden)]
     Sold,
     /// One end of a transfer.
-    #[doc(hidden)]
     Transfer,
     /// Sold units have left a shelf.
-    #[doc(hidden)]
     Shipped,
     /// Their shipment was taken back.
-    #[doc(hidden)]
     Unshipped,
     /// The sold and unshipped units of an item at the start of its shelves.
-    #[doc(hidden)]
     Committed,
     /// A count has left the shelf as it is, because the item has moved meanwhile. Such a row has no
     /// units, and no ledger lists it.
-    #[doc(hidden)]
     Recount,
 }
 
@@ -100,32 +94,25 @@ pub struct LedgerRow {
     /// The order whose cancellation returned the units, or whose units a customer returned.
     pub order: Option<OrderId>,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
     /// The units that a count has found.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub counted: Option<u64>,
     /// The change of the shelf, where `delta` does not tell it: unshipped units stay there when
     /// they are cancelled.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub shelf: Option<i64>,
     /// The other end of a transfer.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub other_location: Option<Arc<str>>,
     /// Whether it takes a transfer back. Otherwise it would read like one in the other direction.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub takes_back: bool,
     /// The client's own remark.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub note: Option<Arc<str>>,
     /// Whether a full count has set the shelf to 0, because it has not named the item.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub is_left_out: bool,
 }

@@ -11,16 +11,13 @@ use super::{ItemId, LogIndex, LogTimeMs};
 use crate::disk::{Added, Since};
 
 /// The location that every store has. It is always pooled.
-#[doc(hidden)]
 pub static MAIN: LazyLock<Arc<str>> = LazyLock::new(|| "main".into());
 
 /// With `main`. It bounds the record of an item, and is part of the effect of commands.
 const LOCATIONS_MAX: usize = 500;
 
 /// The settings of a location.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Location {
     pub is_pooled: bool,
     pub title: Option<Arc<str>>,
@@ -33,9 +30,7 @@ pub struct Location {
 }
 
 /// All locations of a store.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Locations {
     main_title: Option<Arc<str>>,
     further: BTreeMap<Arc<str>, Location>,
@@ -61,7 +56,6 @@ pub(crate) struct FullCount {
     pub(crate) index: LogIndex,
 }
 
-#[doc(hidden)]
 impl Locations {
     pub const MAX: usize = LOCATIONS_MAX;
 
@@ -221,9 +215,7 @@ fn labels(name: &str, location: &Location) -> [String; 2] {
 }
 
 /// A refusal that is about a location.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum LocationRefusal {
     #[error("no location is named {0:?}")]
     Unknown(Arc<str>),

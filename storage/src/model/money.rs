@@ -6,7 +6,6 @@ use super::{OrderId, Rejection};
 
 /// An amount with its tax.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Money {
     /// The amount, in cents.
     pub cents: u64,
@@ -73,7 +72,6 @@ pub(crate) fn proportion(cents: u64, part: u128, whole: u128) -> u64 {
 
 /// The amounts of a refund in a request. `None` for one that follows from the sale.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RefundAmounts {
     /// The refunded amount, in cents.
     pub cents: Option<u64>,

@@ -24,7 +24,6 @@ pub(crate) struct Own<'a> {
     pub(crate) certain: u64,
 }
 
-#[doc(hidden)]
 impl Item {
     /// The units that a new promise can bind to one of its shelves.
     pub fn available_on(&self, shelf: &Shelf) -> u64 {

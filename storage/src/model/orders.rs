@@ -80,33 +80,26 @@ pub struct Order {
     #[serde(with = "Since::<14>")]
     pub is_recorded: bool,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
     /// The refund, if it is a return without a receipt. Its lines are then untracked and free.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub credit: Option<Box<Credit>>,
     /// Whether its units leave the shelf at its booking, and not at the time of the sale. They
     /// were not handed over, and no shipment will tell when they leave, so an earlier count may
     /// have found them.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub leaves_at_booking: bool,
     /// Whether it is a channel order. It has no amounts, and its amendment has all of its lines.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub is_stock_only: bool,
     /// The location to which it was bound at its sale. Its amendment has the present one.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup_location: Option<Arc<str>>,
 }
 
 /// A return of goods whose sale is unknown.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Credit {
     /// Whether the units go back to the stock.
     pub restock: bool,
@@ -167,7 +160,6 @@ pub struct Cancellation {
     #[serde(with = "Since::<9>")]
     pub imported_ms: Option<LogTimeMs>,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
 }

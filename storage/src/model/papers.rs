@@ -8,11 +8,9 @@ use super::{ItemId, LedgerRow, LogTimeMs};
 use crate::disk::{Added, Since};
 
 /// An item and its location, and for a transfer also its destination.
-#[doc(hidden)]
 pub type Route = (ItemId, Arc<str>, Option<Arc<str>>);
 
 /// The units that a reference has booked, less those that were taken back.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BookedPaper {
     /// No line has 0 units.
@@ -24,7 +22,6 @@ pub struct BookedPaper {
     pub(crate) newest_ms: BTreeMap<Arc<str>, LogTimeMs>,
 }
 
-#[doc(hidden)]
 impl BookedPaper {
     /// Notes the time of a row, for [`keep_meant`](Self::keep_meant).
     pub fn add_time(&mut self, row: &LedgerRow) {
@@ -49,7 +46,6 @@ impl BookedPaper {
 }
 
 /// What one clerk or one file has found. It moves no units until its count is finished.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountPart {
     /// Together with `location`, it names the count.

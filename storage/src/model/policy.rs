@@ -52,7 +52,6 @@ impl Default for Policy {
 
 /// When sold units leave the shelf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StockPolicy {
     /// Whether the units of new orders stay on hand until they are shipped. Otherwise they leave
     /// the shelf with the sale, or with their arrival.
@@ -60,7 +59,6 @@ pub struct StockPolicy {
     /// The most orders with unshipped units. They stay in memory.
     pub open_order_limit: u64,
     /// Whether `commits` is off only because the store is older than its default.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub is_undecided: bool,
 }

@@ -14,7 +14,6 @@ pub const REGISTRY_BYTES_MAX: usize = 512 << 10;
 
 /// The value of a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Registered {
     /// The log index of its newest change.
     pub version: LogIndex,

@@ -384,11 +384,9 @@ pub enum Rejection {
     #[error("a sale that has happened or has a unique reference cannot be in an atomic batch")]
     NotAtomic(#[serde(with = "Added::<14>")] ()),
     /// A fact with a unique reference was reported before.
-    #[doc(hidden)]
     #[error("this reference is booked already")]
     AlreadyBooked(#[serde(with = "Added::<15>")] ()),
     /// A delivery or a count was reported before with another number.
-    #[doc(hidden)]
     #[error(
         "this reference has booked a quantity of {booked} for {}, not {requested}",
         describe_item(*.item, .sku.as_deref())
@@ -404,11 +402,9 @@ pub enum Rejection {
         location: Option<Arc<str>>,
     },
     /// The time of a fact cannot be right.
-    #[doc(hidden)]
     #[error("{0}")]
     Time(#[serde(with = "Added::<15>")] TimeRefusal),
     /// An earlier refund may have been for the cancelled units, or for shipped ones.
-    #[doc(hidden)]
     #[error(
         "an earlier refund does not say which unit it was for: {most_cents} cents are due if it \
          was for a shipped unit, and {least_cents} cents if it was for a cancelled one"
@@ -419,18 +415,15 @@ pub enum Rejection {
         most_cents: u64,
     },
     /// A revision of a channel order was reported before with other lines.
-    #[doc(hidden)]
     #[error("revision {revision} was reported before with other lines")]
     RevisionConflict {
         #[serde(with = "Added::<15>")]
         revision: u64,
     },
     /// A channel names the channel order or the hold of another one.
-    #[doc(hidden)]
     #[error("another channel uses this reference")]
     OtherChannel(#[serde(with = "Added::<15>")] ()),
     /// A location does not allow it.
-    #[doc(hidden)]
     #[error(transparent)]
     Location(
         #[from]
@@ -438,11 +431,9 @@ pub enum Rejection {
         LocationRefusal,
     ),
     /// A reference that was to be unique belongs to another fact.
-    #[doc(hidden)]
     #[error("this reference was used before, for other units or at another time or place")]
     ReferenceReused(#[serde(with = "Added::<16>")] ()),
     /// A code, an expected delivery, a correction or an open count does not allow it.
-    #[doc(hidden)]
     #[error(transparent)]
     Stockroom(
         #[from]
@@ -450,11 +441,9 @@ pub enum Rejection {
         StockroomRefusal,
     ),
     /// A call for a channel order has none of the SKUs of that order, whose goods have left.
-    #[doc(hidden)]
     #[error("the order with this reference has shipped other goods, so this may be another order")]
     OtherGoods(#[serde(with = "Added::<17>")] ()),
     /// A hold asks only for the units that its order has shipped, and no further ones exist.
-    #[doc(hidden)]
     #[error("the order with this reference has shipped these goods, and they are sold out")]
     GoodsGone(#[serde(with = "Added::<17>")] ()),
 }
@@ -689,32 +678,27 @@ pub enum WrongState {
         item: ItemId,
     },
     /// A return without a receipt has nothing to cancel.
-    #[doc(hidden)]
     #[error("order {order} is a return without a receipt")]
     OrderReturned {
         #[serde(with = "Added::<15>")]
         order: OrderId,
     },
     /// Only the two calls of a channel order change its units and its reference.
-    #[doc(hidden)]
     #[error("this belongs to a channel order, which another system keeps")]
     StockOnly(#[serde(with = "Added::<15>")] ()),
     /// The store has not sold this order at its present terms.
-    #[doc(hidden)]
     #[error("order {order} cannot grow, because it is imported, a return, or in another currency")]
     CannotGrow {
         #[serde(with = "Added::<15>")]
         order: OrderId,
     },
     /// The order has grown as far as it can.
-    #[doc(hidden)]
     #[error("order {order} can have at most {ADDITIONS_MAX} additions and {GROWN_LINES_MAX} lines")]
     TooManyAdditions {
         #[serde(with = "Added::<15>")]
         order: OrderId,
     },
     /// See [`StockPolicy::is_undecided`](super::StockPolicy::is_undecided).
-    #[doc(hidden)]
     #[error(
         "the count finds further units of item {item}, which may be sold ones that are not \
          shipped yet"
@@ -743,9 +727,7 @@ pub enum TokenRefusal {
 pub const TOKENS_MAX: usize = 1000;
 
 /// Why the time of a fact cannot be right.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum TimeRefusal {
     #[error("the time is {} in the future", describe_span(*.minutes))]
     Future { minutes: u64 },

@@ -11,16 +11,13 @@ use super::{LogIndex, LogTimeMs, OrderLine, Spot};
 use crate::disk::Since;
 
 /// The numbers of one SKU in a report.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReportedUnits {
     pub quantity: u64,
     pub shipped: u64,
     pub restocked: u64,
 }
 
-#[doc(hidden)]
 impl ReportedUnits {
     pub fn new(quantity: u64, shipped: u64, restocked: u64) -> Self {
         Self { quantity, shipped, restocked }
@@ -48,7 +45,6 @@ impl ReportedUnits {
 }
 
 /// The shipped less the restocked units at each location that the lines of a SKU name.
-#[doc(hidden)]
 pub type GoneUnits = BTreeMap<Arc<str>, i32>;
 
 /// The lines of a SKU that have their own time, by that time and the location that they name.
@@ -69,9 +65,7 @@ impl DatedUnits {
 }
 
 /// The newest report of a channel order.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Report {
     pub revision: u64,
     /// The hash of the lines in the request.
@@ -85,7 +79,6 @@ pub struct Report {
     pub created_ms: Option<u64>,
 }
 
-#[doc(hidden)]
 impl Report {
     /// The SKUs for which nothing was booked.
     pub fn unknown_skus(&self) -> impl Iterator<Item = &str> {
@@ -94,9 +87,7 @@ impl Report {
 }
 
 /// The booked units of an item.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReportedLine {
     /// It has the highest quantity of any report, and the SKU of the last one.
     pub sold: OrderLine,

@@ -47,26 +47,21 @@ pub struct Reservation {
     #[serde(with = "Since::<14>")]
     pub missing: Vec<MissingUnits>,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub source: Source,
     /// Whether it is the hold of the channel order with its reference.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub is_stock_only: bool,
     /// When the system of that order first used the reference. Another time means another order.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub order_created_ms: Option<u64>,
     /// `None` if its units are those of the pool.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup: Option<Pickup>,
 }
 
 /// The units of an item that a reservation waits for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MissingUnits {
     /// The item's number.
     pub item: ItemId,
@@ -83,7 +78,6 @@ impl Reservation {
     }
 
     /// The location to which it is bound.
-    #[doc(hidden)]
     pub fn pickup_location(&self) -> Option<&Arc<str>> {
         self.pickup.as_ref().map(|pickup| &pickup.location)
     }

@@ -15,13 +15,10 @@ const CODES_MAX: usize = 4;
 const QUIET_MS: u64 = 86_400_000;
 
 /// The senders by the name of their token. The empty name stands for all without a token.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Senders(BTreeMap<Arc<str>, Arc<Sender>>);
 
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Sender {
     pub channel: Option<Arc<str>>,
     /// The log time of its last accepted report.
@@ -35,7 +32,6 @@ pub struct Sender {
 }
 
 /// The reports of one token that had a lower revision and other lines than their order.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IgnoredReports {
     /// Their number since the last day without any.
@@ -44,9 +40,7 @@ pub struct IgnoredReports {
 }
 
 /// Requests of one token that were refused with one code.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RefusalRun {
     pub code: String,
     /// That of the newest one.
@@ -57,9 +51,7 @@ pub struct RefusalRun {
 }
 
 /// See [`Command::NoteRefusals`](super::Command::NoteRefusals).
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NotedRefusal {
     pub token: String,
     pub channel: Option<String>,
@@ -74,7 +66,6 @@ impl Sender {
     }
 }
 
-#[doc(hidden)]
 impl Senders {
     pub fn get(&self, token: &str) -> Option<&Arc<Sender>> {
         self.0.get(token)

@@ -12,9 +12,7 @@ use crate::disk::{Since, codec};
 const HASH_SEED: u8 = 20;
 
 /// An item at a location.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Shelf {
     #[serde(deserialize_with = "crate::disk::texts::shared")]
     pub location: Arc<str>,
@@ -40,7 +38,6 @@ pub struct Shelf {
     pub(crate) bound: Option<Box<Bound>>,
 }
 
-#[doc(hidden)]
 impl Shelf {
     pub(crate) fn empty(location: &Arc<str>, is_pooled: bool) -> Self {
         Self {
@@ -149,10 +146,8 @@ impl ShelfSums {
 }
 
 /// The shelves of an item.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "(Vec<Shelf>, LogIndex)")]
-#[non_exhaustive]
 pub struct Shelves {
     /// By the name of the location.
     all: Vec<Shelf>,

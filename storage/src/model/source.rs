@@ -16,9 +16,7 @@ pub(crate) const COUNT_AGE_DAYS: u64 = 31;
 pub(crate) const DAY_MS: u64 = 86_400_000;
 
 /// The token that has sent a write.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Author {
     /// The token's name.
     pub actor: Option<Arc<str>>,
@@ -37,7 +35,6 @@ pub struct Author {
     pub is_shop: bool,
 }
 
-#[doc(hidden)]
 impl Author {
     /// Whether it may see and change a reservation or an order of a channel.
     pub fn sees(&self, channel: Option<&str>) -> bool {
@@ -83,9 +80,7 @@ pub(crate) fn names_channel(reference: Option<&str>, channel: Option<&str>) -> b
 }
 
 /// The origin of a record.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Source {
     /// The name of the token that has written it.
     pub actor: Option<Arc<str>>,
@@ -135,13 +130,11 @@ impl Source {
     }
 
     /// The location of the shelf that its record has moved.
-    #[doc(hidden)]
     pub fn shelf(&self) -> &Arc<str> {
         self.location.as_ref().unwrap_or(&MAIN)
     }
 
     /// The time of the fact, for a record with this log time.
-    #[doc(hidden)]
     pub fn time(&self, at_ms: LogTimeMs) -> LogTimeMs {
         self.happened_ms.unwrap_or(at_ms)
     }
@@ -152,16 +145,13 @@ impl Source {
 }
 
 /// Selects records by their [`Source`]. The default selects all.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct SourceFilter {
     pub actor: Option<Arc<str>>,
     pub channel: Option<Arc<str>>,
     pub location: Option<Arc<str>>,
 }
 
-#[doc(hidden)]
 impl SourceFilter {
     /// Whether it selects a record.
     pub fn matches(&self, source: &Source) -> bool {

@@ -18,9 +18,7 @@ pub(crate) const COUNT_PARTS_MAX: usize = 1000;
 pub(crate) const COUNT_LINES_MAX: usize = 500_000;
 
 /// Why the stockroom refuses a command. Variants are only ever appended.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum StockroomRefusal {
     #[error("the code {code:?} belongs to {name}")]
     CodeTaken { code: String, item: ItemId, name: String },

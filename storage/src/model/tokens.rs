@@ -32,11 +32,9 @@ pub struct Token {
     #[serde(with = "Since::<10>")]
     pub expires_ms: Option<LogTimeMs>,
     /// The channel of its reservations and orders.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
     /// The location of its facts that name none.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
 }
@@ -56,11 +54,9 @@ pub enum TokenChange {
         #[serde(with = "Since::<10>")]
         ttl_ms: Option<u64>,
         /// See [`Token::channel`].
-        #[doc(hidden)]
         #[serde(with = "Since::<15>")]
         channel: Option<String>,
         /// See [`Token::location`].
-        #[doc(hidden)]
         #[serde(with = "Since::<15>")]
         location: Option<String>,
     },
@@ -84,7 +80,6 @@ impl Tokens {
     }
 
     /// The same, even if it was revoked.
-    #[doc(hidden)]
     pub fn get_or_revoked(&self, hash: &TokenHash) -> Option<&Arc<Token>> {
         self.get(hash).or_else(|| Some(&self.1.iter().find(|(own, _)| own == hash)?.1))
     }

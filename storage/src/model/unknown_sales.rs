@@ -12,9 +12,7 @@ use crate::disk::Added;
 const STEPS_MAX: usize = 8;
 
 /// The unknown SKUs of one channel order.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UnknownSale {
     #[serde(with = "Added::<16>")]
     pub order: OrderId,
@@ -40,7 +38,6 @@ pub(crate) struct UnknownLine {
     pub(crate) dated: DatedLines,
 }
 
-#[doc(hidden)]
 impl UnknownSale {
     /// Each SKU with its sold units.
     pub fn skus(&self) -> impl Iterator<Item = (&Arc<str>, u64)> {

@@ -37,7 +37,6 @@ pub struct UsedFields {
     #[serde(with = "Since::<14>")]
     pub cancelled_units: bool,
     /// A source, in any record.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub sources: bool,
 }

@@ -137,7 +137,6 @@ impl History {
     }
 
     /// The first item whose counters did not add up at a checkpoint, and have not since.
-    #[doc(hidden)]
     pub fn inconsistent_item(&self) -> Option<ItemId> {
         self.inconsistent_items().first().copied()
     }

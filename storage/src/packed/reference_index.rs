@@ -29,7 +29,6 @@ const ROW_MASK: u64 = (1 << 36) - 1;
 /// Sorted slots.
 type Part = Vec<u64>;
 
-#[doc(hidden)]
 pub struct ReferenceIndex {
     /// Random, so that no client can fill one part.
     seed: u64,
@@ -76,7 +75,6 @@ fn position(part: &[u64], slot: u64) -> usize {
     }
 }
 
-#[doc(hidden)]
 impl ReferenceIndex {
     fn parts(&self) -> &[Mutex<Part>] {
         self.parts.get_or_init(|| (0..PARTS).map(|_| Mutex::default()).collect())

@@ -40,17 +40,14 @@ pub trait Indexed: DeserializeOwned {
     fn add_keys(&self, keys: &mut Vec<u64>);
 
     /// Adds the keys of its kinds.
-    #[doc(hidden)]
     fn add_kinds(&self, _keys: &mut Vec<u64>) {}
 
     /// The items that it names.
-    #[doc(hidden)]
     fn items(&self) -> impl Iterator<Item = ItemId> {
         std::iter::empty()
     }
 
     /// Its reference, if a delivery, a count or a transfer may look for it.
-    #[doc(hidden)]
     fn stock_reference(&self) -> Option<&str> {
         None
     }
@@ -64,7 +61,6 @@ pub trait Indexed: DeserializeOwned {
     }
 
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     fn source(&self) -> Option<&Source> {
         None
     }
@@ -174,24 +170,19 @@ pub struct Summary {
     #[serde(with = "Since::<9>")]
     pub imported: Option<ImportedSpan>,
     /// Whether `filter` has both keys of each reference.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub has_both_keys: bool,
     /// The earliest time that a client has given to one of the rows.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub happened_ms: Option<LogTimeMs>,
     /// Whether `filter` has the kinds of the rows, and the following fields are filled.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub has_kinds: bool,
     /// The lowest and the highest item.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub item_span: Option<RangeInclusive<ItemId>>,
     /// The sorted hashes of the references that are no sales, and of those that they are parts of.
     /// In the ledger, they replace the references in `filter`.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub stock_references: Box<[u32]>,
 }

@@ -235,7 +235,6 @@ impl Header {
 
 /// The [`Header`] of a snapshot, and the other facts of its first frame that an operator needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Contents {
     /// The header.
     pub header: Header,

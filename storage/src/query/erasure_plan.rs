@@ -52,7 +52,6 @@ impl View {
     }
 
     /// The first order of a planned erasure that has units to ship, or that waits for some.
-    #[doc(hidden)]
     pub fn first_unshipped(&self, erase: &Erase) -> Option<OrderId> {
         let is_open =
             |id: &OrderId| self.state.amendment(*id).is_some_and(|it| !it.open.is_empty());
@@ -60,7 +59,6 @@ impl View {
     }
 
     /// The first reservation of a planned erasure that may still become an order.
-    #[doc(hidden)]
     pub fn first_held(&self, erase: &Erase) -> Option<ReservationId> {
         let status = |id| self.state.holds.all().get(id).map(|row| row.status);
         erase.reservations.iter().find(|id| status(*id) == Some(ReservationStatus::Held)).copied()

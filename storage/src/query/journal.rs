@@ -23,7 +23,6 @@ use crate::{
 
 /// A row of the journal.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Entry {
     /// The reason, which also gives the direction of the payment.
     pub kind: EntryKind,
@@ -38,7 +37,6 @@ pub struct Entry {
     /// The date of the payment: its log time, unless it was imported.
     pub at_ms: LogTimeMs,
     /// Its actor, channel and own time.
-    #[doc(hidden)]
     pub source: Source,
     /// Its position among the sales of its order, if it is an addition.
     addition: Option<u32>,
@@ -46,7 +44,6 @@ pub struct Entry {
 
 impl Entry {
     /// Its identity. Equal on all replicas, and never reused.
-    #[doc(hidden)]
     pub fn id(&self) -> String {
         let id = self.kind.id(self.order);
         match self.addition {

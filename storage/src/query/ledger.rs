@@ -77,9 +77,7 @@ type Movements = Vec<(ItemId, Movement)>;
 type DeletedSkus = BTreeMap<(ItemId, LogIndex), Option<Arc<str>>>;
 
 /// A [`Movement`] with the fields that this closed type lacks.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MovementRow {
     pub movement: Movement,
     pub source: Source,
@@ -108,7 +106,6 @@ impl View {
     }
 
     /// The same for some sources, and with them.
-    #[doc(hidden)]
     pub fn ledger_rows(
         &self,
         (item, filter): (ItemId, &SourceFilter),
@@ -119,7 +116,6 @@ impl View {
     }
 
     /// The same without sales and their shipments.
-    #[doc(hidden)]
     pub fn ledger_rows_without_sales(
         &self,
         (item, filter): (ItemId, &SourceFilter),
@@ -211,7 +207,6 @@ impl View {
     }
 
     /// The SKUs of the items that were deleted since a time, by item and log index of the deletion.
-    #[doc(hidden)]
     pub fn deleted_skus(&self, since_ms: LogTimeMs) -> Result<DeletedSkus> {
         let mut found = BTreeMap::new();
         let first = chunks_before(&self.history.index().ledger(), since_ms) * CHUNK_ROWS;
@@ -229,7 +224,6 @@ impl View {
     }
 
     /// Like [`movements`](Self::movements), with their sources.
-    #[doc(hidden)]
     pub fn movement_rows(
         &self,
         (period_ms, filter): (Range<LogTimeMs>, &SourceFilter),

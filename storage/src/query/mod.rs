@@ -96,7 +96,6 @@ impl View {
 
     /// The codes that an item would have with further ones, and the reasons against those that it
     /// cannot have.
-    #[doc(hidden)]
     pub fn preview_codes(&self, item: &Item, new: &NewCodes) -> (Item, Vec<StockroomRefusal>) {
         let mut item = item.clone();
         let refusals = codes::change(&self.state, &mut item, new);
@@ -128,7 +127,6 @@ impl View {
     }
 
     /// The number of items with a shelf below zero. It reads all items.
-    #[doc(hidden)]
     pub fn items_below_zero(&self) -> usize {
         self.state.catalog.items().values().filter(|item| item.below_zero() > 0).count()
     }
@@ -157,7 +155,6 @@ impl View {
     }
 
     /// The same with their sources.
-    #[doc(hidden)]
     pub fn change_rows(&self, after: LogIndex, limit: usize) -> Result<Changes<ChangeRow>> {
         let log = &self.state.changes;
         if after < log.complete_after() {
@@ -191,7 +188,6 @@ impl View {
     }
 
     /// The same with their sources.
-    #[doc(hidden)]
     pub fn change_row_slice(
         &self,
         after: LogIndex,

@@ -34,7 +34,6 @@ pub struct OrderFilter {
 
 /// The selection and the direction of a listing of orders.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct OrderListing {
     /// Customer, reference and label are compared with the current ones.
     pub filter: OrderFilter,
@@ -48,13 +47,10 @@ pub struct OrderListing {
     /// Whether the customer of the sale matches, too, after a correction.
     pub(crate) has_former: bool,
     /// Only those of an actor or a channel.
-    #[doc(hidden)]
     pub source: SourceFilter,
     /// Open orders that are bound to this location.
-    #[doc(hidden)]
     pub pickup_location: Option<Arc<str>>,
     /// Channel orders whose sales wait for an item with this SKU, or with `Some(None)` for any.
-    #[doc(hidden)]
     pub unknown_sku: Option<Option<String>>,
 }
 
@@ -66,7 +62,6 @@ impl From<OrderFilter> for OrderListing {
 
 /// A page of orders with their later changes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct OrderPage {
     /// The orders.
     pub rows: Vec<FullOrder>,

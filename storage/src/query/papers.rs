@@ -12,7 +12,6 @@ use crate::{
 /// A page ends after about this many rows, so that a rare kind of paper holds no thread for long.
 const ROWS_READ_MAX: u64 = 200_000;
 
-#[doc(hidden)]
 impl View {
     /// Visits the rows of a paper, oldest first, without those of deleted items.
     pub fn paper_rows(

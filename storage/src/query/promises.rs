@@ -8,7 +8,6 @@ use crate::{
     model::{FullOrder, ItemId, Queue, Reservation, units_of},
 };
 
-#[doc(hidden)]
 impl View {
     /// The newest reservations that hold an item in the pool or at a location, with their units.
     pub fn reservations_holding(

@@ -15,7 +15,6 @@ impl View {
     }
 
     /// Searches the history for all commands of a request that [need it](Command::needs_search).
-    #[doc(hidden)]
     pub fn search_facts(&self, commands: &mut [Command], author: &Author) -> Result<()> {
         let searched =
             ReferenceSearch { rows: self.state.order_count(), ..ReferenceSearch::default() };
@@ -31,7 +30,6 @@ impl View {
     }
 
     /// The channel order with a reference. May wait for the disk.
-    #[doc(hidden)]
     pub fn channel_order(&self, reference: &str) -> Result<Option<FullOrder>> {
         let mut found = None;
         self.with_namesakes(|mut all| {

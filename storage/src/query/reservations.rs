@@ -12,7 +12,6 @@ const SEARCHED_MAX: usize = 200_000;
 
 /// A filter for reservations. All conditions must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ReservationFilter {
     /// Reservations whose status has this name.
     pub status: Option<String>,
@@ -23,10 +22,8 @@ pub struct ReservationFilter {
     /// Reservations that have [lost](crate::model::MissingUnits::lost) units, or the others.
     pub is_short: Option<bool>,
     /// Only those of an actor or a channel.
-    #[doc(hidden)]
     pub source: SourceFilter,
     /// Held reservations that are bound to this location.
-    #[doc(hidden)]
     pub pickup_location: Option<Arc<str>>,
 }
 

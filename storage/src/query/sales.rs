@@ -16,18 +16,14 @@ use crate::{
 };
 
 /// The facts that a report adds up.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct SalesQuery {
     pub period_ms: Range<LogTimeMs>,
     pub source: SourceFilter,
 }
 
 /// All that a report may group a share of a fact by.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct SalesGroup<'a> {
     /// `None` for shipping, and for a refund that names no units.
     pub line: Option<&'a OrderLine>,
@@ -39,9 +35,7 @@ pub struct SalesGroup<'a> {
 }
 
 /// Units and money, with the signs of the journal.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SalesSums {
     pub sold: u64,
     /// Returned and cancelled units.
@@ -86,7 +80,6 @@ impl SalesQuery {
 
 impl View {
     /// Visits the share of each line in each sale and refund. The shares add up to the journal.
-    #[doc(hidden)]
     pub fn walk_sales(&self, query: &SalesQuery, visit: Visit<'_>) -> Result<()> {
         let (mut refunded, moved) = (self.refunded_in(query)?, self.moved_in(query)?);
         for order in moved.keys() {

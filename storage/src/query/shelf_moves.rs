@@ -27,12 +27,10 @@ pub(super) struct ShelfMove<'a> {
 }
 
 /// The units on each shelf, by item, by whether that was deleted since, and by location.
-#[doc(hidden)]
 pub type ShelfUnits = BTreeMap<(ItemId, bool, Arc<str>), i128>;
 
 impl View {
     /// The shelves that were not empty at a time, as far as the reports until now tell.
-    #[doc(hidden)]
     pub fn stock_at(&self, ms: LogTimeMs, location: Option<&str>) -> Result<ShelfUnits> {
         let is_wanted = |name: &str| location.is_none_or(|wanted| wanted == name);
         let mut all = ShelfUnits::new();

@@ -60,7 +60,6 @@ impl View {
 
     /// What the newest deliveries with a reference have brought to the other shelves of the items
     /// that lie on these, and those with a similar one to any of them.
-    #[doc(hidden)]
     pub fn delivered_already(
         &self,
         reference: &str,
@@ -74,7 +73,6 @@ impl View {
     }
 
     /// The rows that an entry has added to the ledger. `ms` is its log time, or an earlier one.
-    #[doc(hidden)]
     pub fn rows_of_entry(&self, (index, ms): (LogIndex, LogTimeMs)) -> Result<StockBooked> {
         let read = |view: &Self, chunk| view.history.ledger_chunk(chunk);
         let mut rows = Rows::new(self, self.state.catalog.ledger(), read, 0);
@@ -86,7 +84,6 @@ impl View {
     }
 
     /// The outcome that a request would have at a time, and the view after it.
-    #[doc(hidden)]
     pub fn preview_stock(
         &self,
         (request, author): (&BookStock, &Author),
@@ -105,7 +102,6 @@ impl View {
     }
 
     /// How much a delivery or a count has changed each shelf that it has booked.
-    #[doc(hidden)]
     pub fn stock_differences(
         &self,
         booked: &StockBooked,

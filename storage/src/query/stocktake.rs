@@ -14,7 +14,6 @@ use crate::{
 };
 
 /// The units of one item, and the times of its first and its last part.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counted {
     pub units: u64,
@@ -23,7 +22,6 @@ pub struct Counted {
 }
 
 /// A count of one location.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stocktake {
     pub lines: BTreeMap<ItemId, Counted>,
@@ -57,7 +55,6 @@ impl Stocktake {
     }
 }
 
-#[doc(hidden)]
 impl View {
     /// The parts of all open counts, oldest first. One without a name marks a count whose booking
     /// has begun.

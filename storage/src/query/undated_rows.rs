@@ -7,7 +7,6 @@ use crate::{
     packed::{CHUNK_ROWS, chunks_before},
 };
 
-#[doc(hidden)]
 impl View {
     /// Visits the rows that were booked since a time without a time of their own. Deleted items and
     /// the first stock of an item are left out.

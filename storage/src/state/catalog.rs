@@ -85,7 +85,6 @@ impl State {
     }
 
     /// The item that a scan means: the one with this SKU, or else the one with this code.
-    #[doc(hidden)]
     #[inline]
     pub fn item_with_code(&self, code: &str) -> Option<&Arc<Item>> {
         self.item_with_sku(code).or_else(|| self.item_with_further_code(code))
@@ -105,7 +104,6 @@ impl State {
     }
 
     /// The items that have a line of an expected delivery, also a complete one.
-    #[doc(hidden)]
     pub fn items_expecting(&self, reference: &str) -> impl Iterator<Item = &Arc<Item>> + use<'_> {
         let reference = Arc::<str>::from(reference);
         let lines = self.catalog.expected.range((reference.clone(), 0)..=(reference, ItemId::MAX));
@@ -124,7 +122,6 @@ impl State {
     }
 
     /// The first reference of an expected delivery that is sorted after a text.
-    #[doc(hidden)]
     pub fn expected_after(&self, text: &str) -> Option<&Arc<str>> {
         let mut lines = self.catalog.expected.range((Arc::<str>::from(text), ItemId::MAX)..);
         lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)

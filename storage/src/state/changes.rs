@@ -138,7 +138,6 @@ impl State {
     }
 
     /// The items that an entry has changed; `None` if that is not in memory.
-    #[doc(hidden)]
     pub fn items_changed_by(&self, index: LogIndex) -> Option<impl Iterator<Item = ItemId>> {
         let rows = &self.changes.rows;
         let first = rows.partition_point(|row| row.index < index);

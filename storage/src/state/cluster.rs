@@ -70,13 +70,11 @@ impl State {
     }
 
     /// The places of its goods.
-    #[doc(hidden)]
     pub fn locations(&self) -> &Arc<Locations> {
         &self.cluster.locations
     }
 
     /// The item with which a tick would continue the change of a location.
-    #[doc(hidden)]
     pub fn next_swept_item(&self) -> Option<ItemId> {
         self.locations().sweep_from()
     }
@@ -87,7 +85,6 @@ impl State {
     }
 
     /// The last reports and the refusals of the tokens that sell.
-    #[doc(hidden)]
     pub fn senders(&self) -> &Arc<Senders> {
         &self.cluster.senders
     }
@@ -103,13 +100,11 @@ impl State {
     }
 
     /// Whether data was erased after the start of the newest purge.
-    #[doc(hidden)]
     pub fn has_waiting_erasure(&self) -> bool {
         self.cluster.purge_times.has_waiting_erasure()
     }
 
     /// Whether erased data has waited long enough for a purge.
-    #[doc(hidden)]
     pub fn is_purge_due(&self, now_ms: LogTimeMs) -> bool {
         self.cluster.purge_times.is_due(now_ms)
     }

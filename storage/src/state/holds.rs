@@ -78,7 +78,6 @@ impl State {
     }
 
     /// The latest expiry of a held reservation up to a log time. Internal.
-    #[doc(hidden)]
     pub fn last_expiry_ms(&self, now_ms: LogTimeMs) -> Option<LogTimeMs> {
         self.holds.expiries.get_prev(&(now_ms, ReservationId::MAX)).map(|(due_ms, _)| *due_ms)
     }

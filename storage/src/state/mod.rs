@@ -101,10 +101,8 @@ pub struct Effects {
     /// The rows of changed idempotency records.
     pub keys: Vec<u64>,
     /// The added or removed parts of open counts.
-    #[doc(hidden)]
     pub count_parts: Vec<u64>,
     /// The orders whose sales of unknown SKUs have changed.
-    #[doc(hidden)]
     pub unknown_sales: Vec<OrderId>,
 }
 

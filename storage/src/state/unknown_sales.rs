@@ -53,7 +53,6 @@ impl UnknownSales {
     }
 }
 
-#[doc(hidden)]
 impl State {
     /// The channel orders whose sales wait for an item, oldest first.
     pub fn unknown_sales(&self) -> impl Iterator<Item = &Arc<UnknownSale>> {

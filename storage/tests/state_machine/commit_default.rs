@@ -44,8 +44,7 @@ fn upgraded_store_with_orders_must_decide() {
     for (item, units) in [(1, 6), (2, 12)] {
         assert!(matches!(count(&mut m, item, units), Outcome::StockBooked(_)));
     }
-    let mut with_limit = StockPolicy::default();
-    with_limit.open_order_limit = 50;
+    let with_limit = StockPolicy { open_order_limit: 50, ..StockPolicy::default() };
     m.run(Command::SetStockPolicy(with_limit));
     assert!(matches!(count(&mut m, 1, 7), Outcome::Rejected(_)));
     m.run(Command::SetStockPolicy(with_limit));

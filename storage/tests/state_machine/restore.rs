@@ -60,8 +60,7 @@ fn orders_around_skipped_numbers_stay_reachable() {
 
     assert_eq!(orders_of(&m, "ada", false), [1, 10, 11, 1_000_001]);
     assert_eq!(orders_of(&m, "ada", true), [1_000_001, 11, 10, 1]);
-    let mut open = OrderListing::default();
-    open.fulfillment = Some(Fulfillment::Ready);
+    let open = OrderListing { fulfillment: Some(Fulfillment::Ready), ..OrderListing::default() };
     assert_eq!(listed(&m, &open), [1, 10, 1_000_001]);
     let sales = journal(&m.view(), 0).into_iter().map(|entry| entry.order).take(5);
     assert!(sales.eq([1, 10, 11, 1_000_001, 11]));

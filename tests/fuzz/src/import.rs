@@ -5,10 +5,8 @@ use std::{io, slice};
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream;
-use pygmy::{
-    api::ItemFileRow,
-    http::node::{ParsedItems, parse_items, write_items},
-};
+use pygmy::client::api::ItemFileRow;
+use pygmy_rest::{ParsedItems, parse_items, write_items};
 use pygmy_storage::model::PutItemsRow;
 
 use crate::{block_on, split_case, with_case};

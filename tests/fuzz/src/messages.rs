@@ -4,7 +4,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header::HeaderName}
 use bytes::Bytes;
 use futures_util::FutureExt;
 use http_body_util::BodyExt;
-use pygmy::http::frames::{decode_reply, decode_request, encode_reply, encode_request};
+use pygmy_http::frames::{decode_reply, decode_request, encode_reply, encode_request};
 use pygmy_raft::{
     environment::Tokio,
     member::{ClusterId, Member, Role},

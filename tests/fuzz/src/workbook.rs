@@ -4,7 +4,7 @@
 use std::io::{Cursor, Write};
 
 use axum::body::Body;
-use pygmy::http::node::parse_items;
+use pygmy_rest::parse_items;
 use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 
 use crate::block_on;

@@ -12,8 +12,8 @@ use std::{
 use axum::body::Body;
 use flate2::{Compression, write::GzEncoder};
 use peak_alloc::PeakAlloc;
-use pygmy::http::node::{ParsedItems, parse_items};
 use pygmy_fuzz::workbook;
+use pygmy_rest::{ParsedItems, parse_items};
 use pygmy_storage::disk::{Batch, Engine, Key, SledEngine};
 
 #[global_allocator]

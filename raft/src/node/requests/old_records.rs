@@ -31,7 +31,6 @@ pub(super) type Replays = Vec<Option<Reply>>;
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Whether the caller must [search](View::search_facts) the history before it writes a command.
-    #[doc(hidden)]
     pub fn needs_search(&self, command: &Command) -> bool {
         self.read_views.needs_search(command)
     }

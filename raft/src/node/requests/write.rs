@@ -68,7 +68,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Like [`write`](Self::write), with an author.
-    #[doc(hidden)]
     pub async fn write_as(
         &self,
         proposed: Proposed,
@@ -156,7 +155,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Like [`write_many`](Self::write_many), with an author.
-    #[doc(hidden)]
     pub async fn write_many_as(
         &self,
         author: &Author,

@@ -147,7 +147,6 @@ async fn report<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Checks the log now, for `/v1/verify`. Internal.
-    #[doc(hidden)]
     pub fn check_log(self: &Arc<Self>) -> BoxFuture<'_, Check> {
         Box::pin(async {
             let failure = check(&Arc::downgrade(self), UNTHROTTLED).await.err();

@@ -4,7 +4,6 @@ use crate::{environment::Environment, member::NodeId, node::Node, peer::Transpor
 
 /// The progress of one member.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MemberPurge {
     /// Its node id.
     pub id: NodeId,

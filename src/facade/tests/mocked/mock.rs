@@ -262,13 +262,13 @@ impl Node {
     fn serve(self: &Arc<Self>, listener: TcpListener) {
         let mut app = App::from(Router::new().fallback(handle).with_state(Arc::clone(self)));
         if self.supports_frames.load(Ordering::Relaxed) {
-            let (with, frames) = with_frames(app);
+            let (with, frames) = with_frames(app, || false);
             app = with;
             *self.frames.lock().unwrap() = Some(frames);
         }
         let serving = tokio::spawn(async move {
             let never = std::future::pending();
-            serve(listener, app, Limits::default(), never, LONG).await.unwrap();
+            serve(listener, None, app, Limits::default(), never, LONG).await.unwrap();
         });
         *self.serving.lock().unwrap() = Some(serving);
     }
@@ -614,7 +614,7 @@ pub(crate) struct Reply {
 
 impl FacadeClient {
     pub(crate) fn start(settings: Settings) -> Self {
-        let facade = Facade::start(settings);
+        let facade = Facade::start(settings, None);
         Self { app: facade.app(), facade }
     }
 

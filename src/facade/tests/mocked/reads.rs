@@ -364,6 +364,7 @@ async fn facade_detects_itself_as_seed() {
     let app = client.facade.app();
     let served = pygmy_http::serve::serve(
         listener,
+        None,
         app,
         pygmy_http::serve::Limits::default(),
         std::future::pending(),

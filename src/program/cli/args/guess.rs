@@ -26,7 +26,6 @@ const VERBS: [&[&str]; 5] = [
 
 impl Cli {
     /// Parses the command line of this process, or exits as [`Parser::parse`] does.
-    #[doc(hidden)]
     pub fn parse_with_tips() -> Self {
         parse(&Vec::from_iter(std::env::args_os())).unwrap_or_else(|error| error.exit())
     }

@@ -10,7 +10,7 @@ use super::{
     CaFile, Given, MemberScheme, Reading, TokenSource, Writing, seconds,
     values::{parse_setting, parse_timestamp},
 };
-use crate::bench::Mix;
+use pygmy_bench::Mix;
 
 /// The configuration of a node on this machine.
 #[derive(Debug, Default, Args)]

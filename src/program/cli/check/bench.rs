@@ -4,14 +4,14 @@ use std::{io, time::Duration};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use pygmy_base::task::spawn_blocking;
+use pygmy_bench::{
+    CART_ITEMS, End, Fault, Items, Kind, Mix, OpenLoop, Operation, Outcome, Plan, Second, Session,
+    Store, Tally, Target, prepare, run,
+};
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
 use crate::{
-    bench::{
-        CART_ITEMS, End, Fault, Items, Kind, Mix, OpenLoop, Operation, Outcome, Plan, Second,
-        Session, Store, Tally, Target, prepare, run,
-    },
     cli::{
         CommandError, CommandOutput, Exit,
         args::{self, Bench},

@@ -81,7 +81,7 @@ async fn run_node(
     };
     let server = async {
         let _traces = traces::init("pygmy-node", &config.node.name).await?;
-        server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await
+        server::on_threads(threads, Box::pin(server::run_node(config, sources))).await
     };
     ended(restart::supervise(arguments, server).await)
         .map_err(|error| service::advise(file.as_deref(), &data, error))
@@ -103,7 +103,7 @@ fn load_node(own: Own, mut sources: Sources) -> Result<(NodeConfig, Sources), Co
         };
         sources = sources.with_flag("--data", "node.data_dir", data);
     }
-    let load = if own.single { NodeConfig::load_single } else { NodeConfig::load_with_credentials };
+    let load = if own.single { NodeConfig::load_single } else { NodeConfig::load };
     if let Some(credentials) = sources.credentials() {
         credentials.replace_expired().map_err(|error| CommandError::usage(format!("{error:#}")))?;
     }
@@ -117,7 +117,7 @@ pub(in crate::cli) async fn facade(args: Facade) -> Result<CommandOutput, Comman
     }
     sources.file = Some(args.config);
     if args.overrides.check {
-        let config = FacadeConfig::load_with_credentials(&sources)?;
+        let config = FacadeConfig::load(&sources)?;
         return Ok(CommandOutput::ok(format!(
             "the configuration of facade {} is valid",
             config.facade.name
@@ -154,12 +154,12 @@ async fn refresh(sources: &Sources) -> Result<(), CommandError> {
 async fn run_facade(sources: Sources) -> Result<CommandOutput, CommandError> {
     service_manager::attach();
     refresh(&sources).await?;
-    let config = FacadeConfig::load_with_credentials(&sources)?;
+    let config = FacadeConfig::load(&sources)?;
     log_to(&config.log)?;
     let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
     let server = async {
         let _traces = traces::init("pygmy-facade", &config.facade.name).await?;
-        server::on_threads(threads, server::run_facade(config, Some(sources))).await
+        server::on_threads(threads, server::run_facade(config, sources)).await
     };
     ended(server.await)
 }

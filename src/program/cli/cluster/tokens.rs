@@ -74,7 +74,7 @@ fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError>
     }
     let mut sources = serve::sources(&[]);
     sources.file = config.take();
-    let config = NodeConfig::load_with_credentials(&sources)?;
+    let config = NodeConfig::load(&sources)?;
     // PYGMY_URL may name another store, which must not get this secret.
     if !remote.given.url {
         let scheme = if config.api.tls.is_some() { "https" } else { "http" };

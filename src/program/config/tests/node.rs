@@ -280,9 +280,9 @@ fn members_of_one_host_share_cpus() {
 
 #[test]
 fn single_node_needs_no_file() {
-    let config =
-        NodeConfig::single(Path::new("some where"), "127.0.0.1:0".parse().expect("an address"))
-            .expect("a single node is valid");
+    let at = |listen| Sources::default().with_flag("--listen", "api.listen", listen);
+    let sources = at("127.0.0.1:0").with_flag("--data", "node.data_dir", "some where");
+    let config = NodeConfig::load_single(&sources).expect("a single node is valid");
     assert_eq!((config.node.name.as_str(), config.member().id), ("single", 1));
     assert_eq!(config.node.data_dir, Path::new("some where"));
     assert_eq!(config.member().roles, [Role::Catalog, Role::Order]);
@@ -296,8 +296,7 @@ fn single_node_needs_no_file() {
     let renamed = Sources::default().with_flag("--set node.name", "node.name", "alone");
     assert_eq!(NodeConfig::load_single(&renamed).expect("valid").member().name, "alone");
 
-    let error = NodeConfig::single(Path::new("d"), "0.0.0.0:80".parse().expect("an address"))
-        .expect_err("refused");
+    let error = NodeConfig::load_single(&at("0.0.0.0:80")).expect_err("refused");
     assert!(
         error.to_string().starts_with("flag --listen: api.listen: 0.0.0.0:80 can be reached"),
         "{error}"

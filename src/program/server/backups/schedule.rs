@@ -30,9 +30,6 @@ use crate::{
     config::backup_schedule::{Keep, Schedule},
 };
 
-/// The released target of log lines.
-const LOG: &str = "pygmy::backup_schedule";
-
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// After a failed export, which has read the whole state and may have filled the target. Also the
 /// longest pause after other failures.
@@ -117,7 +114,7 @@ impl Job {
                 format!("{name} cannot delete old backups in {target}: {}", cause(&error))
             });
             conditions.set("delete", refused);
-            tracing::info!(target: LOG, name = written, "wrote a backup");
+            tracing::info!(name = written, "wrote a backup");
         }
     }
 
@@ -209,7 +206,7 @@ impl Job {
             Ok(())
         });
         if update.await.is_err() {
-            tracing::warn!(target: LOG, "a backup was not recorded; the next leader repeats it");
+            tracing::warn!("a backup was not recorded; the next leader repeats it");
         }
     }
 }

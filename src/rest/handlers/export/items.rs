@@ -61,7 +61,6 @@ impl Source for Items {
 }
 
 /// Writes a file of items like an export does, with all columns.
-#[doc(hidden)]
 pub fn write_items(is_csv: bool, rows: &[ItemFileRow]) -> Bytes {
     let mut out = RowWriter::new(if is_csv { Format::Csv } else { Format::Ndjson });
     if !is_csv {

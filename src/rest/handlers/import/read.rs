@@ -65,7 +65,6 @@ pub(super) async fn read(
 }
 
 /// The result of parsing a file, as an import does.
-#[doc(hidden)]
 #[derive(Debug, PartialEq, Eq)]
 pub struct ParsedItems {
     /// The rows of each log entry, with their lines.
@@ -79,7 +78,6 @@ pub struct ParsedItems {
 }
 
 /// Parses a body like an import, without writing anything.
-#[doc(hidden)]
 pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
     let mut options = Options {
         table: pygmy_table::Options::new(!is_csv, u64::MAX, IMPORT_ROW_BYTES_MAX),

@@ -33,7 +33,6 @@ impl<'a> Paper<'a> {
     }
 }
 
-#[doc(hidden)]
 impl State {
     /// Whether a delivery at a location is compared with the earlier ones. A reference that need
     /// not be unique, such as `ERP`, says nothing, so it is compared only on request.

@@ -88,7 +88,6 @@ impl ApplyState {
     }
 
     /// A copy whose index has only these keys, for [`replays`](Self::replays) on another thread.
-    #[doc(hidden)]
     pub fn with_keys(&self, claims: &[KeyClaim], author: &Author) -> Self {
         let (mut index, channel) = (KeyIndex::default(), self.key_channel_of(author));
         for (number, key) in claims.iter().flat_map(|claim| self.candidates(claim, channel)) {

@@ -16,7 +16,6 @@ pub const CHUNKS_PER_ENTRY: usize = 4;
 impl ApplyState {
     /// About how many chunks the entry of a command and its reply would read now, if no cache had
     /// them. Does not wait for the disk.
-    #[doc(hidden)]
     pub fn chunks_to_read(
         &self,
         key: Option<&KeyClaim>,
@@ -53,7 +52,6 @@ impl ApplyState {
     }
 
     /// The order that a command most likely changes. Does not wait for the disk.
-    #[doc(hidden)]
     pub fn changed_order(&self, command: &Command) -> Option<OrderId> {
         let Command::ChannelOrder(request) = command else { return command.order() };
         let (orders, unsearched) =

@@ -104,14 +104,12 @@ pub trait Engine: Debug + Send + Sync {
     /// Compares the files of a log with their checksums, as the next start will. Reads and writes
     /// continue in the meantime. Calls `continues` between the steps, and ends if that returns
     /// `false`. The default does nothing. Internal.
-    #[doc(hidden)]
     fn check(&self, _continues: &mut dyn FnMut() -> bool) -> Result<()> {
         Ok(())
     }
 
     /// Continues a log in a new file, and returns its number for
     /// [`Volume::cut_journal`](super::Volume::cut_journal). `None` if it has no files. Internal.
-    #[doc(hidden)]
     fn begin_file(&self) -> Result<Option<u64>> {
         Ok(None)
     }

@@ -40,7 +40,6 @@ pub trait Volume: Debug + Send + Sync {
     }
     /// Deletes all that a closed log has from before [this file](Engine::begin_file), without
     /// reading it. Internal.
-    #[doc(hidden)]
     fn cut_journal(&self, _name: &str, _first_file: u64) -> Result<()> {
         Ok(())
     }
@@ -54,7 +53,6 @@ pub trait Volume: Debug + Send + Sync {
     /// Opens a committed file from the start. Also returns its length in bytes.
     fn open_file(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)>;
     /// Like [`open_file`](Self::open_file), but reads the disk, and no cached pages. Internal.
-    #[doc(hidden)]
     fn open_uncached(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)> {
         self.open_file(name)
     }

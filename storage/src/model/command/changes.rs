@@ -14,7 +14,6 @@ use crate::{
 
 /// See [`Command::ChangeOrder`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangeOrder {
     /// The order's number.
     pub order: OrderId,
@@ -23,30 +22,24 @@ pub struct ChangeOrder {
     /// The change.
     pub change: OrderChange,
     /// The client's own reference of a return or a cancellation.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub reference: Option<String>,
     /// Refuses it if the order has a change of this kind with this reference.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub is_unique: bool,
     /// When it has happened; `None` for now.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub happened_ms: Option<LogTimeMs>,
     /// Where it has happened; `None` for the author's location.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub location: Option<String>,
     /// With [`OrderChange::Patch`]: moves it to a location, or with `Some(None)` to the pool.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub pickup_location: Option<Option<String>>,
 }
 
 /// A change of an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum OrderChange {
     /// Changes texts. `None` keeps one, and `Some(None)` removes it.
     Patch {
@@ -123,14 +116,11 @@ pub enum OrderChange {
         reference: Option<String>,
     },
     /// Adds units and removes unshipped ones: all, or nothing.
-    #[doc(hidden)]
     Edit(#[serde(with = "Added::<15>")] Box<EditOrder>),
 }
 
 /// See [`OrderChange::Edit`].
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EditOrder {
     /// Each becomes a line of its own.
     pub add: Vec<PlaceOrderLine>,
@@ -149,7 +139,6 @@ pub struct EditOrder {
 
 /// How a request names a line of an order or a reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum LineName {
     /// The only line of the item with this number.
     Item(ItemId),
@@ -191,7 +180,6 @@ pub enum ReservationChange {
 
 /// See [`Command::ReplaceLines`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReplaceLines {
     /// The reservation's number.
     pub id: ReservationId,

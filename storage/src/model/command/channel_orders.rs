@@ -11,9 +11,7 @@ use crate::{
 };
 
 /// See [`Command::ChannelOrder`](super::Command::ChannelOrder).
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChannelOrder {
     pub reference: String,
     pub customer: Option<String>,
@@ -46,9 +44,7 @@ pub struct ChannelOrder {
 }
 
 /// A promise or a fact.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ChannelCall {
     /// Reserves what the order lacks of these units of each SKU.
     Hold { lines: Vec<(String, u64)>, ttl_ms: u64 },
@@ -56,7 +52,6 @@ pub enum ChannelCall {
     Report { revision: u64, lines: BTreeMap<String, ReportedUnits>, is_baseline: bool },
 }
 
-#[doc(hidden)]
 impl ChannelOrder {
     pub fn new(reference: String, call: ChannelCall) -> Self {
         let search = ReferenceSearch::default();

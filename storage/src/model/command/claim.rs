@@ -152,7 +152,6 @@ impl PlaceOrders {
     }
 }
 
-#[doc(hidden)]
 impl Author {
     /// Gives a confined author keys of its own, so that it cannot replay the request of another.
     /// `apply` does the same for other authors with a channel.

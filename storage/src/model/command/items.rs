@@ -46,14 +46,12 @@ pub struct PutItem {
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
     /// Its further codes; `None` keeps the current ones.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
 }
 
 /// Switches of an item. `None` keeps the current one; a new item is active and tracked.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ItemFlags {
     /// Whether it is for sale.
     pub is_active: Option<bool>,
@@ -63,7 +61,6 @@ pub struct ItemFlags {
     #[serde(with = "Since::<14>")]
     pub requires_shipping: Option<Option<bool>>,
     /// See [`Item::reorder_point`]. `Some(None)` removes it.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub reorder_point: Option<Option<u64>>,
 }
@@ -102,15 +99,12 @@ pub struct CreateItem {
     #[serde(with = "Since::<11>")]
     pub customer_limit: u64,
     /// Its further codes; `None` keeps the current ones.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
     /// In place of `stock`: the units at each location.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub stock_at: Vec<(String, u64)>,
     /// Whether the request has neither `stock` nor `stock_at`. The fingerprint leaves this out.
-    #[doc(hidden)]
     #[serde(with = "Since::<17>")]
     pub is_stock_omitted: bool,
 }
@@ -152,7 +146,6 @@ pub struct PatchItem {
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
     /// Its further codes; `None` keeps the current ones.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
 }
@@ -210,7 +203,6 @@ pub struct PutItemsRow {
     #[serde(with = "Since::<11>")]
     pub customer_limit: Option<u64>,
     /// Its further codes; `None` keeps the current ones.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
 }

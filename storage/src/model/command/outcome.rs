@@ -82,13 +82,10 @@ pub enum Outcome {
     /// Numbers of orders and reservations were skipped.
     NumbersSkipped(#[serde(with = "Added::<10>")] ()),
     /// A delivery or a count of many items was booked.
-    #[doc(hidden)]
     StockBooked(#[serde(with = "Added::<15>")] Arc<StockBooked>),
     /// A channel order lacks no units, and has no reservation now.
-    #[doc(hidden)]
     NothingHeld(#[serde(with = "Added::<15>")] ()),
     /// A report of this order has a lower revision and other lines than the stored one.
-    #[doc(hidden)]
     ReportIgnored(#[serde(with = "Added::<17>")] OrderId),
 }
 

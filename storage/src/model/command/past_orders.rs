@@ -15,7 +15,6 @@ use crate::{
 
 /// An order of [`Command::ImportOrders`](super::Command::ImportOrders).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PastOrder {
     /// Its number in the source. Together with the date it identifies the order.
     pub number: String,
@@ -63,11 +62,9 @@ pub struct PastOrder {
     #[serde(skip, default = "draft::is_current::<9>")]
     pub(crate) is_draft: bool,
     /// Its sales channel; `None` for that of the token.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub channel: Option<String>,
     /// The location at which it was sold.
-    #[doc(hidden)]
     #[serde(with = "Since::<16>")]
     pub location: Option<String>,
 }
@@ -101,7 +98,6 @@ impl PastOrder {
 
 /// A line of a [`PastOrder`]. Its item need not exist.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PastLine {
     /// The item's number. An item with the SKU has precedence.
     pub item: Option<ItemId>,
@@ -123,7 +119,6 @@ pub struct PastLine {
 
 /// A return, a refund or the cancellation of a [`PastOrder`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PastChange {
     /// Its date.
     pub at_ms: LogTimeMs,
@@ -139,7 +134,6 @@ pub struct PastChange {
 
 /// The outcome of a [`Command::ImportOrders`](super::Command::ImportOrders).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OrdersImported {
     /// The number of the first new order. The others follow without gaps.
     pub first: OrderId,
@@ -162,7 +156,6 @@ pub struct OrdersImported {
 
 /// What an import adds to the journal in one currency.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ImportedSums {
     /// The currency.
     pub currency: Option<Currency>,
@@ -174,7 +167,6 @@ pub struct ImportedSums {
 
 /// The reason why a [`PastOrder`] was not imported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum PastRefusal {
     /// A rule of all orders refuses it.
     #[error(transparent)]
@@ -215,14 +207,12 @@ pub enum PastRefusal {
     )]
     MayBeRefunded(#[serde(with = "Added::<13>")] OrderId),
     /// The store may have booked this sale when it happened.
-    #[doc(hidden)]
     #[error(
         "it may be order {0}, which was booked with this reference; remove it from the file, or \
          give it another number if it is another sale"
     )]
     MayBeBooked(#[serde(with = "Added::<15>")] OrderId),
     /// An earlier import may have had this order, and another name for its channel.
-    #[doc(hidden)]
     #[error(
         "it equals order {0}, which was imported into another channel; if it is the same sale, \
          name that channel, and otherwise give this one another number"

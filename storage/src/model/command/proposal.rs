@@ -20,7 +20,6 @@ pub struct Proposal {
     /// The command.
     pub command: Command,
     /// The token that has sent it.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub author: Author,
 }
@@ -32,7 +31,6 @@ impl Proposal {
     }
 
     /// The least log time after its entry. Internal.
-    #[doc(hidden)]
     pub fn end_ms(&self) -> LogTimeMs {
         match self.command {
             Command::SkipTime(to_ms) | Command::SkipDowntime(to_ms) => to_ms.max(self.stamp_ms),
@@ -46,7 +44,6 @@ impl Proposal {
     }
 
     /// Like [`encode_parts`](Self::encode_parts), with an author.
-    #[doc(hidden)]
     pub fn encode_with(
         stamp_ms: LogTimeMs,
         key: Option<&KeyClaim>,

@@ -33,7 +33,6 @@ pub struct ChangeStock {
     /// The condition for the change.
     pub precondition: Precondition,
     /// Its own time, and whether its reference is unique.
-    #[doc(hidden)]
     #[serde(with = "Since::<15>")]
     pub fact: StockFact,
 }
@@ -58,9 +57,7 @@ impl StockChange {
 }
 
 /// See [`Command::BookStock`].
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BookStock {
     /// By item and location. Either all lines have a location, or none.
     pub lines: BTreeMap<(ItemId, Option<Arc<str>>), StockChange>,
@@ -86,9 +83,7 @@ pub struct BookStock {
 }
 
 /// See [`BookStock::coverage`].
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Coverage {
     /// The items whose lines set them to 0, because a full count has not named them.
     pub left_out: BTreeSet<ItemId>,
@@ -106,7 +101,6 @@ pub struct Coverage {
 }
 
 /// A long count is booked in several entries.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FinishCount {
     /// It stands for the parts that the proposer has added up.
@@ -116,9 +110,7 @@ pub struct FinishCount {
 }
 
 /// What the lines of a [`BookStock`] change.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Booking {
     Units,
     /// The units that they remove arrive at another location.
@@ -149,7 +141,6 @@ impl BookStock {
     }
 }
 
-#[doc(hidden)]
 impl BookedPaper {
     /// Drops the lines that a correction does not mean. Two suppliers can both number a delivery
     /// `1001`, so a correction means only the lines within 30 days of
@@ -172,7 +163,6 @@ impl BookedPaper {
 }
 
 /// When and where a change of stock has happened, and whether it may be a repetition.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockFact {
     pub happened_ms: Option<LogTimeMs>,
@@ -202,9 +192,7 @@ impl StockFact {
 }
 
 /// See [`Command::DismissWithheld`]. It is refused if several counts fit.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Dismissal {
     pub item: ItemId,
     pub location: Option<String>,
@@ -236,9 +224,7 @@ pub(crate) struct StockSearch {
 pub(crate) type Delivered = BTreeMap<(ItemId, Arc<str>), EarlierDelivery>;
 
 /// What a shelf seems to have of a delivery.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EarlierDelivery {
     /// The first reference, if that is not the one of the request.
     pub reference: Option<Arc<str>>,
@@ -250,7 +236,6 @@ pub struct EarlierDelivery {
     pub(crate) at_ms: Option<LogTimeMs>,
 }
 
-#[doc(hidden)]
 impl EarlierDelivery {
     /// The units, if they are of one reference.
     pub fn single_units(&self) -> Option<u64> {
@@ -278,9 +263,7 @@ pub(crate) struct StockPast {
 }
 
 /// The outcome of a [`BookStock`].
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StockBooked {
     /// The numbers of its rows in the ledger.
     pub rows: Range<u64>,
@@ -316,7 +299,6 @@ impl Command {
     }
 
     /// Whether its outcome depends on a [search](crate::query::View::search_facts) of the history.
-    #[doc(hidden)]
     pub fn needs_search(&self) -> bool {
         self.unique_reference().is_some() || self.stock_fact().is_some()
     }

@@ -53,7 +53,6 @@ impl Command {
 
     /// Makes its reference unique, if it has one and reports what has happened. An order or a
     /// confirmation only asks, and a shop asks again under one reference after a declined card.
-    #[doc(hidden)]
     pub fn make_fact_unique(&mut self) {
         match self {
             Self::PlaceOrder(order) | Self::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. })

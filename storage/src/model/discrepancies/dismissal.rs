@@ -7,7 +7,6 @@ use super::{CountDifference, Discrepancies, add, take};
 use crate::model::LogTimeMs;
 
 /// A count that withholds units.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Withholding<'a> {
     pub location: &'a Arc<str>,

@@ -23,7 +23,6 @@ impl View {
     }
 
     /// The same with any further condition.
-    #[doc(hidden)]
     pub fn listing_where(
         &self,
         index: Option<&Index>,

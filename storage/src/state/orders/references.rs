@@ -15,7 +15,6 @@ use crate::{
 };
 
 impl State {
-    #[doc(hidden)]
     pub fn reference_index(&self) -> &Arc<ReferenceIndex> {
         &self.orders.references
     }

@@ -127,9 +127,8 @@ impl Books {
     }
 
     pub(super) fn set_withholding(&mut self, is_on: bool) {
-        let mut main = Location::default();
-        main.is_pooled = true;
-        main.withholds_found = Some(is_on);
+        let main =
+            Location { is_pooled: true, withholds_found: Some(is_on), ..Location::default() };
         self.m.run(Command::SetLocation { name: PLACES[0].to_owned(), location: Some(main) });
     }
 

@@ -74,9 +74,11 @@ fn with_key(mut proposal: Proposal, random: &mut ChaCha8Rng) -> Proposal {
 }
 
 fn set_location(name: &str, random: &mut ChaCha8Rng) -> Command {
-    let mut location = Location::default();
-    location.is_pooled = name != "van";
-    location.withholds_found = some_choice(random);
+    let location = Location {
+        is_pooled: name != "van",
+        withholds_found: some_choice(random),
+        ..Location::default()
+    };
     Command::SetLocation { name: name.to_owned(), location: Some(location) }
 }
 

@@ -40,9 +40,11 @@ impl Clock {
 
 /// Unless the story says otherwise, only the van is outside the pool.
 pub(super) fn set_location(name: &str, pooled: Option<bool>, withholds: Option<bool>) -> Command {
-    let mut location = Location::default();
-    location.is_pooled = pooled.unwrap_or(name != "van");
-    location.withholds_found = withholds;
+    let location = Location {
+        is_pooled: pooled.unwrap_or(name != "van"),
+        withholds_found: withholds,
+        ..Location::default()
+    };
     Command::SetLocation { name: name.to_owned(), location: Some(location) }
 }
 

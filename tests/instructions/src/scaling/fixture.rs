@@ -53,8 +53,7 @@ pub(super) fn reprice(id: u64, price_cents: u64) -> PatchItem {
 
 /// Lets sold units stay on hand until they are shipped.
 pub(crate) fn commit_stock() -> Command {
-    let mut policy = StockPolicy::default();
-    policy.commits = true;
+    let policy = StockPolicy { commits: true, ..StockPolicy::default() };
     Command::SetStockPolicy(policy)
 }
 

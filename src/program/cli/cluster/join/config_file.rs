@@ -123,11 +123,7 @@ impl Draft {
 
     pub(super) fn peer_tls(&self) -> Option<TlsFiles> {
         let file = |key: &str| self.0.get("peer")?.get(key)?.as_str().map(Path::new);
-        Some(tls::files::member(
-            file("tls_cert_file")?,
-            file("tls_key_file")?,
-            file("tls_ca_file")?,
-        ))
+        Some(TlsFiles::member(file("tls_cert_file")?, file("tls_key_file")?, file("tls_ca_file")?))
     }
 
     /// The text of the file. `id` only fills the entry: the leader assigns the real one.

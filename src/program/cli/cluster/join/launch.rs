@@ -102,10 +102,8 @@ impl Launch {
     pub(super) fn write_config(&self, draft: &Draft) -> Result<(), CommandError> {
         let (file, text) = (&self.place.config, draft.text(HEADER));
         let partial = match self.role {
-            MachineRole::Member => {
-                config_file::prepare(file, &text, NodeConfig::load_with_credentials)?.0
-            }
-            _ => config_file::prepare(file, &text, FacadeConfig::load_with_credentials)?.0,
+            MachineRole::Member => config_file::prepare(file, &text, NodeConfig::load)?.0,
+            _ => config_file::prepare(file, &text, FacadeConfig::load)?.0,
         };
         // It has no secret, and a service reads it as another user.
         let mode = fs::Permissions::from_mode(0o644);
@@ -130,7 +128,7 @@ impl Launch {
     }
 
     pub(super) fn stays_learner(&self) -> bool {
-        let config = NodeConfig::load_with_credentials(&sources(&self.place.config));
+        let config = NodeConfig::load(&sources(&self.place.config));
         config.is_ok_and(|config| config.cluster.learner)
     }
 

@@ -47,7 +47,7 @@ pub(super) async fn update(args: UpdateMember) -> Result<CommandOutput, CommandE
         };
         certify().map_err(launch::failed)?;
     }
-    let (partial, config) = prepare(&file, &text, NodeConfig::load_with_credentials)?;
+    let (partial, config) = prepare(&file, &text, NodeConfig::load)?;
     let data = &config.node.data_dir;
     if !DirVolume::has_data(data) {
         return Err(no(format!(
