@@ -1,7 +1,4 @@
 //! Internal to Pygmy: what members and facades share, without consensus and without a store.
-//!
-//! `pygmy-raft` re-exports `coalesce`, `link`, `Resolver`, `Role` and `PeerTls`, which are
-//! released.
 
 pub mod coalesce;
 pub mod link;

@@ -65,6 +65,7 @@ impl fmt::Debug for Resolver {
 }
 
 impl Resolver {
+    /// A resolver that asks `lookup` in place of the system.
     pub fn with_lookup(
         lookup: impl Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync + 'static,
     ) -> Self {

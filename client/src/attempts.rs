@@ -106,10 +106,7 @@ impl Attempt<'_> {
             return Answered::Write;
         }
         let Stated { code, outcome } = Stated::of(headers, body);
-        // Earlier versions mark a recorded refusal only when they repeat it.
-        let is_recorded = [header::RECORDED, header::IDEMPOTENT_REPLAYED]
-            .into_iter()
-            .any(|name| text(headers, name) == Some("true"));
+        let is_recorded = text(headers, header::RECORDED) == Some("true");
         // A store that refuses a request has not applied it, unless it says otherwise.
         match outcome.or(status.is_client_error().then_some(WriteOutcome::NotApplied)) {
             Some(WriteOutcome::Applied) => write.settled = Some(WriteOutcome::Applied),
@@ -214,11 +211,8 @@ mod tests {
             refuse(&mut write, status, "any", &[]);
             write.begin(&mut HeaderMap::new()).not_sent();
             assert_eq!(write.outcome(), WriteOutcome::Unknown);
-            for mark in [header::RECORDED, header::IDEMPOTENT_REPLAYED] {
-                let mut write = write.clone();
-                refuse(&mut write, status, "any", &[mark]);
-                assert_eq!(write.outcome(), WriteOutcome::NotApplied);
-            }
+            refuse(&mut write, status, "any", &[header::RECORDED]);
+            assert_eq!(write.outcome(), WriteOutcome::NotApplied);
         }
     }
 

@@ -39,8 +39,8 @@ impl Echo {
         Self { expected: format!("{} {mark}", request.method()), mark }
     }
 
-    /// Whether a reply is for another request. Servers of earlier versions repeat only the request
-    /// id, which counts unless a proxy has replaced it.
+    /// Whether a reply is for another request. If a proxy has removed the echo, the request id
+    /// counts, unless the proxy has replaced it.
     pub(super) fn is_misdirected(&self, reply: &HeaderMap) -> bool {
         match (reply.get(header::ECHO), reply.get(header::REQUEST_ID)) {
             (Some(echo), _) => *echo != self.expected,

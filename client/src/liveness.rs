@@ -23,7 +23,6 @@ impl Client {
             let request = self.http.head(self.path_at(address, &["livez"]));
             match request.timeout(self.timeouts.connect).send().await {
                 Ok(reply) if !reply.status().is_server_error() => {
-                    // Nodes of earlier versions send none.
                     self.note_index(reply.headers());
                     return;
                 }

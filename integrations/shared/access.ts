@@ -5,29 +5,15 @@ import { type Client, isRefused, PygmyError, type Scope, Unavailable } from "pyg
 import { checkLocation } from "./locations.js";
 import { badOption, type Log, type ShopOptions } from "./settings.js";
 
-/** The feature level with channel orders and with orders that grow. */
-const LEVEL = 15;
-const SHOP_LEVEL = 16;
+/** The feature level of version 0.7.0. */
+const LEVEL_MIN = 16;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
-
-interface Needs {
-  scopes?: Scope[];
-  level?: number;
-}
-
-type Identity = Awaited<ReturnType<typeof identityOf>>;
 
 /** With the scopes that a shop needs in place of the scope `shop`, which has their narrow parts. */
 export async function identityOf(client: Client) {
   const identity = await client.request("GET", "/v1/identity", {});
   const scopes: Scope[] = identity.shop ? ["order", "stock"] : identity.scopes;
   return { ...identity, scopes };
-}
-
-/** A token with the scope `shop` cannot ask, but exists only from level 16 on. */
-export async function levelOf(client: Client, identity?: Identity): Promise<number> {
-  if ((identity ?? (await identityOf(client))).shop) return SHOP_LEVEL;
-  return (await client.request("GET", "/v1/cluster", {})).level ?? 0;
 }
 
 /**
@@ -38,7 +24,7 @@ export async function checkAccess(
   client: Client,
   log: Log,
   { shop, location }: ShopOptions,
-  { scopes = ["order", "stock"], level = LEVEL }: Needs = {},
+  scopes: Scope[] = ["order", "stock"],
 ): Promise<Scope[] | undefined> {
   const failure = (reason: string): Error => new Error(`cannot use Pygmy: ${reason}`);
   const channel = shop.replaceAll(".", "-");
@@ -53,9 +39,11 @@ export async function checkAccess(
     if (missing.length > 0) {
       throw failure(`the token lacks the scope ${missing.join(" and ")}; ${advice}`);
     }
-    const found = await levelOf(client, identity);
-    if (found < level) {
-      throw failure(`the store is at feature level ${found}; upgrade it to level ${level}`);
+    // A token with the scope `shop` cannot ask, but exists only from this level on.
+    const cluster = identity.shop ? undefined : await client.request("GET", "/v1/cluster", {});
+    const level = cluster?.level ?? LEVEL_MIN;
+    if (level < LEVEL_MIN) {
+      throw failure(`the store is at feature level ${level}; upgrade it to level ${LEVEL_MIN}`);
     }
     const rule = await checkLocation(client, location);
     if (rule) throw badOption("location", location, rule);

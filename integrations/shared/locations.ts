@@ -1,6 +1,6 @@
 // What a shop needs in a store that has its stock in several places.
 
-import { type Client, isRefused, type Item } from "pygmy-client";
+import type { Client, Item } from "pygmy-client";
 
 import type { Log } from "./settings.js";
 
@@ -31,11 +31,7 @@ export async function checkLocation(
 
 /** For a shop without the option `location`, as soon as the store answers after its start. */
 export async function warnOfGuessedShelves(client: Client, log: Log): Promise<void> {
-  const pooled = await pooledLocations(client).catch((error: unknown) => {
-    // An older store has no locations.
-    if (isRefused(error)) return [];
-    throw error;
-  });
+  const pooled = await pooledLocations(client);
   if (pooled.length < 2) return;
   const risk = "Pygmy must guess from which shelf each parcel leaves, and can guess wrong";
   log.warn(`${risk}; set \`location\` to one of ${pooled.join(", ")}`);

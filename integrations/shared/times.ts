@@ -1,7 +1,7 @@
 // Tells Pygmy when units have moved, so that a late parcel is not taken from a counted shelf again.
 // A fact matters more than its time, so each call goes again without what the store has refused.
 
-import type { ChannelHold, ChannelOrder, ChannelReport, Client } from "pygmy-client";
+import type { ChannelOrder, ChannelReport, Client } from "pygmy-client";
 import { isRefused } from "pygmy-client";
 
 import { type Log, messageOf } from "./settings.js";
@@ -61,11 +61,6 @@ export function datedLines(stories: LineStory[]): Lines {
   return [...rests.filter(({ quantity, restocked }) => quantity || restocked), ...dated];
 }
 
-/** Whether the store's feature level may lack a field, or its program does not know the field. */
-function mayLackField(error: unknown): boolean {
-  return isRefused(error) && (error.code === "wrong_state" || /unknown field/.test(error.message));
-}
-
 function isTimeRefused(error: unknown): boolean {
   if (!isRefused(error, "invalid")) return false;
   return error.problem.errors?.some(({ pointer }) => pointer?.endsWith("/happened_at")) ?? false;
@@ -84,8 +79,8 @@ export async function bookAt<T>(
   book: (time: string | undefined) => Promise<T>,
 ): Promise<T> {
   return book(timeOf(atMs)).catch((error: unknown) => {
-    if (isTimeRefused(error)) warnOfTime(log, reference, error);
-    else if (!mayLackField(error)) throw error;
+    if (!isTimeRefused(error)) throw error;
+    warnOfTime(log, reference, error);
     return book(undefined);
   });
 }
@@ -99,23 +94,8 @@ export async function sendReport(
   return client.reportChannelOrder(reference, report).catch((error: unknown) => {
     const isDated = report.lines.some(({ happened_at }) => happened_at);
     const lines = report.lines.map((line) => ({ ...line, happened_at: undefined }));
-    if (mayLackField(error) && (isDated || report.created_at)) {
-      return sendReport(client, log, reference, { ...report, lines, created_at: undefined });
-    }
     if (!isTimeRefused(error) || !(isDated || report.happened_at)) throw error;
     warnOfTime(log, reference, error);
     return sendReport(client, log, reference, { ...report, lines, happened_at: undefined });
-  });
-}
-
-export async function sendHold(
-  client: Client,
-  reference: string,
-  hold: ChannelHold,
-): ReturnType<Client["holdChannelOrder"]> {
-  return client.holdChannelOrder(reference, hold).catch((error: unknown) => {
-    if (!mayLackField(error)) throw error;
-    const lines = hold.lines.map(({ sku, quantity }) => ({ sku, quantity }));
-    return client.holdChannelOrder(reference, { ...hold, lines, created_at: undefined });
   });
 }

@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 use pygmy_storage::{
-    disk::{Added, Level, Since, level::DETAILED_REFUSALS},
+    disk::{Added, Since},
     model::{Applied, Author, Command, KeyClaim, Order},
 };
 use serde::{Deserialize, Serialize};
@@ -111,15 +111,6 @@ impl WriteError {
 
     pub(crate) fn disk_full(members: &str) -> Self {
         Self::DiskFull(DiskFull { members: members.to_owned() })
-    }
-
-    /// The error in a form that a member of this feature level knows. Earlier versions do not know
-    /// `DiskFull`; they get `Overloaded` and retry later.
-    pub(crate) fn for_level(self, level: Level) -> Self {
-        match self {
-            Self::DiskFull(_) if level < DETAILED_REFUSALS => Self::Overloaded,
-            other => other,
-        }
     }
 }
 

@@ -6,8 +6,8 @@ use futures_util::FutureExt;
 use openraft::{RaftTypeConfig, impls, type_config::TypeConfigExt};
 
 use crate::{
-    environment::{Environment, Tokio},
-    member::{ClusterId, Member, NodeId, Role},
+    environment::Environment,
+    member::{Member, NodeId},
     proposal::{EntryData, Reply},
 };
 

@@ -174,7 +174,7 @@ fn apply(
             {
                 core.members.note_failure(replica, Failure::Unavailable);
             }
-            reports.insert(address.clone(), report.into(), old.cluster_id.as_deref());
+            reports.insert(address.clone(), report, old.cluster_id.as_deref());
             if let (Some(ours), Some(theirs)) = (&old.cluster_id, reports.cluster_of(&address))
                 && ours != theirs
                 && repeats.due(&format!("foreign {address}")).is_some()

@@ -131,8 +131,7 @@ impl ReplicaRead {
             match self.send_to(core, &replica, Timeout { idle: timeout, end: timeouts.end }).await {
                 Ok(reply) if is_final(&reply) => {
                     replica.note_success();
-                    // For changes, members of an earlier version repeat the client's `after` here.
-                    if let Some(index) = reply.index().filter(|_| !self.read.changes) {
+                    if let Some(index) = reply.index() {
                         core.members.note_seen(index);
                     }
                     return Ok((reply, replica));

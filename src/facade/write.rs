@@ -96,12 +96,6 @@ pub(super) async fn complete(
         attempts_of(core, &request),
     ) {
         (Ok(limit), Ok((attempts, date))) => {
-            // Nodes of earlier versions do not recognize a generated key that a client returns.
-            let key = request.headers.get(header::IDEMPOTENCY_KEY).filter(|_| date.is_some());
-            if key.and_then(|key| key.to_str().ok()).is_some_and(is_generated) {
-                let mark = HeaderValue::from_static(KeyMaker::Facade.mark());
-                request.headers.insert(header::KEY_MADE, mark);
-            }
             let mut write = PendingWrite { write, request, attempts, date, needs_http: false };
             write.retry(core, limit).await
         }

@@ -3,7 +3,7 @@
 //! `X-Request-Id` cannot do that, because proxies replace it.
 
 use axum::{extract::Request, response::Response};
-use http::{HeaderValue, header::VIA};
+use http::HeaderValue;
 use pygmy_client::api::header;
 
 use crate::{endpoints::paths, head::RequestHead, request_id::RequestId};
@@ -25,9 +25,6 @@ impl Echo {
         cluster: impl FnOnce() -> Option<HeaderValue>,
     ) -> Self {
         let sent = head.has_echo.then(|| request.headers_mut().remove(header::ECHO)).flatten();
-        // Facades of earlier versions forward the header, and would cache the echo.
-        let is_facade = |via: &HeaderValue| via.as_bytes().starts_with(FACADE_VIA.as_bytes());
-        let sent = sent.filter(|_| !request.headers().get_all(VIA).iter().any(is_facade));
         let value = sent.as_ref().and_then(RequestId::from_client).and_then(|sent| {
             // A proxy requests its error page with GET and the headers of the failed write.
             HeaderValue::try_from(format!("{} {}", request.method(), sent.as_str())).ok()

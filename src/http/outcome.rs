@@ -71,7 +71,7 @@ fn after_random(key: &str) -> Option<&str> {
     random.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(rest)
 }
 
-/// The log index in a generated key. Those of earlier versions have none.
+/// The log index in a generated key.
 fn index_in(key: &str) -> Option<u64> {
     after_random(key)?.strip_prefix('-')?.parse().ok()
 }

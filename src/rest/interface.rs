@@ -18,7 +18,6 @@ use pygmy_http::{
     refuse, stale_reserve,
 };
 use pygmy_raft::production::Node;
-use pygmy_storage::disk::level::DATED_CLAIMS;
 use tokio::sync::{SemaphorePermit, watch};
 use tower::Service;
 
@@ -55,9 +54,7 @@ async fn around(api: Api, router: Router, mut request: Request) -> Response {
     let (api, head) = (&api, &RequestHead::of(&request));
     let echo = Echo::take(head, &mut request, || api.cluster_header());
     let answer = |request| admit(api, &router, head, request);
-    // Below this level, generated keys displace those of clients. An import always needs one.
-    let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(head, Mark::Upload);
-    let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
+    let keys = (Some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
     let mut response =
         pygmy_http::around(&api.settings.origins, &api.metrics, keys, head, request, answer).await;
     response.headers_mut().insert(header::NODE, api.name.clone());

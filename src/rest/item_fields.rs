@@ -4,10 +4,7 @@
 use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
-    disk::{
-        Level,
-        level::{OMITTED_STOCK, SHOWN_UNBOOKED, STOCK_AND_MONEY},
-    },
+    disk::{Level, level::OMITTED_STOCK},
     model::{
         AbsentFields, Command, CreateItem, Item, ItemFlags, Locations, MAIN, NewCodes, PatchItem,
         Precondition, PutItem, PutItemsRow, Shelf, Withholding,
@@ -71,9 +68,8 @@ pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
     }
 }
 
-/// An item in a cluster of this level. Members of earlier versions refuse the later fields in an
-/// item that is sent back.
-pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
+/// An item in a reply.
+pub(super) fn details(item: &Item) -> api::ItemDetails {
     let mut details = api::ItemDetails::default();
     details.id = item.id;
     details.title = String::from(&*item.title);
@@ -89,20 +85,17 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.metadata = item.metadata.entries().collect();
     details.backorder_limit = item.backorder_limit.unwrap_or(0);
     details.backordered = item.backordered();
-    // A member that lags can forward a write before it knows the level.
-    if level >= STOCK_AND_MONEY || item.allocated > 0 {
-        (details.on_hand, details.committed) = (Some(item.on_hand()), Some(item.committed()));
-    }
+    details.on_hand = Some(item.on_hand());
+    details.committed = Some(item.committed());
     details.active = item.is_inactive.then_some(false);
     details.track_stock = item.is_untracked.then_some(false);
     details.customer_limit = item.customer_limit;
     details.requires_shipping = item.requires_shipping;
     details.reorder_point = item.reorder_point;
     (details.codes, details.incoming) = (codes(item), item.incoming(None));
-    if level >= SHOWN_UNBOOKED {
-        (details.unbooked, details.withheld) = (item.below_zero(), item.withheld());
-        details.withheld_by = item.withholding_counts().map(withholding_count).collect();
-    }
+    details.unbooked = item.below_zero();
+    details.withheld = item.withheld();
+    details.withheld_by = item.withholding_counts().map(withholding_count).collect();
     let is_unusual =
         |one: &Shelf| one.safety > 0 || one.bound() > 0 || one.units != 0 && one.location != *MAIN;
     if item.stored_shelves().iter().any(is_unusual) {
@@ -369,15 +362,4 @@ pub(super) fn validate_item(
     check_amount(price_cents, format_args!("/price_cents"), &mut validator);
     check_amount(stock, format_args!("/stock"), &mut validator);
     validator
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lagging_member_shows_committed_units() {
-        let committed = |allocated| details(&Item { allocated, ..Item::default() }, Level::FIRST);
-        assert_eq!((committed(0).committed, committed(2).committed), (None, Some(2)));
-    }
 }

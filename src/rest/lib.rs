@@ -51,7 +51,7 @@ pub use self::{
     extract::parse_json_in_file,
     handlers::{
         export::write_items,
-        import::{LateFields, ParsedItems, parse_items, parse_row},
+        import::{ParsedItems, parse_items, parse_row},
     },
     interface::app,
     render::time,

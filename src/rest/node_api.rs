@@ -27,10 +27,7 @@ use pygmy_raft::{
     proposal::{LevelTooLow, Proposed, Reply, WriteError},
 };
 use pygmy_storage::{
-    disk::{
-        Level,
-        level::{DATED_CLAIMS, STOCK_AND_MONEY},
-    },
+    disk::Level,
     model::{Author, Command, KeyClaim, LogIndex, Rejection, TOKENS_MAX, Token, TokenHash},
     query::View,
     state::State,
@@ -296,11 +293,10 @@ impl Api {
     }
 }
 
-/// What a request adds to the claims of its keys, as far as the feature level allows.
+/// What a request adds to the claims of its keys.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct KeyTerms {
     pub(super) since: Option<LogIndex>,
-    is_supported: bool,
     /// Whether an earlier attempt may have been applied.
     pub(super) is_retry: bool,
 }
@@ -308,7 +304,7 @@ pub(super) struct KeyTerms {
 impl KeyTerms {
     /// A claim of this key, or of one that is derived from it.
     pub(super) fn applied_to(self, key: &str, claim: KeyClaim) -> KeyClaim {
-        let is_generated = self.is_supported && is_generated(key);
+        let is_generated = is_generated(key);
         KeyClaim { since: self.since, is_generated, ..claim }
     }
 }
@@ -337,10 +333,9 @@ impl Api {
     }
 
     pub(super) fn key_terms(&self, headers: &HeaderMap) -> Result<KeyTerms, ApiError> {
-        let (date, is_supported) = (Date::of(headers)?, self.node.level() >= DATED_CLAIMS);
+        let date = Date::of(headers)?;
         Ok(KeyTerms {
-            since: date.map(|date| date.since).filter(|_| is_supported),
-            is_supported,
+            since: date.map(|date| date.since),
             is_retry: date.is_some_and(|date| date.is_retry),
         })
     }
@@ -430,15 +425,9 @@ impl Api {
         }
     }
 
-    /// Refuses a request that needs the level of committed stock and the journal, although its
-    /// command does not show that.
-    pub(super) fn require_stock_and_money(&self, view: Option<&View>) -> Result<(), ApiError> {
-        self.require_level(STOCK_AND_MONEY, view)
-    }
-
     /// Refuses a request that needs a feature level, although its command does not show that.
-    pub(super) fn require_level(&self, level: Level, view: Option<&View>) -> Result<(), ApiError> {
-        let cluster = view.map_or_else(|| self.node.level(), |view| view.state.level());
+    pub(super) fn require_level(&self, level: Level, view: &View) -> Result<(), ApiError> {
+        let cluster = view.state.level();
         if cluster >= level {
             return Ok(());
         }

@@ -17,10 +17,7 @@ use pygmy_http::{
     endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
 };
-use pygmy_storage::{
-    disk::level::SENDERS,
-    model::{Command, NotedRefusal, Token},
-};
+use pygmy_storage::model::{Command, NotedRefusal, Token};
 
 use crate::Node;
 
@@ -49,8 +46,7 @@ impl RefusalLog {
     ) {
         let Some(error) = reply.extensions().get::<ApiError>() else { return };
         let problem = error.to_problem();
-        if node.level() < SENDERS || !is_fault(endpoint, &problem) || !sells(node, token, endpoint)
-        {
+        if !is_fault(endpoint, &problem) || !sells(node, token, endpoint) {
             return;
         }
         let (mut unwritten, key) = (self.0.lock(), (token.name.clone(), problem.code.clone()));

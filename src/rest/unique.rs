@@ -3,7 +3,7 @@
 use http::HeaderMap;
 use pygmy_http::problem::ApiError;
 use pygmy_raft::proposal::Reply;
-use pygmy_storage::{disk::level::UNIQUE_FACTS, model::Command};
+use pygmy_storage::model::Command;
 
 use crate::{errors::not_applied, node_api::Api};
 
@@ -28,7 +28,7 @@ impl Api {
         command: &mut Command,
         unique_reference: Option<bool>,
     ) {
-        if unique_reference.is_none() && self.node.level() >= UNIQUE_FACTS {
+        if unique_reference.is_none() {
             command.make_fact_unique();
         }
     }

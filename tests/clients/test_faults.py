@@ -96,7 +96,7 @@ def test_reply_to_another_request_is_discarded(store, proxy, client, body):
     foreign = shop.ok("order", body=other)["id"]
     write = mixing.requests[-1]
     orders = []
-    # A proxy may remove the request id, and earlier versions send no echo.
+    # A proxy may remove the request id, or the echo.
     for without in ("x-request-id", "pygmy-echo"):
         mixing.script = iter([replay(write, [without])])
         orders.append(shop.ok("order", body=body)["id"])
@@ -323,9 +323,9 @@ def test_authority_means_tls(secured, proxy, client, body, capfd):
     assert plain.requests == []
 
 
-def test_error_page_of_earlier_server_proves_nothing(store, proxy, client, body):
+def test_error_page_without_echo_proves_nothing(store, proxy, client, body):
     def error_page(request):
-        """nginx requests its page from the store, and an earlier version sends no echo."""
+        """nginx requests its page from the store, and removes the echo."""
         lose_reply()(request)
         request.command, request.path = "GET", "/missing.html"
         replay(request, ["pygmy-echo"])(request)

@@ -9,22 +9,6 @@ use serde_json::{Map, Value, json};
 
 const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "patch"];
 
-/// Enums in replies to which values may be added, as schema and field.
-const GROWING_ENUMS: [(&str, &str); 2] = [("Problem", "code"), ("OrderResult.problem", "code")];
-
-/// Changed patterns that accept all values of the released pattern. The author of the change must
-/// prove this, because no program can decide it in general.
-const WIDER_PATTERNS: [(&str, &str); 5] = [
-    ("PUT /v1/items/{id}: header parameter If-Match", ENTITY_TAGS),
-    ("DELETE /v1/items/{id}: header parameter If-Match", ENTITY_TAGS),
-    ("PATCH /v1/items/{id}: header parameter If-Match", ENTITY_TAGS),
-    ("POST /v1/items/{id}/stock: header parameter If-Match", ENTITY_TAGS),
-    ("PUT /v1/policy: header parameter If-Match", ENTITY_TAGS),
-];
-/// Accepts `*` and a list of strong and weak tags. The released pattern accepts one strong tag.
-const ENTITY_TAGS: &str =
-    r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
-
 /// The keywords that are compared, or that do not affect a program.
 const KEYWORDS: [&str; 23] = [
     "$ref",
@@ -266,8 +250,7 @@ impl<'a> Comparison<'a> {
             let (was, is) = (&old[keyword], &new[keyword]);
             let may_go =
                 direction == Request && is.is_null() || direction == Reply && was.is_null();
-            let is_wider = || is.as_str().is_some_and(|is| WIDER_PATTERNS.contains(&(place, is)));
-            if was != is && !may_go && !is_wider() {
+            if was != is && !may_go {
                 self.report(place, format!("{keyword} {was} is now {is}"));
             }
         }
@@ -325,18 +308,16 @@ impl<'a> Comparison<'a> {
 
     fn values(&mut self, place: &str, old: &Value, new: &Value, direction: Direction) {
         let (was, is) = (list(&old["enum"]), list(&new["enum"]));
-        let grows = GROWING_ENUMS.iter().any(|(name, field)| place == format!("{name}.{field}"));
         match (was.is_empty(), is.is_empty(), direction) {
             (true, false, Request) => self.report(place, "only some values are accepted now"),
-            (false, true, Reply) if !grows => self.report(place, "may now have any value"),
+            (false, true, Reply) => self.report(place, "may now have any value"),
             (_, true, _) | (true, _, Reply) => {}
             (false, false, _) => {
                 for value in was.iter().filter(|value| !is.contains(value)) {
                     let what = if direction == Request { "refused" } else { "missing" };
                     self.report(place, format!("value {value} is {what}"));
                 }
-                let strict = direction == Reply && !grows;
-                for value in is.iter().filter(|value| strict && !was.contains(value)) {
+                for value in is.iter().filter(|value| direction == Reply && !was.contains(value)) {
                     self.report(
                         place,
                         format!("value {value} is new, and released programs do not know it"),

@@ -15,7 +15,8 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
     ];
     for (name, path, field) in lists {
         let found = read_list(cluster, path, field).await;
-        expect_contains(&found, &release.expected(name), &format!("{}: {path}", release.name));
+        let expected = if name == "items" { raised_items(release) } else { release.expected(name) };
+        expect_contains(&found, &expected, &format!("{}: {path}", release.name));
     }
     let documents = [
         ("policy", "/v1/policy"),
@@ -47,6 +48,19 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         let found = serde_json::from_str(&pygmy_ok(&list).await).unwrap();
         expect_contains(&found, &tokens, &format!("{}: /v1/tokens", release.name));
     }
+}
+
+/// The items of a release after the raise to level 16. The van of `bcdcb34` has sold 2 shirts that
+/// its books lack, and such a shelf now lowers the offer, which is a change of the item.
+fn raised_items(release: &Release) -> Value {
+    let mut items = release.expected("items");
+    if release.name == "bcdcb34.tar.zst" {
+        let shirt = items.as_array_mut().unwrap().iter_mut().find(|item| item["sku"] == "SHIRT-M");
+        let shirt = shirt.and_then(Value::as_object_mut).unwrap();
+        shirt["available"] = (shirt["available"].as_u64().unwrap() - 2).into();
+        shirt.retain(|field, _| !["updated_at", "version"].contains(&field.as_str()));
+    }
+    items
 }
 
 /// Repeats each request that had an idempotency key. The reply must be the original order.

@@ -6,7 +6,7 @@
 //! - `expected/`: the replies to `GET` requests, with the pages of each list joined, and requests
 //!   with an idempotency key.
 //!
-//! Those of single feature levels have one node, and some no backup; `scripts/store-level.py`
+//! Those of single feature levels have one node, and some no backup; `scripts/build/store-level.py`
 //! writes them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which
 //! stores data that the members have in common only once. `archive-16.tar.zst` has the archive of a
 //! log in `archive/`, in place of data directories and backup.

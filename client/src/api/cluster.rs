@@ -16,8 +16,7 @@ pub struct ClusterStatus {
     /// Whether maintenance is on, as far as the answering member has applied the log.
     #[serde(default)]
     pub maintenance: bool,
-    /// The feature level in force: the features that members may use. 1 in a cluster of the first
-    /// release.
+    /// The feature level in force: the features that members may use.
     #[serde(default = "first_level")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1))]
     pub level: u8,
@@ -32,7 +31,7 @@ pub struct ClusterStatus {
     /// log entries, addresses that the cluster does not know.
     #[serde(default)]
     pub warnings: Vec<String>,
-    /// The measurements of each member. Empty in the reply of an earlier version.
+    /// The measurements of each member.
     #[serde(default)]
     pub health: Vec<MemberHealth>,
     /// The archive of the log. Missing without one.
@@ -291,7 +290,7 @@ impl MoneyPolicy {
 pub struct VerificationReport {
     /// The member that checked itself.
     pub node: String,
-    /// The id of its cluster. Empty in the reply of an earlier version.
+    /// The id of its cluster.
     #[serde(default)]
     pub cluster_id: String,
     /// The log index of the checked state.

@@ -43,7 +43,7 @@ pub struct ItemDetails {
     /// there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub backordered: u64,
-    /// The same as `stock`. Like `committed`, missing below feature level 8.
+    /// The same as `stock`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_hand: Option<u64>,
     /// Sold units that have not left the shelf, or have not arrived on it.

@@ -91,8 +91,7 @@ pub struct ItemLocation {
     /// Units that it keeps out of `available`. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub safety_stock: u64,
-    /// Units that a reservation or an order with this `pickup_location` can have now. Missing from
-    /// an earlier version.
+    /// Units that a reservation or an order with this `pickup_location` can have now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// Reserved and unshipped units that are bound to it. Missing if there are none.

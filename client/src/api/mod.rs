@@ -162,8 +162,6 @@ pub mod header {
 
 /// The most lines of an order.
 pub const LINES_MAX: usize = 1_000;
-/// The most lines of an order below feature level 8.
-pub const ORDER_LINES_MAX: usize = 100;
 /// The most orders in a batch.
 pub const BATCH_ORDERS_MAX: usize = 1_000;
 /// The most lines in all orders of a batch together: its results must fit into one message between
@@ -184,8 +182,6 @@ pub const LABEL_BYTES_MAX: usize = 40;
 /// The most units of a line in a shipment or a return: those of an order with the item in each of
 /// its lines.
 pub const LINE_UNITS_MAX: u64 = LINES_MAX as u64 * QUANTITY_MAX;
-/// The most units of an item in an order below feature level 8.
-pub const RETURNED_UNITS_MAX: u64 = ORDER_LINES_MAX as u64 * QUANTITY_MAX;
 /// The longest reason of a cancellation or a return, in bytes of UTF-8.
 pub const CANCEL_REASON_BYTES_MAX: usize = 200;
 /// Seconds until a reservation expires, when the request does not set them.

@@ -88,7 +88,7 @@ pub struct OrderDetails {
     /// The shipments, oldest first. Missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipments: Vec<OrderShipment>,
-    /// Log index of the last change; the order's ETag. Missing from an earlier version.
+    /// Log index of the last change; the order's ETag.
     #[serde(default, skip_serializing_if = "super::is_zero")]
     pub version: u64,
     /// `true`: it is from the time before the store, and has moved no stock. Missing otherwise.

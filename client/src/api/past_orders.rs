@@ -221,7 +221,7 @@ pub struct PastOrdersReport {
     /// Missing without any.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub completed: u64,
-    /// What the new orders add to the journal, by currency. Missing below feature level 13.
+    /// What the new orders add to the journal, by currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sums: Option<Vec<PastOrderSums>>,
 }

@@ -140,7 +140,7 @@ pub struct ReservationDetails {
     pub ended_at: Option<String>,
     /// Log index of the creation.
     pub index: u64,
-    /// Log index of the last change; the reservation's ETag. Missing from an earlier version.
+    /// Log index of the last change; the reservation's ETag.
     #[serde(default, skip_serializing_if = "super::is_zero")]
     pub version: u64,
     /// The token that has written it.

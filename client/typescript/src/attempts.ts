@@ -115,9 +115,8 @@ export class Attempts {
     // Without an outcome and an echo, it may answer a proxy's request for its error page.
     const isRefusal = status >= 400 && status < 500 && headers.has("Pygmy-Echo");
     const outcome = problem.outcome ?? (isRefusal ? "not_applied" : "");
-    // Earlier versions mark a recorded refusal only when they repeat it.
-    const marks = [headers.get("Pygmy-Recorded"), headers.get("Idempotent-Replayed")];
-    if (outcome === "applied" || (outcome === "not_applied" && marks.includes("true"))) {
+    const isRecorded = headers.get("Pygmy-Recorded") === "true";
+    if (outcome === "applied" || (outcome === "not_applied" && isRecorded)) {
       this.#settled = outcome;
     } else if (outcome === "not_applied") {
       this.#open -= 1;

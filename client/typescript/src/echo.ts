@@ -21,7 +21,7 @@ export function isMisdirected(method: string, request: Marks, reply: Headers): b
   if (reply.has("Pygmy-Echo")) {
     return reply.get("Pygmy-Echo") !== `${method} ${own}`;
   }
-  // Earlier versions repeat only the request id, which counts unless a proxy has replaced it.
+  // If a proxy has removed the echo, the request id counts, unless the proxy has replaced it.
   const repeated = reply.get("X-Request-Id") ?? "";
   return repeated.startsWith(WRITE) && repeated !== own;
 }

@@ -44,7 +44,7 @@ const SCENES = {
   "a shop killed during a payment": faults.killedShop,
   "an outage": faults.outage,
   "parcels and returns around a count": times.lateParcels,
-  "an older store, and a clock that is ahead": times.refusedTimes,
+  "a clock that is ahead": times.refusedTimes,
   "a restore": faults.restore,
   "the plugin is removed, and added again": operator.removal,
   "a store with several locations": locations.ownLocation,

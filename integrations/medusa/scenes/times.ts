@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { CLOCK_AHEAD, OLDER_STORE } from "../../vendure/scenes/wire.js";
+import { CLOCK_AHEAD } from "../../vendure/scenes/wire.js";
 import { audit } from "./audit.js";
 import type { Business } from "./business.js";
 import { Cart } from "./cart.js";
@@ -37,7 +37,6 @@ export async function lateParcels(business: Business): Promise<void> {
 export async function refusedTimes(business: Business): Promise<void> {
   const { west, store } = business;
   await business.offer("plum", 10);
-  west.wire.replaces = OLDER_STORE;
   const cart = await Cart.paid(west, { plum: 4 });
   await cart.ship({ plum: 1 });
   await audit(business);

@@ -12,7 +12,6 @@ import { type Pickup, pickupOf } from "./places.js";
 import { nameSale, reportOrder } from "./reports.js";
 import { KITS } from "./schema.js";
 import { messageOf } from "./shared/settings.js";
-import { sendHold } from "./shared/times.js";
 import { createdAtOf, referenceOf, refusal, shop, sql } from "./shop.js";
 import { DoubledItem, refuseDoubles } from "./skus.js";
 
@@ -124,7 +123,7 @@ async function hold(reference: string, wanted: Wanted[], pickup?: Pickup): Promi
     const lines = wanted.map(({ id, sku, quantity, backorder }) => {
       return { sku: items?.get(id)?.sku ?? sku, quantity, backorder };
     });
-    return sendHold(client, reference, { ...terms, lines });
+    return client.holdChannelOrder(reference, { ...terms, lines });
   };
   const { reservation } = await send().catch(async (error: unknown) => {
     // Pygmy may have corrected a SKU a moment ago, or a new item may still wait in the outbox.

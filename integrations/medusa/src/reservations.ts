@@ -10,7 +10,6 @@ import { linkedItems } from "./links.js";
 import { isShared, type Pickup } from "./places.js";
 import { shelvesOf } from "./shared/locations.js";
 import { messageOf } from "./shared/settings.js";
-import { sendHold } from "./shared/times.js";
 import { referenceOf, refusal, shop, sql } from "./shop.js";
 
 interface Aside {
@@ -82,7 +81,7 @@ export async function reportReservation(id: string, isLast = false): Promise<voi
     const { quantity, backorder } = row;
     lines.push({ sku, quantity, shipped: isLast ? quantity : 0 });
     const hold = { lines: [{ sku, quantity, backorder }], pickup_location };
-    await sendHold(client, reference, hold).catch((error: unknown) => {
+    await client.holdChannelOrder(reference, hold).catch((error: unknown) => {
       if (!isRefused(error)) throw error;
       // A report would take the units from a customer who is paying.
       if (error.code !== "out_of_stock" || isLast) return;

@@ -8,7 +8,7 @@ import { adoption, expectStock } from "./adoption.js";
 import type { Business } from "./business.js";
 import { Purchase } from "./purchase.js";
 import { ask } from "./script.js";
-import { CLOCK_AHEAD, OLDER_STORE } from "./wire.js";
+import { CLOCK_AHEAD } from "./wire.js";
 
 /** An order of 8 of 10 units has a parcel and a return on each side of a count. */
 async function moveAroundCounts(business: Business, purchase: Purchase, sku: string) {
@@ -29,7 +29,6 @@ async function moveAroundCounts(business: Business, purchase: Purchase, sku: str
   await purchase.ship({ [sku]: 1 });
   await expectStock(business, { [sku]: [4, 2] });
   assert(east.log().includes(`${purchase.reference} without its time`));
-  east.wire.replaces = OLDER_STORE;
   await purchase.ship({ [sku]: 1 });
   await expectStock(business, { [sku]: [3, 1] });
   east.wire.mend();

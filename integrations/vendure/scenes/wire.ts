@@ -13,8 +13,6 @@ type Tap = (request: string) => boolean | Promise<boolean>;
 type Replacement = readonly [string, string];
 
 export const CLOCK_AHEAD: Replacement = ['"happened_at":"20', '"happened_at":"21'];
-/** The store refuses an unknown field, as version 0.6.0 refuses `created_at`. */
-export const OLDER_STORE: Replacement = ['"created_at"', '"unknown_at"'];
 
 export class Wire {
   /** Runs before Pygmy gets a request. */

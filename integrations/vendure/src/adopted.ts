@@ -5,7 +5,7 @@ import type { ChannelOrder } from "pygmy-client";
 
 import type { History } from "./history.js";
 import { isPacked, type Units, unitsIn } from "./lines.js";
-import { datedLines, type LineStory, sendHold, sendReport } from "./shared/times.js";
+import { datedLines, type LineStory, sendReport } from "./shared/times.js";
 import { log, type Store } from "./store.js";
 
 /** The units of an order, by the id of their line. */
@@ -83,5 +83,6 @@ export async function holdMore(
   await sendBaseline(store, order, adopted);
   const own = withSkus(order, progressOf(order)).map(({ sku, quantity }) => ({ sku, quantity }));
   const terms = { ttl_seconds: store.settings.holdSeconds, created_at: adopted.createdAt };
-  await sendHold(store.client, store.referenceOf(order), { lines: [...own, ...more], ...terms });
+  const hold = { lines: [...own, ...more], ...terms };
+  await store.client.holdChannelOrder(store.referenceOf(order), hold);
 }

@@ -18,9 +18,6 @@ import { type Follower, followStore } from "./shared/feed.js";
 import { warnOfGuessedShelves } from "./shared/locations.js";
 import { isSqlite, log, Store } from "./store.js";
 
-/** The feature level that selling needs. */
-const LEVEL_MIN = 14;
-
 @Injectable()
 export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
   /** The command runs nothing in the background, or its dry run would write. */
@@ -42,8 +39,7 @@ export class Lifecycle implements OnApplicationBootstrap, OnModuleDestroy {
   async onApplicationBootstrap(): Promise<void> {
     const { client, settings } = this.store;
     const { manager } = this.db.rawConnection;
-    const level = LEVEL_MIN;
-    const scopes = await checkAccess(client, log, settings, { scopes: ["order"], level });
+    const scopes = await checkAccess(client, log, settings, ["order"]);
     if (Lifecycle.isCommand) return;
     if (scopes && !scopes.includes("stock")) {
       log.warn("the token lacks the scope stock, so create items and change their stock in Pygmy");

@@ -113,7 +113,6 @@ export class Modifications implements OnModuleInit {
     const refuse = (reason: string): never => {
       throw new IllegalOperationError(`${FAILED}, because ${reason}. Place a second order.`);
     };
-    if (!(await this.store.letsOrdersGrow())) refuse("Pygmy needs an upgrade to let an order grow");
     if (additions.length >= ADDITIONS_MAX) refuse(`it has grown ${ADDITIONS_MAX} times`);
     if ((await this.store.saleOf(order))?.status === "cancelled") refuse("Pygmy has it cancelled");
   }

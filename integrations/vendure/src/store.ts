@@ -7,7 +7,7 @@ import type { DataSourceOptions } from "typeorm";
 
 import { Gate } from "./gate.js";
 import type { Settings } from "./options.js";
-import { identityOf, levelOf } from "./shared/access.js";
+import { identityOf } from "./shared/access.js";
 import { connect, type Log } from "./shared/settings.js";
 import { StockEditFailed } from "./shared/stock-edits.js";
 
@@ -15,8 +15,6 @@ export const LOG_CONTEXT = "PygmyPlugin";
 const PAGE_TIMEOUT_MS = 3000;
 /** The default of the drivers for PostgreSQL and MariaDB. */
 const POOL_SIZE = 10;
-/** The feature level with orders that grow. */
-const GROWTH_LEVEL = 15;
 
 export const log: Log = {
   info: (message) => Logger.info(message, LOG_CONTEXT),
@@ -56,10 +54,6 @@ export class Store {
       const reason = isRefused(error) ? "refuses it" : "does not answer. Try again in a moment";
       throw new IllegalOperationError(`${failed}, because Pygmy ${reason}. (${error.message})`);
     });
-  }
-
-  async letsOrdersGrow(): Promise<boolean> {
-    return (await levelOf(this.client)) >= GROWTH_LEVEL;
   }
 
   async mayWriteStock(): Promise<boolean> {

@@ -32,7 +32,7 @@ pub(crate) const CLUSTER: &str = "pygmy-cluster";
 pub(crate) const FROM: &str = "pygmy-from";
 pub(crate) const TARGET: &str = "pygmy-target";
 pub(crate) const PROOF: &str = "pygmy-proof";
-/// The highest feature level that the caller supports. The first release does not send this header.
+/// The highest feature level that the caller supports.
 pub(crate) const LEVEL: &str = "pygmy-level";
 /// The protocol that the connection is upgraded to.
 pub(crate) const PROTOCOL: &str = "pygmy-peer/1";

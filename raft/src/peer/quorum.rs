@@ -57,10 +57,9 @@ impl<E: Environment> Default for QuorumContact<E> {
 }
 
 impl<E: Environment> QuorumContact<E> {
-    /// Sets the last acknowledgement; `None` while the cluster's feature level is below
-    /// [`HEARTBEAT_AGES`].
-    pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
-        *self.acknowledged.lock() = acknowledged;
+    /// Sets the last acknowledgement.
+    pub(crate) fn set(&self, acknowledged: QuorumAck<E>) {
+        *self.acknowledged.lock() = Some(acknowledged);
     }
 
     /// Records that a member has accepted the vote of an append that was sent at this time.

@@ -9,7 +9,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use pygmy_storage::disk::{Added, Level, Since, level::DETAILED_REFUSALS};
+use pygmy_storage::disk::{Added, Since};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -194,19 +194,6 @@ pub enum MembershipError {
     NameInUse(#[serde(with = "Added::<3>")] NameInUse),
 }
 
-impl MembershipError {
-    /// The error in a form that a member of this feature level knows. Earlier versions get an
-    /// unknown reason as text.
-    pub(crate) fn for_level(self, caller: Level) -> Self {
-        match self {
-            Self::NameInUse(reason) if caller < DETAILED_REFUSALS => {
-                Self::Failed(reason.to_string())
-            }
-            other => other,
-        }
-    }
-}
-
 /// See [`MembershipError::NameInUse`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error(
@@ -238,7 +225,7 @@ pub struct HelloReply {
     /// The highest feature level that it supports, as a number; 0 from the first release.
     #[serde(with = "Since::<2>")]
     pub level: u8,
-    /// Its wall clock, in milliseconds since the Unix epoch; 0 from the first release.
+    /// Its wall clock, in milliseconds since the Unix epoch.
     #[serde(with = "Since::<2>")]
     pub clock_ms: u64,
     /// The state of its disk.
@@ -314,7 +301,7 @@ pub struct LeaderStatus {
     /// The highest feature level that every member supports, as a number; 0 if unknown.
     #[serde(with = "Since::<2>")]
     pub available_level: u8,
-    /// Whether the membership in `members` is committed. Earlier versions do not send it.
+    /// Whether the membership in `members` is committed.
     #[serde(with = "Since::<3>")]
     pub membership_committed: bool,
     /// Conditions that need an operator.

@@ -10,10 +10,7 @@ use pygmy_raft::{
     node::{Freshness, RaiseError},
     proposal::WriteError,
 };
-use pygmy_storage::{
-    disk::{Level, codec},
-    model::{Command, Outcome, PatchItem, PutItem},
-};
+use pygmy_storage::{disk::{Level, codec}, model::{Command, Outcome, PutItem}};
 
 use super::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};
 
@@ -25,6 +22,13 @@ pub(crate) async fn await_level(cluster: &Cluster, level: Level) {
     .await;
 }
 
+/// Replaces the item with a field of the newest feature level.
+fn newest_command() -> Command {
+    let (title, topic) = ("Newest".to_owned(), "tests".to_owned());
+    let item = PutItem { id: ITEM, title, topic, is_stock_omitted: true, ..PutItem::default() };
+    Command::PutItem(item)
+}
+
 async fn raise(cluster: &Cluster, id: u64, level: Option<Level>) -> Result<Level, RaiseError> {
     cluster.ask(id, move |node| async move { node.raise_level(level, DEADLINE).await }).await
 }
@@ -33,19 +37,19 @@ async fn raise(cluster: &Cluster, id: u64, level: Option<Level>) -> Result<Level
 async fn level_rises_when_all_members_support_it() {
     let cluster = Arc::new(Cluster::stopped(3).await);
     cluster.adjust(3, |settings| {
-        settings.level = Level::FIRST;
-        settings.version = "0.1.0".to_owned();
+        settings.level = Level::SERVED;
+        settings.version = "0.7.0".to_owned();
     });
     cluster.start_all().await;
     cluster.put_item(100_000).await;
     let load = Load::start(&cluster, 2);
     load.await_orders(50).await;
 
-    // Every node refuses, because one member runs the first release.
+    // Every node refuses, because one member runs the earlier version.
     for id in [1, 2] {
         let error = refused(raise(&cluster, id, None).await);
         let text = error.to_string();
-        assert!(text.contains("node3 runs version 0.1.0, which supports level 1"), "{text}");
+        assert!(text.contains("node3 runs version 0.7.0, which supports level 16"), "{text}");
     }
     let unknown = Level::new(Level::LATEST.number() + 1);
     let error = refused(raise(&cluster, 1, Some(unknown)).await);
@@ -56,13 +60,13 @@ async fn level_rises_when_all_members_support_it() {
         let members = status().await.members;
         members
             .iter()
-            .all(|(m, _)| m.version.as_deref() == Some(["tested", "0.1.0"][usize::from(m.id == 3)]))
+            .all(|(m, _)| m.version.as_deref() == Some(["tested", "0.7.0"][usize::from(m.id == 3)]))
     })
     .await;
-    assert_eq!(status().await.available_level, Level::FIRST);
-    assert_eq!(cluster.node(leader).level(), Level::FIRST);
+    assert_eq!(status().await.available_level, Level::SERVED);
+    assert_eq!(cluster.node(leader).level(), Level::SERVED);
 
-    // The member with the first release misses entries that are purged, and then leads.
+    // The member with the earlier version misses entries that are purged, and then leads.
     cluster.crash(3).await;
     load.await_orders(200).await;
     cluster.start(3).await;
@@ -85,37 +89,13 @@ async fn level_rises_when_all_members_support_it() {
     assert_eq!(raise(&cluster, 1, None).await.unwrap(), Level::LATEST);
 }
 
-/// Members of the first release exchange no clocks.
-#[tokio::test(flavor = "multi_thread")]
-async fn majority_without_clocks_accepts_writes() {
-    let cluster = Cluster::stopped(3).await;
-    for id in cluster.ids() {
-        cluster.adjust(id, |settings| settings.level = Level::FIRST);
-    }
-    cluster.start_all().await;
-    cluster.put_item(10).await;
-    for id in cluster.ids() {
-        cluster.crash(id).await;
-    }
-    tokio::join!(cluster.start(1), cluster.start(2));
-    cluster.buy_with_retries("after").await;
-}
-
 /// The first write arrives before the leader has raised the level.
 #[tokio::test(flavor = "multi_thread")]
 async fn new_cluster_accepts_new_fields_at_once() {
     let cluster = Cluster::stopped(1).await;
     cluster.start(1).await;
-    let item = PutItem {
-        id: ITEM,
-        title: "A title".to_owned(),
-        topic: "tests".to_owned(),
-        sku: Some("RR-1".to_owned()),
-        ..PutItem::default()
-    };
-    let reply = cluster.write(1, None, Command::PutItem(item), DEADLINE).await.unwrap();
-    let Outcome::Item(item) = reply.applied.outcome else { panic!() };
-    assert_eq!(item.sku.as_deref(), Some("RR-1"));
+    let reply = cluster.write(1, None, newest_command(), DEADLINE).await.unwrap();
+    assert!(matches!(reply.applied.outcome, Outcome::Item(_)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -127,19 +107,13 @@ async fn new_cluster_has_level_and_policy_before_reads() {
     assert_eq!(cluster.node(1).level(), Level::LATEST);
 }
 
-/// Feature level 2 added the field.
 #[tokio::test(flavor = "multi_thread")]
 async fn new_field_is_refused_below_its_level() {
     let cluster = Cluster::stopped(3).await;
-    cluster.adjust(3, |settings| settings.level = Level::FIRST);
+    cluster.adjust(3, |settings| settings.level = Level::SERVED);
     cluster.start_all().await;
     cluster.put_item(10).await;
-    let put = async |id| {
-        let sku = Some("RR-1".to_owned());
-        let command =
-            Command::PatchItem(PatchItem { id: ITEM, sku: Some(sku), ..PatchItem::default() });
-        cluster.write(id, None, command, DEADLINE).await
-    };
+    let put = async |id| cluster.write(id, None, newest_command(), DEADLINE).await;
     for id in [1, 2] {
         let error = refused(put(id).await);
         assert!(matches!(error, WriteError::LevelTooLow(_)) && error.not_applied(), "{error}");
@@ -152,7 +126,7 @@ async fn new_field_is_refused_below_its_level() {
     await_level(&cluster, Level::LATEST).await;
     for id in cluster.ids() {
         let Outcome::Item(item) = put(id).await.unwrap().applied.outcome else { panic!() };
-        assert_eq!(item.sku.as_deref(), Some("RR-1"));
+        assert_eq!(&*item.title, "Newest");
     }
     cluster.assert_equal().await;
 }
@@ -162,7 +136,7 @@ async fn new_field_is_refused_below_its_level() {
 async fn upgraded_follower_names_missing_level() {
     let cluster = Cluster::stopped(3).await;
     for id in 1..=3 {
-        cluster.adjust(id, |settings| settings.level = Level::FIRST);
+        cluster.adjust(id, |settings| settings.level = Level::SERVED);
     }
     cluster.start_all().await;
     cluster.put_item(10).await;
@@ -171,7 +145,7 @@ async fn upgraded_follower_names_missing_level() {
     cluster.adjust(upgraded, |_| {});
     cluster.start(upgraded).await;
     let error =
-        refused(cluster.write(upgraded, None, Command::DismissWithheld(1.into()), DEADLINE).await);
+        refused(cluster.write(upgraded, None, newest_command(), DEADLINE).await);
     assert!(matches!(error, WriteError::LevelTooLow(_)), "{error}");
 }
 
@@ -179,14 +153,12 @@ async fn upgraded_follower_names_missing_level() {
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_field_fails_no_other_write() {
     let cluster = Cluster::stopped(3).await;
-    cluster.adjust(3, |settings| settings.level = Level::FIRST);
+    cluster.adjust(3, |settings| settings.level = Level::SERVED);
     cluster.start_all().await;
     cluster.put_item(100).await;
-    let sku = Some(Some("RR-1".to_owned()));
-    let patch = Command::PatchItem(PatchItem { id: ITEM, sku, ..PatchItem::default() });
     let follower = cluster.others(cluster.leader().await)[0];
     let results = cluster.ask(follower, move |node| async move {
-        let commands = (0..20).map(|n| if n % 4 == 1 { patch.clone() } else { purchase("plain") });
+        let commands = (0..20).map(|n| if n % 4 == 1 { newest_command() } else { purchase("plain") });
         join_all(commands.map(|command| node.write(None, command, DEADLINE))).await
     });
     for (n, result) in results.await.into_iter().enumerate() {
@@ -231,7 +203,7 @@ async fn earlier_version_is_refused_after_raise() {
 
     // The earlier version does not start on data of a later level.
     cluster.stop(3).await;
-    cluster.adjust(3, |settings| settings.level = Level::FIRST);
+    cluster.adjust(3, |settings| settings.level = Level::SERVED);
     let error = refused(cluster.try_start(3).await).to_string();
     assert!(error.contains("run a newer build"), "{error}");
     cluster.adjust(3, |_| {});
@@ -244,7 +216,7 @@ async fn earlier_version_is_refused_after_raise() {
 async fn level_waits_for_stopped_members() {
     let cluster = Cluster::stopped(3).await;
     for id in cluster.ids() {
-        cluster.adjust(id, |settings| settings.level = Level::FIRST);
+        cluster.adjust(id, |settings| settings.level = Level::SERVED);
     }
     cluster.start_all().await;
     cluster.put_item(10).await;
@@ -260,7 +232,7 @@ async fn level_waits_for_stopped_members() {
     let error = refused(raise(&cluster, 1, None).await).to_string();
     assert!(error.contains("node3 does not answer"), "{error}");
     cluster.buy_with_retries("meanwhile").await;
-    assert_eq!(cluster.node(1).level(), Level::FIRST);
+    assert_eq!(cluster.node(1).level(), Level::SERVED);
     cluster.adjust(down, |_| {});
     cluster.start(down).await;
     await_level(&cluster, Level::LATEST).await;

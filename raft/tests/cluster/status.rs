@@ -40,8 +40,6 @@ async fn lagging_state_is_stale_despite_heartbeats() {
 #[tokio::test(flavor = "multi_thread")]
 async fn delayed_heartbeats_do_not_make_state_fresh() {
     let cluster = Cluster::started(3, 10).await;
-    // Below this level, heartbeats do not prove when they were sent.
-    await_level(&cluster, Level::LATEST).await;
     let leader = cluster.leader().await;
     let late = cluster.others(leader)[0];
     cluster.delay(late);
@@ -60,8 +58,6 @@ async fn delayed_heartbeats_do_not_make_state_fresh() {
 #[tokio::test(flavor = "multi_thread")]
 async fn state_is_stale_if_leader_lacks_quorum() {
     let cluster = Cluster::started(5, 10).await;
-    // Below this level, heartbeats do not contain the age of the quorum's acknowledgement.
-    await_level(&cluster, Level::LATEST).await;
     let deposed = cluster.leader().await;
     let others = cluster.others(deposed);
     let (follower, majority) = others.split_first().unwrap();

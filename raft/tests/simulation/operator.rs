@@ -29,8 +29,6 @@ use crate::{
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest time until a node with an old copy has stopped.
 const DETECTION_MAX: Duration = Duration::from_secs(5);
-/// The feature level that a move needs.
-const MOVES_SINCE: Level = Level::new(4);
 const POLL: Duration = Duration::from_millis(50);
 
 /// Requests a change of a member at a node, with force: the cluster must refuse all unsafe ones.
@@ -51,7 +49,7 @@ pub(crate) async fn change(cluster: &SimCluster, at: usize, action: Action, slot
 
 /// Restarts a node with its data at another address.
 pub(crate) fn move_node(cluster: &Arc<SimCluster>, slot: usize) {
-    let can_move = cluster.node(slot).is_some_and(|node| node.level() >= MOVES_SINCE);
+    let can_move = cluster.node(slot).is_some();
     if cluster.slot(slot).is_protected || !can_move {
         return;
     }

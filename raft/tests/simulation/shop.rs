@@ -44,8 +44,6 @@ const TTL_MS: u64 = 3_600_000;
 pub(crate) struct Request {
     name: String,
     command: Command,
-    /// The same request for an earlier feature level, if that one is sent.
-    earlier: Option<Command>,
     observed: ObservedOutcome,
     is_of_cart: bool,
 }
@@ -58,7 +56,7 @@ impl Request {
         chance: &Chance,
         attempts: u64,
     ) -> (ObservedOutcome, bool, Option<Arc<Order>>) {
-        let mut command = self.earlier.as_ref().unwrap_or(&self.command).clone();
+        let mut command = self.command.clone();
         let mut key = Some(KeyClaim::new(&self.name, &command));
         if cluster.fault == Fault::CarelessClerk
             && let Command::ChangeOrder(change) = &mut command
@@ -101,7 +99,7 @@ impl Clerk {
         Self { chance, cluster, name, requests, number: 0, is_filling_cart: false }
     }
 
-    /// Works until a time. Below feature level 8, the cluster refuses the newer commands.
+    /// Works until a time.
     pub(crate) async fn work(mut self, until: Duration) {
         let item = Command::PutItem(PutItem {
             id: ITEM,
@@ -139,7 +137,7 @@ impl Clerk {
                     continue;
                 }
             };
-            self.send(command, None).await;
+            self.send(command).await;
         }
     }
 
@@ -158,9 +156,7 @@ impl Clerk {
             // The version of the sale is stale after the first change.
             let required = [None, None, Some(version), Some(order.index)][self.chance.index(4)];
             let change = ChangeOrder::new(order.id, required, self.choose_change());
-            let is_earlier = self.cluster.profile.old_level.is_some() && self.chance.percent(70);
-            let earlier = change.for_earlier_level(Some(&order)).filter(|_| is_earlier);
-            let (request, _) = self.send(Command::ChangeOrder(change), earlier).await;
+            let (request, _) = self.send(Command::ChangeOrder(change)).await;
             version = request.effect().map_or(version, |(index, _)| index);
         }
     }
@@ -170,19 +166,19 @@ impl Clerk {
         let lines = vec![PlaceOrderLine { item: ITEM, quantity: UNITS, ..Default::default() }];
         if self.chance.percent(70) {
             let order = PlaceOrder { lines, ..PlaceOrder::default() };
-            return self.send(Command::PlaceOrder(order), None).await.1;
+            return self.send(Command::PlaceOrder(order)).await.1;
         }
         let reserve = Reserve { lines, ttl_ms: TTL_MS, ..Reserve::default() };
-        let (request, _) = self.send(Command::Reserve(reserve), None).await;
+        let (request, _) = self.send(Command::Reserve(reserve)).await;
         let (version, Outcome::Reservation(held)) = request.effect()? else { return None };
         let id = held.id;
         let change = |change| Command::ChangeReservationIf { id, version, change };
         if self.chance.percent(30) {
-            self.send(change(ReservationChange::Extend { ttl_ms: 2 * TTL_MS }), None).await;
+            self.send(change(ReservationChange::Extend { ttl_ms: 2 * TTL_MS })).await;
         }
-        let (_, order) = self.send(change(ReservationChange::Confirm(Box::default())), None).await;
+        let (_, order) = self.send(change(ReservationChange::Confirm(Box::default()))).await;
         if order.is_none() {
-            self.send(Command::ReleaseReservation { id }, None).await;
+            self.send(Command::ReleaseReservation { id }).await;
         }
         order
     }
@@ -205,16 +201,12 @@ impl Clerk {
         }
     }
 
-    async fn send(
-        &mut self,
-        command: Command,
-        earlier: Option<Command>,
-    ) -> (Request, Option<Arc<Order>>) {
+    async fn send(&mut self, command: Command) -> (Request, Option<Arc<Order>>) {
         self.number += 1;
         let Self { cluster, chance, name, number, requests, is_filling_cart } = &*self;
         let name = format!("{name}-{number}");
         let (observed, is_of_cart) = (ObservedOutcome::Unknown, *is_filling_cart);
-        let mut request = Request { name, command, earlier, observed, is_of_cart };
+        let mut request = Request { name, command, observed, is_of_cart };
         let began = cluster.trace.now();
         let (observed, _, order) = request.send(cluster, chance, chance.within(1, 5)).await;
         if let ObservedOutcome::Known(index, _) = observed {

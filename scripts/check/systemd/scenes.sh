@@ -199,17 +199,22 @@ upgrades_member_unattended() {
     start_cluster
     sell before-upgrade
     sha256sum /etc/pygmy/{node,facade}.toml >checksums
+    install_package new
+    run sha256sum --check checksums
+    run systemctl reload pygmy-node
+    sell with-old-program
+    # A version before 0.7.0 needs a stop.
+    refused pygmy cluster restart --force
+    run systemctl restart pygmy-node pygmy-facade
+    sell after-stop
+
     local pid
     pid=$(pid_of pygmy-node)
     install_package new
-    run sha256sum --check checksums
     refused runs_installed_program pygmy-node
-    run systemctl reload pygmy-node
-    sell with-old-program
     run pygmy cluster restart --force
     run runs_installed_program pygmy-node
     run test "$(pid_of pygmy-node)" = "$pid"
-    run systemctl restart pygmy-node pygmy-facade
     sell after-upgrade
     has_order before-upgrade
 }

@@ -3,8 +3,6 @@
 import { isClerk, isConfined, setToken, token } from "./token.js";
 
 const TIMEOUT_MS = 20_000;
-/** The headers of a refusal that holds for all attempts. Earlier versions send only the second. */
-const RECORDED = ["Pygmy-Recorded", "Idempotent-Replayed"];
 export const KEY_FORGOTTEN = "idempotency_key_forgotten";
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/gi;
 
@@ -71,7 +69,7 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   const isStale = body?.code === KEY_FORGOTTEN || named !== cluster;
   [cluster, newestIndex] = [named, isStale ? index : Math.max(newestIndex, index)];
   if (response.status === 401 && secret === token?.secret) setToken(null);
-  const isRecorded = RECORDED.some((name) => response.headers.get(name) === "true");
+  const isRecorded = response.headers.get("Pygmy-Recorded") === "true";
   if (!response.ok) throw new Problem({ ...body, isRecorded });
   return body;
 }
@@ -104,42 +102,23 @@ export async function find(path, signal) {
   }
 }
 
-/** The currency of the catalog, with its decimals. Nodes of earlier versions have none. */
-export const getMoney = async (signal) =>
-  (await find("/v1/policy/money", signal)) ?? get("/v1/policy/currency", {}, signal);
+/** The currency of the catalog, with its decimals. */
+export const getMoney = (signal) => get("/v1/policy/money", {}, signal);
 
 /** Whether sold units stay on hand until they are shipped. */
 export const hasShipments = async (signal) =>
-  (await find("/v1/policy/stock", signal))?.commit_until_shipped ?? false;
+  (await get("/v1/policy/stock", {}, signal)).commit_until_shipped;
 
-const CHANNELS_LEVEL = 14;
-const FACTS_LEVEL = 15;
-const WITHHELD_LEVEL = 16;
-const STOCKROOM_LEVEL = 16;
-const SENDERS_LEVEL = 16;
 const NAMED_ORDERS_LEVEL = 17;
 let level = 0;
 
-async function hasLevel(wanted, signal) {
-  // Such a token cannot read the level, but exists only from this one on.
-  if (isConfined()) return wanted <= (isClerk() ? STOCKROOM_LEVEL : FACTS_LEVEL);
-  // A level never falls.
-  if (level < wanted) level = (await get("/v1/cluster", {}, signal)).level ?? 1;
-  return level >= wanted;
-}
-
-/** Whether the cluster has recorded sales, partial cancellations and the rest of their level. */
-export const hasChannels = (signal) => hasLevel(CHANNELS_LEVEL, signal);
-/** Whether it has deliveries, counts, reorder points and the report of sales. */
-export const hasFacts = (signal) => hasLevel(FACTS_LEVEL, signal);
-/** Whether it lists the items with shelves below zero or with withheld units. */
-export const hasWithheld = (signal) => hasLevel(WITHHELD_LEVEL, signal);
-/** Whether items have codes, and deliveries can be expected and corrected. */
-export const hasStockroom = (signal) => hasLevel(STOCKROOM_LEVEL, signal);
-/** Whether it records the reports, refusals and unknown SKUs of each token. */
-export const hasSenders = (signal) => hasLevel(SENDERS_LEVEL, signal);
 /** Whether a delivery can name its order. A clerk cannot read the level, so the store decides. */
-export const hasNamedOrders = async (signal) => isClerk() || hasLevel(NAMED_ORDERS_LEVEL, signal);
+export async function hasNamedOrders(signal) {
+  if (isConfined()) return isClerk();
+  // A level never falls.
+  if (level < NAMED_ORDERS_LEVEL) level = (await get("/v1/cluster", {}, signal)).level;
+  return level >= NAMED_ORDERS_LEVEL;
+}
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {

@@ -1,6 +1,6 @@
 // The forms that create, edit, deactivate and delete an item.
 
-import { get, getMoney, hasChannels, hasFacts, hasStockroom, prepare } from "./api.js";
+import { get, getMoney, prepare } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link, select } from "./dom.js";
 import { count, storeCurrency, toCents, withSku } from "./format.js";
@@ -32,14 +32,7 @@ function skuField({ id, sku }) {
   return [field("SKU (optional)", "sku", { value: sku, oninput }), warning];
 }
 
-/** The fields that the feature level of the cluster allows. */
-export const newerFields = async (signal) => ({
-  shipping: await hasChannels(signal),
-  reorder: await hasFacts(signal),
-  codes: await hasStockroom(signal),
-});
-
-const fieldsOf = (item, currency, newer, topics = []) => [
+const fieldsOf = (item, currency, topics = []) => [
   field("Title", "title", { required: true, value: item.title }),
   field("Topic", "topic", { required: true, value: item.topic, list: "topics" }),
   h(
@@ -48,8 +41,7 @@ const fieldsOf = (item, currency, newer, topics = []) => [
     topics.map(({ topic }) => h("option", { value: topic })),
   ),
   skuField(item),
-  newer.codes &&
-    field("Barcodes, with | between them (optional)", "codes", { value: codesOf(item) }),
+  field("Barcodes, with | between them (optional)", "codes", { value: codesOf(item) }),
   h(
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
@@ -61,14 +53,13 @@ const fieldsOf = (item, currency, newer, topics = []) => [
     min: 0,
     value: item.customer_limit ?? 0,
   }),
-  newer.reorder &&
-    units("Reorder point (optional)", "reorder_point", {
-      min: 0,
-      value: item.reorder_point,
-      required: false,
-    }),
+  units("Reorder point (optional)", "reorder_point", {
+    min: 0,
+    value: item.reorder_point,
+    required: false,
+  }),
   checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
-  newer.shipping && shippingField(item),
+  shippingField(item),
 ];
 
 /** An item that is read leaves out the fields that have these values. */
@@ -112,7 +103,7 @@ async function creationForm() {
     action: "Create",
     subject: "new item",
     hint: hasLocations() && `Its first units are booked at ${titleOf(ownLocation())}.`,
-    fields: fieldsOf({}, currency, await newerFields(), topics),
+    fields: fieldsOf({}, currency, topics),
     request: (values) =>
       prepare("POST", "/v1/items", {
         ...changes({}, values, currency),
@@ -124,12 +115,12 @@ async function creationForm() {
 
 export const createItem = () => askAfter(creationForm());
 
-function edit(item, currency, newer) {
+function edit(item, currency) {
   ask({
     action: "Edit",
     submitText: "Save",
     subject: withSku(item),
-    fields: fieldsOf(item, currency, newer),
+    fields: fieldsOf(item, currency),
     request: (values) => prepare("PATCH", `/v1/items/${item.id}`, changes(item, values, currency)),
     done: ({ title }) => `“${title}” is saved.`,
   });
@@ -158,12 +149,12 @@ const deletionForm = (item, change) => ({
   done: () => `“${item.title}” is deleted.`,
 });
 
-export function itemActions(item, currency, newer) {
+export function itemActions(item, currency) {
   if (!can("stock")) return null;
   const isInactive = item.active === false;
   const action = isInactive ? "Activate" : "Deactivate";
   return [
-    button("Edit", () => edit(item, currency, newer)),
+    button("Edit", () => edit(item, currency)),
     button(action, () => setActive(item, action, isInactive)),
     isInactive && button("Delete", () => askAbout("item", item.id, deletionForm)),
   ];

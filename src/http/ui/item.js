@@ -18,7 +18,7 @@ import {
   table,
 } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
-import { itemActions, newerFields } from "./item-actions.js";
+import { itemActions } from "./item-actions.js";
 import { stockByLocation } from "./item-locations.js";
 import { listing } from "./listing.js";
 import { shelfOf, titleOf } from "./locations.js";
@@ -93,13 +93,12 @@ export function page(context) {
     const item = await find(path, signal);
     ledgerCard.hidden ||= !item;
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
-    const [ledger, history, currency, reservations, sum, newer] = await Promise.all([
+    const [ledger, history, currency, reservations, sum] = await Promise.all([
       can("read") ? list(`${path}/ledger`, "rows", chosen(), wanted, signal) : { rows: [] },
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
       availabilityOf(item, signal),
-      newerFields(signal),
     ]);
     const { location, ...others } = chosen();
     const hasBalance = !location || "locations" in item;
@@ -122,7 +121,7 @@ export function page(context) {
           [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
           !isForSale && [" ", availability(item)],
         ],
-        itemActions(item, currency, newer),
+        itemActions(item, currency),
         isForSale &&
           can("order") && [
             button("Reserve", () => reserve(item, currency)),

@@ -19,7 +19,7 @@ export async function loadLocations(signal) {
       titles = new Map(several.map(({ name, title = name }) => [name, title]));
       return JSON.stringify([...titles]) !== before;
     } catch (problem) {
-      // Nodes of earlier versions have no locations.
+      // A refusal would be the same the next time.
       if (problem.status < 500 && !problem.retryable) break;
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
@@ -42,8 +42,8 @@ export const shelfOf = (item, name) =>
 /** The units at a location, or without one all units. */
 export const onHandAt = (item, name) => (name ? shelfOf(item, name).on_hand : item.stock);
 
-/** The units that a location can promise. Nodes of earlier versions do not say that. */
-export const availableAt = (item, name) => shelfOf(item, name).available ?? onHandAt(item, name);
+/** The units that a location can promise. */
+export const availableAt = (item, name) => shelfOf(item, name).available ?? 0;
 
 /** `none` is the text of an option for no location, and `textOf` returns that of the others. */
 export function locationSelect(label, chosen, { name = "location", none, textOf = titleOf } = {}) {

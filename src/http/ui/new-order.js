@@ -1,6 +1,6 @@
 // The form for an order with several lines, discounts, shipping and tax.
 
-import { getMoney, hasChannels, prepare } from "./api.js";
+import { getMoney, prepare } from "./api.js";
 import { availability } from "./catalog.js";
 import { amount, units } from "./dialog.js";
 import {
@@ -83,7 +83,7 @@ function orderBody(lines, details, currency) {
 }
 
 /** The lines of an order and its other fields. `status` shows why it is not placed. */
-function createDraft(currency, status, canRecord) {
+function createDraft(currency, status) {
   let lines = [];
   const list = h("div");
   const sums = h("div.sums", { role: "status" });
@@ -99,7 +99,7 @@ function createDraft(currency, status, canRecord) {
       amount("Tax", "tax", currency),
       checkbox("The prices include the tax", "included", true),
     ),
-    canRecord && select("Kind of sale", "kind", KINDS),
+    select("Kind of sale", "kind", KINDS),
     origin,
   );
   const submit = button("Place order", place, { primary: true });
@@ -270,8 +270,7 @@ export function page({ signal }) {
   takeScans(signal, add);
   const refresh = poll(signal, POLL_MS, async (step) => {
     if (!draft) {
-      const canRecord = await hasChannels(step);
-      draft = createDraft(storeCurrency(await getMoney(step)), status, canRecord);
+      draft = createDraft(storeCurrency(await getMoney(step)), status);
       view.append(draft.element);
       input.disabled = false;
       input.focus();

@@ -1,6 +1,5 @@
 // The forms that ship, return, refund, edit and cancel an order, and take a shipment back.
 
-import { get, hasChannels } from "./api.js";
 import { amount, units } from "./dialog.js";
 import { button, checkbox, field, h } from "./dom.js";
 import { money, time, toCents, withSku } from "./format.js";
@@ -8,7 +7,7 @@ import { locationSelect, originSelect, ownLocation } from "./locations.js";
 import { enteredLines, lineInput, openForm } from "./order-form.js";
 import { swapForm } from "./order-swap.js";
 import { describeUnits } from "./order-timeline.js";
-import { cancellable, isOpen, namesUnitsToShip, returnable, unshipped } from "./order-units.js";
+import { cancellable, isOpen, returnable, unshipped } from "./order-units.js";
 import { can, token } from "./token.js";
 
 const reasonField = () => field("Reason (optional)", "reason");
@@ -25,22 +24,12 @@ const canChange = (order) => can("order") && !order.stock_only;
 
 const isAboutLines = ({ errors }) => errors?.[0]?.pointer.startsWith("/lines");
 
-/** Returns whether a line needs a shipment. Earlier versions ship all items that they count. */
-async function shipmentRule(order) {
-  if (namesUnitsToShip(order) || (await hasChannels())) return (line) => line.to_ship > 0;
-  const ids = [...new Set(order.lines.map((line) => line.item))].join();
-  const { items } = await get("/v1/items", { ids });
-  const tracked = new Set(items.filter((item) => item.track_stock !== false).map(({ id }) => id));
-  return (line) => tracked.has(line.item);
-}
-
 const shipAction = (order) => (order.pickup_location ? "Hand over" : "Ship");
 
-async function shipmentForm(order, change) {
-  const needsShipment = await shipmentRule(order);
+function shipmentForm(order, change) {
   const open = order.lines
     .map((line, position) => ({ ...line, position, ready: unshipped(line) }))
-    .filter((line) => line.ready > 0 && needsShipment(line));
+    .filter((line) => line.ready > 0 && isOpen(line));
   const input = (line) => lineInput(line, line.position, { max: line.ready, value: line.ready });
   const isReady = order.fulfillment === "ready" || (order.fulfillment === "waiting" && open.length);
   const isElsewhere =
@@ -84,8 +73,8 @@ async function shipmentForm(order, change) {
 }
 
 /** Of an order that waits for stock, the other units can be shipped if the store has shipments. */
-export function shipButton(order, hasShipments) {
-  const isReady = (line) => isOpen(order, line, hasShipments) && unshipped(line) > 0;
+export function shipButton(order) {
+  const isReady = (line) => isOpen(line) && unshipped(line) > 0;
   if (!canChange(order) || !order.lines.some(isReady)) return null;
   const about = `order ${order.id}`;
   return button(shipAction(order), () => openForm(order, shipmentForm), { about, primary: true });
@@ -116,12 +105,9 @@ const refunded = (what) => (order) =>
   `The ${what} is recorded: refund ${money(order.returns.at(-1).refund_cents, order)}. ` +
   `All refunds of the order: ${money(order.refunded_cents ?? 0, order)}.`;
 
-const returnForm = (position, hasShipments) => (order, change) => {
+const returnForm = (position) => (order, change) => {
   const line = order.lines[position];
-  const max = returnable(order, line, hasShipments);
-  // Stores below feature level 8 know no positions, and have each item in one line.
-  const isRepeated = order.lines.some((other) => other !== line && other.item === line.item);
-  const name = isRepeated || !line.item ? { line: position } : { item: BigInt(line.item) };
+  const max = returnable(order, line);
   return {
     action: "Return",
     subject: withSku(line),
@@ -136,7 +122,7 @@ const returnForm = (position, hasShipments) => (order, change) => {
     ],
     request: ({ quantity, refund, reason, restock, location }) =>
       change("POST", "/return", {
-        lines: [{ ...name, quantity: Number(quantity) }],
+        lines: [{ line: position, quantity: Number(quantity) }],
         restock: Boolean(restock),
         refund_cents: toCents(refund, order),
         reason,
@@ -146,14 +132,13 @@ const returnForm = (position, hasShipments) => (order, change) => {
   };
 };
 
-export function returnButton(order, line, hasShipments) {
-  if (!canChange(order) || returnable(order, line, hasShipments) <= 0) return null;
-  const formOf = returnForm(order.lines.indexOf(line), hasShipments);
+export function returnButton(order, line) {
+  if (!canChange(order) || returnable(order, line) <= 0) return null;
+  const formOf = returnForm(order.lines.indexOf(line));
   return button("Return", () => openForm(order, formOf), { about: line.title });
 }
 
-async function refundForm(order, change) {
-  const canName = await hasChannels();
+function refundForm(order, change) {
   const again = { "data-ask-again": true };
   const input = (line, at) => lineInput(line, at, { max: line.quantity, value: 0, ...again });
   const optional = { placeholder: "The amount paid for what you choose below" };
@@ -162,12 +147,10 @@ async function refundForm(order, change) {
     hint: `An amount without goods, up to ${money(paid(order), order)}. ${RECORDED_ONLY}`,
     obstacle: paid(order) <= 0 && "The whole payment is refunded.",
     fields: [
-      amount("Amount", "refund", order, { ...again, ...(canName ? optional : { required: true }) }),
-      canName && [
-        h("p.muted", "Choose what the refund is for, so that it has the right tax."),
-        h("div.packing", order.lines.map(input)),
-        order.shipping_cents > 0 && checkbox("Shipping", "shipping"),
-      ],
+      amount("Amount", "refund", order, { ...again, ...optional }),
+      h("p.muted", "Choose what the refund is for, so that it has the right tax."),
+      h("div.packing", order.lines.map(input)),
+      order.shipping_cents > 0 && checkbox("Shipping", "shipping"),
       reasonField(),
     ],
     request: (values) => {
@@ -249,17 +232,14 @@ const isCancellable = (order) =>
   (order.fulfillment !== "shipped" ||
     !order.lines.some((line) => line.shipped > (line.returned ?? 0)));
 
-export const orderActions = (order, hasShipments, canCancelUnits, canGrow) =>
+export const orderActions = (order) =>
   canChange(order) && [
     button("Edit", () => openForm(order, editForm)),
-    canGrow &&
-      order.status === "placed" &&
+    order.status === "placed" &&
       !order.imported &&
       button("Add or swap", () => openForm(order, swapForm)),
     paid(order) > 0 && button("Refund", () => openForm(order, refundForm)),
-    canCancelUnits &&
-      hasUnitsToCancel(order) &&
-      button("Cancel units", () => openForm(order, cancelUnitsForm)),
+    hasUnitsToCancel(order) && button("Cancel units", () => openForm(order, cancelUnitsForm)),
     isCancellable(order) && button("Cancel order", () => openForm(order, cancelForm)),
-    shipButton(order, hasShipments),
+    shipButton(order),
   ];

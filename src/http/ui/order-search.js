@@ -37,7 +37,7 @@ export function orderSearch(page) {
     if (!text) return read({});
     const lists = await Promise.all([
       byName({ ...parameters, customer_contains: text }, wanted, signal).catch((problem) => {
-        // The text can be no name, or the node has an earlier version.
+        // The text can be no name.
         if (problem.status === 400) return { rows: [] };
         throw problem;
       }),

@@ -1,6 +1,6 @@
 // One order with its lines, amounts and history.
 
-import { find, hasChannels, hasFacts, hasShipments } from "./api.js";
+import { find } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
@@ -52,8 +52,8 @@ const name = ({ item, title, sku }) => [
   sku && h("p.muted", sku),
 ];
 
-function render(order, hasShipments, hasChannels, canGrow) {
-  const actions = orderActions(order, hasShipments, hasChannels, canGrow);
+function render(order) {
+  const actions = orderActions(order);
   const amount = (cents) => amountOf(order, cents);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
@@ -76,12 +76,12 @@ function render(order, hasShipments, hasChannels, canGrow) {
         ["Price", (line) => amount(line.unit_price_cents), "right"],
         ["Discount", (line) => unlessZero(line.discount_cents), "right"],
         ["Total", (line) => amount(total(line)), "right"],
-        ["Actions", (line) => returnButton(order, line, hasShipments), "actions"],
+        ["Actions", (line) => returnButton(order, line), "actions"],
       ]),
     ),
     h(
       "div.columns",
-      card("History", timeline(order, hasChannels ? takeBackButton : null)),
+      card("History", timeline(order, takeBackButton)),
       card(
         "Details",
         facts({
@@ -109,10 +109,7 @@ export function page({ id, signal }) {
   follow(signal, async (signal) => {
     const order = await find(`/v1/orders/${id}`, signal);
     if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
-    const isCurrent = await hasChannels(signal);
-    const needsPolicy = !isCurrent && order.fulfillment === "waiting";
-    const ships = needsPolicy && (await hasShipments(signal));
-    patch(view, render(order, ships, isCurrent, await hasFacts(signal)));
+    patch(view, render(order));
   });
   return view;
 }

@@ -1,6 +1,6 @@
 // The list of reservations: held ones, short ones, and those with a reference.
 
-import { hasChannels, list } from "./api.js";
+import { list } from "./api.js";
 import { empty, field, filters, h, heading, link, patch, select, table, valuesOf } from "./dom.js";
 import { money, time } from "./format.js";
 import { listing } from "./listing.js";
@@ -14,7 +14,7 @@ const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
 const status = ({ status, order, lines }) =>
   order ? link(`/orders/${order}`, `Order ${order}`) : [status, shortage(lines)];
 
-const columnsOf = (rows, canSellLate) => [
+const columnsOf = (rows) => [
   ["Number", (row) => row.id],
   ["Items", contentsOf, "wide"],
   ["Customer", (row) => row.customer],
@@ -24,7 +24,7 @@ const columnsOf = (rows, canSellLate) => [
   ["Expires", (row) => time(row.expires_at)],
   ["Status", status],
   ["Total", (row) => money(row.total_cents, row), "right"],
-  ["Actions", (row) => actions(row, canSellLate), "actions"],
+  ["Actions", actions, "actions"],
 ];
 
 /** A clerk who looks for a reference does not know whether its reservation has ended. */
@@ -52,11 +52,9 @@ export function page(context) {
   const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     form.elements.state.disabled = Boolean(form.elements.reference.value.trim());
     const filter = { ...parametersOf(valuesOf(form)), ...source.values() };
-    const [{ rows, hasMore }, canSellLate] = await Promise.all([
-      list("/v1/reservations", "reservations", filter, wanted, signal),
-      hasChannels(signal),
-    ]);
-    const columns = columnsOf(rows, canSellLate);
+    const path = "/v1/reservations";
+    const { rows, hasMore } = await list(path, "reservations", filter, wanted, signal);
+    const columns = columnsOf(rows);
     source.reveal(rows);
     const none = empty("No reservation matches.");
     patch(results, rows.length ? table("Reservations", rows, columns) : none, hasMore && more);

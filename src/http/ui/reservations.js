@@ -1,6 +1,6 @@
 // Reserving units, and the table of held reservations.
 
-import { hasChannels, list, prepare } from "./api.js";
+import { list, prepare } from "./api.js";
 import { ask, askAbout, units } from "./dialog.js";
 import { badge, button, card, h, table } from "./dom.js";
 import { money, number, time, withSku } from "./format.js";
@@ -51,8 +51,8 @@ const formAbout = (reservation) => ({
   obstacle: reservation.status !== "held" && `The reservation is ${reservation.status}.`,
 });
 
-async function saleForm(reservation, change) {
-  const isLate = reservation.status === "expired" && (await hasChannels());
+function saleForm(reservation, change) {
+  const isLate = reservation.status === "expired";
   const warning = ({ backordered, title }) =>
     backordered && h("p.note.warn", `The order will wait for ${backordered} × ${title}.`);
   return {
@@ -72,9 +72,9 @@ const releaseForm = (reservation, change) => ({
   done: ({ id }) => `Reservation ${id} is released.`,
 });
 
-export function actions({ id, status }, canSellLate) {
+export function actions({ id, status }) {
   const isHeld = status === "held";
-  if (!canAt("order") || !(isHeld || (canSellLate && status === "expired"))) return null;
+  if (!canAt("order") || !(isHeld || status === "expired")) return null;
   const opener = (text, formOf) =>
     button(text, () => askAbout("reservation", id, formOf), { about: `reservation ${id}` });
   const sell = can("order") && opener("Sell", saleForm);

@@ -1,6 +1,6 @@
 // The sales of a period: its units, its money by day from the journal, and its exports.
 
-import { get, hasFacts, list, url } from "./api.js";
+import { get, list, url } from "./api.js";
 import {
   addDays,
   isMonth,
@@ -145,14 +145,10 @@ export function page({ query, signal }) {
   const refresh = poll(signal, POLL_MS, async (signal) => {
     const say = (text) => patch(view, h("div.card", empty(text)));
     if (!isValid()) return say("Choose the first and the last day of a period.");
-    const hasReport = await hasFacts(signal);
-    const report = (by, count) =>
-      hasReport ? list("/v1/sales", "rows", { ...parameters(), by }, count, signal) : { rows: [] };
+    const report = (by, count) => list("/v1/sales", "rows", { ...parameters(), by }, count, signal);
     const [days, channels, units, places, items] = await Promise.all([
       list("/v1/journal/days", "days", parameters(), Infinity, signal),
-      hasReport
-        ? get("/v1/sales", { ...parameters(), by: "channel", limit: CHANNELS_MAX }, signal)
-        : { rows: [] },
+      get("/v1/sales", { ...parameters(), by: "channel", limit: CHANNELS_MAX }, signal),
       report("day", Infinity),
       hasLocations() ? report("location", Infinity) : { rows: [] },
       report("item", wanted),
@@ -163,7 +159,7 @@ export function page({ query, signal }) {
     const booked = [...currencies.values()].map((days) => render(valuesOf(form), days));
     patch(
       view,
-      hasReport && renderUnits(valuesOf(form), channels, units.rows, days.rows),
+      renderUnits(valuesOf(form), channels, units.rows, days.rows),
       channels.rows.some(hasUnpriced) && h("p.note.plain", UNPRICED),
       byChannel(channels.rows),
       byLocation(places.rows),

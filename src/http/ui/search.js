@@ -9,12 +9,7 @@ export const isNumber = (text) => /^[1-9]\d{0,18}$/.test(text);
 export const distinct = (rows) => [...new Map(rows.map((row) => [row.id, row])).values()];
 
 /** A page with the item that has this SKU, or else this code. */
-export const withCode = (code, signal) =>
-  get("/v1/items", { code }, signal).catch((problem) => {
-    // Nodes of earlier versions know only SKUs.
-    if (problem.status !== 400) throw problem;
-    return get("/v1/items", { sku: code }, signal);
-  });
+export const withCode = (code, signal) => get("/v1/items", { code }, signal);
 
 /** The items with exactly this SKU, code or number. The number is last: codes are digits, too. */
 export async function findExactly(code, signal) {

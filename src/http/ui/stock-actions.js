@@ -1,7 +1,7 @@
 // @ts-check
 // The forms that receive, write off, count and price one item.
 
-import { Problem, get, hasFacts, hasShipments, hasWithheld, list, prepare, readAt } from "./api.js";
+import { Problem, get, hasShipments, list, prepare, readAt } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, field, h } from "./dom.js";
 import { newGoodsBox, newGoodsOf } from "./doubled.js";
@@ -35,18 +35,15 @@ const locationField = (item, chosen) =>
 const onHand = ({ title, stock, ...item }) =>
   `“${title}” has ${count(stock, "unit")} on hand${hasLocations() ? " in all locations" : ""}.` +
   (awaited(item) ? ` Customers wait for ${number(awaited(item))}.` : "");
-/** The moment at which a form has read its item, or false if the store takes no times. */
-async function openedAt(item) {
-  const at = new Date(readAt(item)).toISOString();
-  return (await hasFacts()) && at;
-}
+/** The moment at which a form has read its item. */
+const openedAt = (item) => new Date(readAt(item)).toISOString();
 
 const MOVEMENTS_SHOWN = 3;
 
 /** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
 async function lastMovements(item) {
   if (!can("read")) return null;
-  const filter = (await hasFacts()) ? { sales: false } : {};
+  const filter = { sales: false };
   const { rows } = await list(`/v1/items/${item.id}/ledger`, "rows", filter, MOVEMENTS_SHOWN);
   const movement = ({ at, delta, reason, reference, note, location }) =>
     h(
@@ -130,24 +127,23 @@ function unlessWrittenOff(item, place, send) {
   };
 }
 
-async function writeOffForm(item, change, place) {
-  const at = await openedAt(item);
+async function writeOffForm(item, place) {
+  const at = openedAt(item);
   function request({ delta, reference, note, location }) {
     const body = { delta: -delta, reason: "damaged", reference: reference?.trim() || undefined };
     body.note = note?.trim() || undefined;
-    if (!at) return change("POST", "/stock", body);
     body.location = place = location;
     // With a time, no lack of stock refuses it. More units than the form showed are a typing error.
     if (+delta <= onHandAt(item, place)) body.happened_at = at;
     return unlessWrittenOff(item, place, prepare("POST", `/v1/items/${item.id}/stock`, body));
   }
-  function explain({ code, available }) {
+  function explain({ code }) {
     if (code === "reference_taken") return "This reference is written off already for this item.";
     if (code === "reference_reused") {
       return "This reference has written off another quantity. A further loss needs its own.";
     }
     if (code !== "out_of_stock") return null;
-    const most = number(at ? onHandAt(item, place) : available);
+    const most = number(onHandAt(item, place));
     return `“Damaged units” must be at most ${most}. If more are missing, use “Count”.`;
   }
   return {
@@ -167,15 +163,14 @@ async function writeOffForm(item, change, place) {
   };
 }
 
-async function countForm(item, change, place) {
-  const at = await openedAt(item);
+async function countForm(item, place) {
+  const at = openedAt(item);
   const rule = (await hasShipments()) ? "Include" : "Leave out";
   const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
-  const asOf = at && `The count is as of ${time(at)}, when the form was opened.`;
-  const asks = hasLocations() && (await hasWithheld());
+  const asOf = `The count is as of ${time(at)}, when the form was opened.`;
+  const asks = hasLocations();
   function request({ set, reference, location, new_goods }) {
     const body = { set: Number(set), reason: "count", reference, location };
-    if (!at) return change("POST", "/stock", body);
     const fact = { ...body, happened_at: at, ...newGoodsOf({ new_goods }) };
     place = location;
     return prepare("POST", `/v1/items/${item.id}/stock`, fact);
@@ -184,7 +179,7 @@ async function countForm(item, change, place) {
   function withheld(stored) {
     if ((stored.withheld ?? 0) <= (item.withheld ?? 0)) return null;
     const own = stored.withheld_by?.find(
-      (one) => one.location === place && Date.parse(one.happened_at) === Date.parse(at || ""),
+      (one) => one.location === place && Date.parse(one.happened_at) === Date.parse(at),
     );
     const release = () => dismissWithheld(stored, own);
     return [
@@ -196,17 +191,17 @@ async function countForm(item, change, place) {
     action: "Count",
     subject: withSku(item),
     hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
-    state: asOf && h("p.note.plain", asOf, " Later sales are subtracted from your number."),
+    state: h("p.note.plain", asOf, " Later sales are subtracted from your number."),
     advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [locationField(item, place), counted, referenceField(), asks && newGoodsBox()],
     request,
-    done: (stored) => [onHand(stored), asOf && ` ${asOf}`, withheld(stored)],
+    done: (stored) => [onHand(stored), ` ${asOf}`, withheld(stored)],
   };
 }
 
 /** Opens the form that counts an item at the location `place`. */
 export const countAt = ({ id }, place) =>
-  askAbout("item", id, (item, change) => countForm(item, change, place));
+  askAbout("item", id, (item) => countForm(item, place));
 
 function setPrice(item, currency) {
   ask({
@@ -224,10 +219,10 @@ function setPrice(item, currency) {
 export function stockActions(item, currency, place) {
   if (!canAt("stock")) return null;
   const about = item.title;
-  const open = (formOf) => askAbout("item", item.id, (...parts) => formOf(...parts, place));
+  const writeOff = () => askAbout("item", item.id, (item) => writeOffForm(item, place));
   return [
     button("Receive", () => askAfter(deliveryForm(item, place)), { about }),
-    button("Write off", () => open(writeOffForm), { about }),
+    button("Write off", writeOff, { about }),
     button("Count", () => countAt(item, place), { about }),
     can("stock") && button("Set price", () => setPrice(item, currency), { about }),
   ];

@@ -1,7 +1,7 @@
 // @ts-check
 // Today's work at a glance: how many orders and items need a clerk, with links to their lists.
 
-import { get, hasFacts, hasSenders, hasWithheld, list, storeTime } from "./api.js";
+import { get, list, storeTime } from "./api.js";
 import { h, patch, stats } from "./dom.js";
 import { count } from "./format.js";
 import { poll } from "./live.js";
@@ -27,7 +27,7 @@ const workAt = (name) => [
 
 /** The tiles of the channels, which appear only while there is work. */
 async function ofChannels(signal) {
-  if (isConfined() || !(await hasSenders(signal))) return [];
+  if (isConfined()) return [];
   const { channels } = await get("/v1/channels", {}, signal);
   const isRefused = ({ refusals: [newest] }) =>
     newest && storeTime() - Date.parse(newest.last_at) < REFUSED_MS;
@@ -48,9 +48,6 @@ export function today(page) {
   const view = h("section.today", { "aria-label": "Today’s work" }, stats(unknown));
   poll(page, POLL_MS, async (signal) => {
     async function tile([name, noun, filter, href]) {
-      if (filter.reorder && !(await hasFacts(signal))) return [name, null];
-      const isNewer = filter.below_zero || filter.pickup_location;
-      if (isNewer && !(await hasWithheld(signal))) return [name, null];
       const { rows, hasMore } = await list(`/v1/${noun}s`, `${noun}s`, filter, COUNTED_MAX, signal);
       const text = hasMore ? `${rows.length}+ ${noun}s` : count(rows.length, noun);
       return [name, linked(name, text, href, !rows.length)];

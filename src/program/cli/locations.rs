@@ -32,7 +32,7 @@ pub(super) async fn run(command: LocationCommand) -> Result<CommandOutput, Comma
         LocationCommand::Remove { name, reading } => {
             let client = reading.remote.client()?;
             let removed = client.execute(DeleteLocation::new(&name)).await;
-            removed.map_err(|error| admin_error(error.into()))?;
+            removed.map_err(admin_error)?;
             Ok(match reading.json {
                 true => CommandOutput::json(&serde_json::json!({ "removed": name }), Exit::Ok),
                 false => CommandOutput::ok(format!("Removed {name}.")),
@@ -50,7 +50,7 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
     new.title = args.title.or(title).filter(|title| !title.is_empty());
     new.withhold_found = args.withhold_found;
     let reply = client.execute(request::SetLocation::new(&name, &new)).await;
-    let mut location = reply.map_err(|error| admin_error(error.into()))?;
+    let mut location = reply.map_err(admin_error)?;
     let progress = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
     while location.pending {
         progress.set_message("waiting until the change has reached all items");
@@ -68,5 +68,5 @@ async fn set(args: SetLocation) -> Result<CommandOutput, CommandError> {
 
 async fn list(client: &Client) -> Result<Vec<Location>, CommandError> {
     let reply = client.execute(ListLocations::new()).await;
-    Ok(reply.map_err(|error| admin_error(error.into()))?.locations)
+    Ok(reply.map_err(admin_error)?.locations)
 }

@@ -11,9 +11,7 @@
 //! Durations and sizes are integers. The key's name ends with the unit: `_ms`, `_s`, `_minutes`,
 //! `_hours`, `_bytes`, `_mb`. Relative paths start at the working directory of the process.
 //!
-//! To add a setting, add a field and its default to the `Settings` of the layer that uses it. Then
-//! add a field, its range and its conversion to the section's file here, and describe the key in
-//! `config/cluster/node1.toml` or `config/cluster/facade.toml`.
+//! `docs/contributing.md` has the steps that add a setting.
 //!
 //! This module starts nothing and logs nothing. A secret leaves it only through [`Secret::expose`].
 

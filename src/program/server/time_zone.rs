@@ -14,7 +14,6 @@ use pygmy_rest::{
     registry::{self, Record},
     time_zone::StoreTimeZone,
 };
-use pygmy_storage::disk::level::REGISTRY;
 
 /// Short, so that a new store has its zone before its first order.
 const NEW_STORE_INTERVAL: Duration = Duration::from_millis(20);
@@ -56,7 +55,7 @@ async fn check(node: &Arc<Node>, zone: &str) -> Duration {
         ));
         return WARNING_INTERVAL;
     }
-    if node.is_leader() && node.level() >= REGISTRY {
+    if node.is_leader() {
         let updated = registry::update(node, WRITE_TIMEOUT, |store: &mut StoreTimeZone| {
             store.time_zone.get_or_insert_with(|| zone.to_owned());
             Ok(())

@@ -14,7 +14,6 @@ use pygmy_rest::{
     cluster_settings::requires_token,
     registry::{self, Record},
 };
-use pygmy_storage::disk::level::REGISTRY;
 use serde::{Deserialize, Serialize};
 
 /// Shorter than the time for which the status shows a warning.
@@ -31,7 +30,7 @@ impl Record for Requiring {
 /// Runs until the node shuts down. `in_file` is `api.require_token` of this member.
 pub(super) async fn compare(node: Weak<Node>, in_file: bool) {
     while let Some(node) = node.upgrade().filter(|node| !node.is_draining()) {
-        if node.has_recovered() && node.level() >= REGISTRY {
+        if node.has_recovered() {
             check(&node, in_file).await;
         }
         drop(node);

@@ -13,7 +13,6 @@ use pygmy_http::{
 };
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    disk::level::STOCK_AND_MONEY,
     model::{
         ChangeOrder, Command, FullOrder, OrderChange, OrderId, Outcome, RefundAmounts, Rejection,
         WrongState,
@@ -406,25 +405,16 @@ pub(super) async fn write(
     let current = |view: &View| Some(view.full_order(id).ok()??.version());
     change.version = api.required_version(headers, current).await.map_err(not_applied)?;
 
-    let mut earlier = None;
-    if api.node.level() < STOCK_AND_MONEY {
-        // The facts of a sale never change, so the command can be built from any view that has it.
-        let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-        let Some(row) = find(&found, id).await.map_err(not_applied)? else {
-            return Ok(found.error(not_applied(no_such_order(id))));
-        };
-        earlier = change.for_earlier_level(Some(&row.order));
-    }
     let is_plan = matches!(change.change, OrderChange::Ship { .. });
     let is_move = change.pickup_location.is_some();
     let is_shipment = is_plan || matches!(change.change, OrderChange::RecordShipment { .. });
-    let mut command = earlier.unwrap_or(Command::ChangeOrder(change));
+    let mut command = Command::ChangeOrder(change);
     let claim = api.claim(headers, &command).map_err(not_applied)?;
     api.apply_unique_default(&mut command, unique_reference);
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let revision = match &reply.applied.outcome {
         Outcome::OrderChanged(revision) => Some(revision),
-        // The outcomes of earlier levels do not have the texts of their time.
+        // The stored outcomes of earlier levels do not have the texts of their time.
         Outcome::Amended(_) | Outcome::Cancelled(_) => None,
         Outcome::Rejected(why @ Rejection::WrongState(WrongState::OrderCancelled { .. }))
             if is_plan =>

@@ -342,10 +342,6 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         orders.push(BatchOrder { key, order });
     }
     validator.finish()?;
-    orders::check_line_count(
-        api,
-        orders.iter().map(|one| one.order.lines.len()).max().unwrap_or(0),
-    )?;
     Ok(Batch { atomic: body.atomic, key, terms, orders: PlaceOrders { orders }, unique_references })
 }
 

@@ -11,7 +11,6 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::{Level, level::POST_QUANTUM_KEYS},
     model::{Command, Outcome, RegistryChange},
     query::View,
 };
@@ -105,7 +104,6 @@ pub(super) async fn patch(
     let read = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
     let (old, version) =
         registry::get::<ClusterSettings>(read.view.state.registry()).map_err(not_applied)?;
-    check_level(&patch, read.view.state.level())?;
     drop(read);
     let new = patched(old.clone(), patch.clone());
     if new.require_token && !old.require_token && !has_scope(&api, &headers, Scope::Admin) {
@@ -185,21 +183,6 @@ fn check(patch: &ClusterSettingsPatch) -> Result<(), ApiError> {
         validator.check(is_same, &pointer, detail);
     }
     validator.finish()
-}
-
-/// Refuses keys with which a leader of an earlier version could not write the archive.
-fn check_level(patch: &ClusterSettingsPatch, level: Level) -> Result<(), ApiError> {
-    let first = patch.encrypt_to.iter().flatten().next().and_then(|key| Recipient::parse(key));
-    if level >= POST_QUANTUM_KEYS || first.is_none_or(|key| !key.is_post_quantum) {
-        return Ok(());
-    }
-    let detail = format!(
-        "A post-quantum key needs feature level {}, and the cluster has level {}. Upgrade all \
-         members, and run `pygmy cluster raise-level`.",
-        POST_QUANTUM_KEYS.number(),
-        level.number()
-    );
-    Err(not_applied(ApiError::new(Code::WrongState, detail)))
 }
 
 fn is_target(text: &str) -> bool {

@@ -106,7 +106,6 @@ pub(super) async fn erase_order(
     let api::EraseOrder { reference, metadata, reasons, unshipped, .. } = parse_write(|| {
         params.finish()?;
         let OptionalJson(request) = body?;
-        api.require_stock_and_money(None)?;
         Ok(request)
     })?;
     let fields = PersonalFields { customer: true, reference, metadata, reasons };

@@ -8,7 +8,6 @@ use std::{
 use pygmy_client::api::Advice;
 use pygmy_storage::{
     Result,
-    disk::level::STOCKROOM,
     model::{
         ChangeStock, DeductionKind, Item, ItemId, LogIndex, MAIN, Shelf, StockChange, StockReason,
     },
@@ -172,7 +171,6 @@ impl<'a> Doubled<'a> {
         ] {
             if let Some(warning) = warning.filter(|_| self.new_goods != Some(true)) {
                 advice.push(Advice::new("doubled", warning));
-                let remedy = remedy.filter(|_| state.level() >= STOCKROOM);
                 advice.extend(remedy.map(|text| Advice::new("for_programs", text)));
             }
         }

@@ -89,7 +89,7 @@ pub(crate) async fn list(
         true => compute(read).await?,
     };
     let items = page.rows.iter().map(|item| {
-        let mut details = item_fields::details(item, reply.view.state.level());
+        let mut details = item_fields::details(item);
         shelf.iter().for_each(|filter| filter.add_refills(item, &mut details));
         details
     });
@@ -100,20 +100,19 @@ pub(crate) async fn list(
 
 /// The existing items of a cart, each once.
 async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Response, ApiError> {
-    let found = api.peek(freshness, |state| {
-        let found: Vec<_> = match cart {
+    let found = api.peek(freshness, |state| -> Vec<_> {
+        match cart {
             Cart::Ids(ids) => ids.iter().filter_map(|id| state.item(*id)).cloned().collect(),
             Cart::Skus(skus) => {
                 skus.iter().filter_map(|sku| state.item_with_sku(sku)).cloned().collect()
             }
             Cart::Code(code) => state.item_with_code(code).into_iter().cloned().collect(),
-        };
-        (found, state.level())
+        }
     });
-    let (reply, (found, level)) = found.await?;
+    let (reply, found) = found.await?;
     let mut seen = BTreeSet::new();
     let items = found.iter().filter(|item| seen.insert(item.id));
-    let items = items.map(|item| item_fields::details(item, level)).collect();
+    let items = items.map(|item| item_fields::details(item)).collect();
     Ok(reply.json(&api::ItemDetailsPage::new(items, None)))
 }
 
@@ -172,10 +171,9 @@ pub(crate) async fn get(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let (reply, (item, level)) =
-        api.peek(freshness, |state| (state.item(id).cloned(), state.level())).await?;
+    let (reply, item) = api.peek(freshness, |state| state.item(id).cloned()).await?;
     let Some(item) = item else { return Ok(reply.error(no_such_item(id))) };
-    Ok(reply.versioned(&headers, item.version, || item_fields::details(&item, level)))
+    Ok(reply.versioned(&headers, item.version, || item_fields::details(&item)))
 }
 
 /// `GET /v1/items/{id}/prices`
@@ -243,7 +241,7 @@ pub(super) async fn create(
         item_fields::create(body, api.node.level())
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&api, (&headers, &reply)))
+    Ok(item_reply(&headers, &reply))
 }
 
 /// `PUT /v1/items/{id}`
@@ -294,16 +292,16 @@ pub(crate) async fn put(
         item_fields::put(id, body, precondition)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&api, (&headers, &reply)))
+    Ok(item_reply(&headers, &reply))
 }
 
 /// The reply to `POST` and `PUT`: 201 with the item's path if it is new, 200 otherwise.
-fn item_reply(api: &Api, (headers, reply): (&HeaderMap, &Reply)) -> Response {
+fn item_reply(headers: &HeaderMap, reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
             let created = item.created_index == item.version;
             let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-            let shown = || item_fields::details(item, api.node.level());
+            let shown = || item_fields::details(item);
             let response = versioned_reply((headers, reply), status, item.version, shown);
             match created {
                 true => with_location(response, "/v1/items/", item.id),
@@ -315,10 +313,10 @@ fn item_reply(api: &Api, (headers, reply): (&HeaderMap, &Reply)) -> Response {
 }
 
 /// The reply to a change of an existing item.
-pub(super) fn changed_reply(api: &Api, (headers, reply): (&HeaderMap, &Reply)) -> Response {
+pub(super) fn changed_reply(headers: &HeaderMap, reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
-            let shown = || item_fields::details(item, api.node.level());
+            let shown = || item_fields::details(item);
             versioned_reply((headers, reply), StatusCode::OK, item.version, shown)
         }
         _ => errors::refused_item(reply),
@@ -368,7 +366,7 @@ pub(super) async fn patch(
         item_fields::patch(Some(id), body, precondition).map(Command::PatchItem)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    Ok(changed_reply(&headers, &reply))
 }
 
 /// `PATCH /v1/skus/{sku}`
@@ -415,7 +413,7 @@ pub(super) async fn patch_of_sku(
         Ok(Command::PatchItemOfSku { sku, patch })
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    Ok(changed_reply(&headers, &reply))
 }
 
 /// `POST /v1/items/{id}/codes`
@@ -450,7 +448,7 @@ pub(super) async fn add_codes(
         item_fields::add_codes(id, body?.0)
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    Ok(changed_reply(&headers, &reply))
 }
 
 /// Keeps a text that no item can have out of the log.

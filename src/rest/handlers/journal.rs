@@ -55,7 +55,6 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     let position = position.unwrap_or_default();
     params.finish()?;
     let reply = api.read(freshness).await?;
-    api.require_stock_and_money(Some(&reply.view))?;
     let (view, query) =
         (reply.view.clone(), PageQuery { period_ms, zone, position, limit, source });
     Ok(reply.json(&read_blocking(move || read(&view, query)).await?))

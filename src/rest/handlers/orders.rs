@@ -5,8 +5,7 @@ use std::{sync::Arc, time::Instant};
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
-    self, AMOUNT_MAX, Consistency, LINES_MAX, ORDER_LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
-    SKU_BYTES_MAX,
+    self, AMOUNT_MAX, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
 };
 use pygmy_http::{
     endpoints::paths,
@@ -71,7 +70,6 @@ pub(crate) async fn create(
         let mut validator = Validator::default();
         check_order(&body, "", &mut validator);
         validator.finish()?;
-        check_line_count(&api, body.lines.len())?;
         let switches = [
             ("already_sold", body.already_sold),
             ("unique_reference", unique_reference == Some(true)),
@@ -134,14 +132,6 @@ async fn as_of_refusal(
             .await
     };
     read.await.ok().flatten().unwrap_or_else(|| FullOrder::as_placed(Arc::clone(order)))
-}
-
-/// Refuses more lines than members of earlier versions can store.
-pub(super) fn check_line_count(api: &Api, lines: usize) -> Result<(), ApiError> {
-    match lines <= ORDER_LINES_MAX {
-        true => Ok(()),
-        false => api.require_stock_and_money(None),
-    }
 }
 
 /// An order of the interface as a command.

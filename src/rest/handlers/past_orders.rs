@@ -18,12 +18,9 @@ use pygmy_http::{
     request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{
-    disk::{Level, level::OVERLAPPING_IMPORTS},
-    model::{
-        Command, Currency, ImportedSums, LogTimeMs, OrderCharge, OrdersImported, Outcome,
-        PastChange, PastLine, PastOrder, Proposal, RefundAmounts,
-    },
+use pygmy_storage::model::{
+    Command, Currency, ImportedSums, LogTimeMs, OrderCharge, OrdersImported, Outcome, PastChange,
+    PastLine, PastOrder, Proposal, RefundAmounts,
 };
 
 use super::orders::check_customer_and_reference;
@@ -78,7 +75,7 @@ pub(super) async fn import(
         for (n, order) in body.orders.iter().enumerate() {
             check_time_syntax(order, n, &mut validator);
         }
-        validator.finish().map(|()| Checked::of(body, api.node.level()))
+        validator.finish().map(|()| Checked::of(body))
     })?;
     if dry_run {
         // It refuses the headers that the write would refuse.
@@ -114,7 +111,7 @@ struct Checked {
 }
 
 impl Checked {
-    fn of(body: api::PastOrders, level: Level) -> (Vec<PastOrder>, Self) {
+    fn of(body: api::PastOrders) -> (Vec<PastOrder>, Self) {
         let api::PastOrders { orders: given, numbers_repeat, .. } = body;
         let (mut orders, mut checked) = (Vec::with_capacity(given.len()), Self::default());
         let mut refunds = RefundsOfSales::default();
@@ -123,7 +120,7 @@ impl Checked {
             let mut order = to_order(order, &mut validator);
             order.numbers_repeat = numbers_repeat;
             validator.check(
-                level < OVERLAPPING_IMPORTS || refunds.add(&order),
+                refunds.add(&order),
                 "/refunds",
                 "has the time of a refund of another sale with this number; send the two orders \
                  in separate requests, as the newest `pygmy import-orders` does",

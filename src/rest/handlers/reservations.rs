@@ -67,7 +67,6 @@ pub(crate) async fn create(
         params.finish()?;
         let Json(body) = body?;
         check(&body)?;
-        orders::check_line_count(&api, body.lines.len())?;
         Ok(Command::Reserve(Reserve {
             lines: orders::to_command_lines(body.lines),
             // The policy limits the time. The store refuses a longer one and names the limit.

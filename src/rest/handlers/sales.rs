@@ -62,7 +62,6 @@ pub(super) async fn get(
     let first = params.cursor('s').map_or(0, |rows| rows.try_into().unwrap_or(usize::MAX));
     params.finish()?;
     let reply = api.read(freshness).await?;
-    api.require_stock_and_money(Some(&reply.view))?;
     let (groups, channel_orders) = request.groups(&reply.view).await?;
     let mut report = api::SalesReport::default();
     report.channel_orders = channel_orders;

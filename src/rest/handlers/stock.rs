@@ -9,7 +9,6 @@ use pygmy_client::api::{self, AMOUNT_MAX, Consistency, policy_range};
 use pygmy_http::{endpoints::paths, prefer, problem::ApiError};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::level::STOCKROOM,
     model::{
         ChangeStock, Command, Dismissal, Outcome, Precondition, StockChange, StockFact,
         StockPolicy, StockReason,
@@ -124,7 +123,7 @@ async fn book(
     let before = api.node.peek(|state| {
         let item = sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku(sku));
         let is_note = change.reason == StockReason::Received && is_unique;
-        let may_double = state.level() >= STOCKROOM && (is_note || state.locations().are_several());
+        let may_double = is_note || state.locations().are_several();
         item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()
     });
     let earlier = before.ok().flatten().map(|item| {
@@ -132,7 +131,7 @@ async fn book(
         booked.fact.is_unique = is_unique;
         (item, booked)
     });
-    let is_delivery = change.reason == StockReason::Received && api.node.level() >= STOCKROOM;
+    let is_delivery = change.reason == StockReason::Received;
     let command = match sku {
         Some(sku) => Command::ChangeStockOfSku { sku, change },
         None => Command::ChangeStock(change),
@@ -142,9 +141,9 @@ async fn book(
         return Ok(errors::refused_delivery(&reply));
     }
     let (Outcome::Item(item), Some((before, change))) = (&reply.applied.outcome, earlier) else {
-        return Ok(changed_reply(api, (headers, &reply)));
+        return Ok(changed_reply(headers, &reply));
     };
-    let mut shown = item_fields::details(item, api.node.level());
+    let mut shown = item_fields::details(item);
     // The change is booked, so a failed read loses only the advice.
     let entry = reply.applied.index;
     if let Ok(after) = api.read(Freshness::AtIndex(entry)).await {
@@ -269,7 +268,7 @@ pub(super) async fn dismiss_withheld(
     let own = parse_write(|| params.finish().and_then(|()| api.author(&headers)))?.location;
     which.location = which.location.or(own.as_deref().map(str::to_owned));
     let reply = api.write(&headers, Command::DismissWithheld(which)).await?;
-    Ok(changed_reply(&api, (&headers, &reply)))
+    Ok(changed_reply(&headers, &reply))
 }
 
 /// `GET /v1/items/{id}/ledger`

@@ -11,10 +11,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{
-    disk::level::{REGISTRY, SHOPS, STOCKROOM},
-    model::{Command, Outcome, TokenChange, TokenHash},
-};
+use pygmy_storage::model::{Command, Outcome, TokenChange, TokenHash};
 
 use crate::{
     authentication::{TOKEN_PREFIX, authenticate},
@@ -115,12 +112,10 @@ pub(super) async fn create(
             new.scopes.extend(new.clerk.then_some(Scope::Clerk));
             if new.scopes.contains(&Scope::Clerk) {
                 check_clerk(&mut new, &mut validator);
-                api.require_level(STOCKROOM, None)?;
             }
             new.scopes.extend(new.shop.then_some(Scope::Shop));
             if new.scopes.contains(&Scope::Shop) {
                 check_shop(&mut new, &mut validator);
-                api.require_level(SHOPS, None)?;
             }
             validator.check_channel(new.channel.as_deref(), "");
             validator.check_location(new.location.as_deref(), "");
@@ -142,10 +137,6 @@ pub(super) async fn create(
             let is_valid = new.ttl_seconds.is_none_or(|seconds| (1..=max).contains(&seconds));
             validator.check(is_valid, "/ttl_seconds", format_args!("must be from 1 to {max}"));
             validator.finish()?;
-            if new.scopes.iter().any(|scope| scope.is_narrow()) {
-                // Members of earlier versions would not enforce the limits of `checkout`.
-                api.require_level(REGISTRY, None)?;
-            }
             Ok((new, api.timeout(&headers)?))
         })?;
     let location = decide_location(&api, &scopes, location).await.map_err(not_applied)?;

@@ -12,10 +12,7 @@ use pygmy_http::{
     problem::ApiError,
 };
 use pygmy_raft::credentials::SecretProof;
-use pygmy_storage::{
-    disk::level::FACTS,
-    model::{Author, Token, TokenHash},
-};
+use pygmy_storage::model::{Author, Token, TokenHash};
 
 use super::Api;
 use crate::render::time;
@@ -99,18 +96,14 @@ impl Api {
         let mut author = Author::default();
         match find(self, headers) {
             None if needs_valid_token(self, headers) => return Err(unauthenticated(headers)),
-            Some((client, _))
-                if self.node.level() >= FACTS
-                    || client.channel.is_some()
-                    || client.location.is_some() =>
-            {
+            Some((client, _)) => {
                 author.actor = client.name.as_deref().map(Arc::from);
                 author.channel = client.channel.as_deref().map(Arc::from);
                 author.location = client.location.as_deref().map(Arc::from);
                 author.is_confined = client.channel_only || client.clerk;
                 (author.is_clerk, author.is_shop) = (client.clerk, client.shop);
             }
-            _ => {}
+            None => {}
         }
         Ok(author)
     }

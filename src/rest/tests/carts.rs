@@ -96,12 +96,3 @@ async fn limit_survives_replacement_and_files() {
     assert_eq!(copy.item(1).await["customer_limit"], 4);
     assert_eq!(copy.item(2).await.get("customer_limit"), None);
 }
-
-#[tokio::test]
-async fn carts_need_their_level() {
-    let store = Store::start_at(Level::new(10)).await;
-    ok(&store, for_ada("/v1/reservations", &[(1, 1)])).await;
-    for write in [limit(1, Some(1)), replace(&[(2, 1)])] {
-        store.send(write).await.problem(Code::WrongState, NOT_APPLIED);
-    }
-}

@@ -152,26 +152,6 @@ async fn ledger_export_has_movements_of_period() {
 }
 
 #[tokio::test]
-async fn new_writes_wait_for_their_level() {
-    let store = Store::start_at(Level::new(13)).await;
-    ok(&store, buy(1, 1)).await;
-    for write in [
-        till(1),
-        post("/v1/orders", &sale(1, unique("a"))),
-        post("/v1/orders/1/cancel", &sale(1, json!({}))),
-        post("/v1/orders/1/refund", &sale(1, json!({}))),
-        post("/v1/orders/1/unship", &json!({ "shipment": 1 })),
-        post("/v1/reservations/1/confirm", &json!({ "after_expiry": true })),
-        post("/v1/reservations/1/confirm", &json!({ "metadata": { "a": "b" } })),
-        patch("/v1/items/1", &json!({ "requires_shipping": true })),
-        patch("/v1/skus/A", &json!({})),
-    ] {
-        let refused = store.send(write).await.problem(Code::WrongState, NOT_APPLIED);
-        assert!(refused.detail.contains("level 14"), "{refused:?}");
-    }
-}
-
-#[tokio::test]
 async fn line_can_give_its_total() {
     let store = Store::start().await;
     ok(&store, post("/v1/reservations", &sale(3, json!({})))).await;

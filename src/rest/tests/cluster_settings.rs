@@ -81,19 +81,15 @@ async fn invalid_settings_are_refused() {
         assert!(reply.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer.contains(name));
     }
     assert_eq!(store.position(), before);
-    let old = Store::start_at(Level::new(9)).await;
-    old.send(patch(&json!({ "keep_days": 1 }))).await.problem(Code::WrongState, NOT_APPLIED);
 }
 
 #[tokio::test]
-async fn post_quantum_keys_need_their_level_and_kind() {
+async fn post_quantum_keys_mix_with_no_others() {
     let key = age::pq::Identity::generate().to_public().to_string();
     let (store, keys) = (Store::start().await, json!({ "encrypt_to": vec![&key; 16] }));
     assert_eq!(store.send(patch(&keys)).await.json(), keys);
     let mixed = store.send(patch(&json!({ "encrypt_to": [&key, RECIPIENT] }))).await;
     assert_eq!(mixed.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer, "/encrypt_to/1");
-    let old = Store::start_at(Level::new(11)).await;
-    old.send(patch(&keys)).await.problem(Code::WrongState, NOT_APPLIED);
 }
 
 /// Its state does not tell yet whether the cluster requires tokens.

@@ -81,13 +81,6 @@ async fn odd_barcodes_refuse_no_row() {
 }
 
 #[tokio::test]
-async fn earlier_level_imports_without_codes() {
-    let store = Store::start_at(FACTS).await;
-    assert_eq!(ok(&store, file("/v1/import", CATALOG)).await["created"], 3);
-    assert_eq!(ok(&store, get("/v1/items?sku=A")).await["items"][0]["codes"], Value::Null);
-}
-
-#[tokio::test]
 async fn repeated_report_books_a_code_that_is_known_now() {
     let store = shelf().await;
     let report = json!({ "revision": 1, "lines": [{ "sku": UPC, "quantity": 3 }] });

@@ -65,14 +65,6 @@ async fn currency_without_hundredths_needs_decimals() {
 }
 
 #[tokio::test]
-async fn decimals_need_feature_level_8() {
-    let store = Store::start_at(Level::new(7)).await;
-    let yen = json!({ "currency": "JPY", "decimals": 0 });
-    let problem = store.send(put(PATH, &yen)).await.problem(Code::WrongState, NOT_APPLIED);
-    assert!(problem.detail.contains("raise-level"), "{}", problem.detail);
-}
-
-#[tokio::test]
 async fn files_orders_and_legacy_prices_follow_decimals() {
     let store = Store::start().await;
     assert!(store.send(buy(1, 1)).await.json().get("currency_decimals").is_none());

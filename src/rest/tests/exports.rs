@@ -123,12 +123,6 @@ async fn journal_is_exported_with_signs_and_dates() {
     }
 }
 
-#[tokio::test]
-async fn journal_export_needs_its_level() {
-    let store = Store::start_at(Level::new(7)).await;
-    store.get("/v1/export?what=journal").await.problem(Code::WrongState, None);
-}
-
 /// The export continues across chunks, pages of orders, and pages of the journal.
 #[tokio::test]
 async fn long_orders_are_exported_in_small_chunks() {

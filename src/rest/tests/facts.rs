@@ -178,14 +178,6 @@ async fn reported_receipt_blocks_no_other_channel() {
 }
 
 #[tokio::test]
-async fn token_writes_below_level_without_actor() {
-    let store = Store::start_at(Level::new(14)).await;
-    let ada = token(&store, "ada", "order", None).await;
-    assert_eq!(ok(&store, ada(buy(1, 1))).await["actor"], Value::Null);
-    store.send(till(1, &minutes_ago(1))).await.problem(Code::WrongState, NOT_APPLIED);
-}
-
-#[tokio::test]
 async fn repeated_file_changes_nothing() {
     let store = committing().await;
     ok(&store, buy(1, 6)).await;

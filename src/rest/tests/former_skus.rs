@@ -55,11 +55,10 @@ async fn sku_belongs_to_its_last_owner() {
 }
 
 #[tokio::test]
-async fn item_remembers_four_skus_from_their_level() {
-    for (store, found) in [(clothes().await, Some(1)), (Store::start_at(FACTS).await, None)] {
-        for sku in ["A", "B", "C", "D", "E", "F"] {
-            ok(&store, rename(1, sku)).await;
-        }
-        assert_eq!([sold_item(&store, "A").await, sold_item(&store, "B").await], [None, found]);
+async fn item_remembers_four_skus() {
+    let store = clothes().await;
+    for sku in ["A", "B", "C", "D", "E", "F"] {
+        ok(&store, rename(1, sku)).await;
     }
+    assert_eq!([sold_item(&store, "A").await, sold_item(&store, "B").await], [None, Some(1)]);
 }

@@ -16,20 +16,6 @@ async fn import(store: &Store, media_type: &str, file: impl Into<Vec<u8>>) -> Va
 }
 
 #[tokio::test]
-async fn earlier_level_leaves_shipping_out() {
-    let store = Store::start_at(Level::new(13)).await;
-    let row = r#"{"id":52,"title":"A","topic":"B","price_cents":1,"requires_shipping":true}"#;
-    for (media_type, file) in [
-        ("text/csv", WOOCOMMERCE),
-        ("text/csv", "id,title,price,requires_shipping\n51,Sofa,900,by truck\n"),
-        ("application/x-ndjson", row),
-    ] {
-        let notes = import(&store, media_type, file).await["notes"].to_string();
-        assert!(notes.contains("requires_shipping") && notes.contains("left out"), "{notes}");
-    }
-}
-
-#[tokio::test]
 async fn exported_shipping_flags_read_back() {
     let store = Store::start().await;
     import(&store, "text/csv", WOOCOMMERCE).await;

@@ -4,8 +4,8 @@ use std::{num::NonZeroU32, time::Duration};
 
 use pygmy_client::api::{
     AMOUNT_MAX, BATCH_LINES_MAX, BATCH_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, LINES_MAX,
-    ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, ProblemDetails, QUANTITY_MAX,
-    REFERENCE_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, WriteOutcome,
+    PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, ProblemDetails, QUANTITY_MAX, REFERENCE_BYTES_MAX,
+    TITLE_BYTES_MAX, TOPIC_BYTES_MAX, WriteOutcome,
 };
 use pygmy_http::{
     problem::Code,
@@ -262,10 +262,10 @@ async fn batches() {
             let request = batch(atomic, &vec![order(1); count]);
             expect(&store, request, Some("/orders")).await;
         }
-        let full = vec![order(ORDER_LINES_MAX); BATCH_LINES_MAX / ORDER_LINES_MAX];
+        let full = vec![order(LINES_MAX); BATCH_LINES_MAX / LINES_MAX];
         assert_eq!(placed(batch(atomic, &full)).await, full.len());
         let mut less = full.clone();
-        less[0] = order(ORDER_LINES_MAX - 1);
+        less[0] = order(LINES_MAX - 1);
         assert_eq!(placed(batch(atomic, &less)).await, full.len());
         let more = [&full[..], &[order(1)]].concat();
         expect(&store, batch(atomic, &more), Some("/orders")).await;

@@ -455,7 +455,7 @@ async fn line_at_main_leaves_no_row_elsewhere() {
 /// has a new item with the same number.
 #[tokio::test]
 async fn deleted_item_keeps_ledger_of_main() {
-    for level in [FACTS, Level::LATEST] {
+    for level in [Level::SERVED, Level::LATEST] {
         let store = Store::start_at(level).await;
         ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": true }))).await;
         ok(&store, location("town", true)).await;

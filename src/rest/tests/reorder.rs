@@ -46,17 +46,3 @@ async fn exported_reorder_points_read_back() {
         assert_eq!(copy.item(2).await.get("reorder_point"), None, "{format}");
     }
 }
-
-#[tokio::test]
-async fn earlier_level_leaves_reorder_point_out() {
-    let store = Store::start_at(Level::new(14)).await;
-    let row = r#"{"id":52,"title":"A","topic":"B","price_cents":1,"reorder_point":2}"#;
-    for (media_type, file) in [
-        ("text/csv", "id,title,topic,price,reorder at\n50,Mug,A,9,2\n"),
-        ("text/csv", "id,title,topic,price,reorder_point\n51,Sofa,A,900,2\n"),
-        ("application/x-ndjson", row),
-    ] {
-        let notes = import(&store, media_type, file).await["notes"].to_string();
-        assert!(notes.contains("reorder") && notes.contains("left out"), "{notes}");
-    }
-}

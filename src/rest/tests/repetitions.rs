@@ -121,7 +121,7 @@ async fn confirmation_is_compared_by_its_reservation() {
 }
 
 #[tokio::test]
-async fn each_fact_is_compared_from_its_level() {
+async fn each_fact_is_compared_with_its_repetition() {
     type Body = fn(u64) -> Value;
     let facts: [(&str, Body); 9] = [
         ("orders", |units| of(units, json!({}))),
@@ -136,14 +136,11 @@ async fn each_fact_is_compared_from_its_level() {
     ];
     for (path, body) in facts {
         let fact = |units| post(&format!("/v1/{path}"), &unique(body(units)));
-        for (store, other) in
-            [(Store::start().await, REUSED), (Store::start_at(FACTS).await, TAKEN)]
-        {
-            ok(&store, buy(1, 5)).await;
-            ok(&store, fact(1)).await;
-            let codes = [code(&store, fact(1)).await, code(&store, fact(2)).await];
-            assert_eq!(codes, [TAKEN, other], "{path}");
-        }
+        let store = Store::start().await;
+        ok(&store, buy(1, 5)).await;
+        ok(&store, fact(1)).await;
+        let codes = [code(&store, fact(1)).await, code(&store, fact(2)).await];
+        assert_eq!(codes, [TAKEN, REUSED], "{path}");
     }
 }
 

@@ -138,16 +138,6 @@ async fn keyless_writes_displace_no_key() {
 }
 
 #[tokio::test]
-async fn earlier_level_gets_no_date_or_generated_key() {
-    let store = Store::start_at(Level::new(6)).await;
-    assert_eq!(store.send(buy(1, 1)).await.status, 201);
-    assert_eq!(store.node.view().state.key_count(), 0);
-    assert_eq!(store.send(buy(3, 1)).await.header(header::RECORDED), "");
-    assert_eq!(store.send(retry(buy(1, 1).key(&generated(1, 1)), 1)).await.status, 201);
-    assert_eq!(store.send(import("", &catalog(1, 1))).await.status, 200);
-}
-
-#[tokio::test]
 async fn generated_key_is_protected_however_it_returns() {
     let store = with_key_limit(3).await;
     let since = store.position().0;

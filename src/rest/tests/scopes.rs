@@ -90,17 +90,6 @@ async fn replies_list_narrow_scopes_apart() {
 }
 
 #[tokio::test]
-async fn narrow_and_expiring_tokens_need_their_level() {
-    let store = Store::start_at(Level::new(9)).await;
-    for body in [
-        json!({ "name": "a", "narrow_scopes": ["checkout"] }),
-        json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 60 }),
-    ] {
-        store.send(post("/v1/tokens", &body)).await.problem(Code::WrongState, NOT_APPLIED);
-    }
-}
-
-#[tokio::test]
 async fn checkout_neither_passes_stock_nor_finds_references() {
     let store = Store::start().await;
     let checkout = bearer(&store, "web", &["checkout"]).await;

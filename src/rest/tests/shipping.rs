@@ -188,7 +188,7 @@ async fn deleted_number_is_not_assigned_again() {
 }
 
 #[tokio::test]
-async fn long_order_is_limited_in_bytes_and_needs_level() {
+async fn long_order_is_limited_in_bytes() {
     let lines = vec![json!({ "item": 3, "quantity": 1 }); LINES_MAX];
     let long = || post("/v1/orders", &json!({ "lines": lines, "separate_lines": true }));
     let store = Store::start().await;
@@ -196,12 +196,6 @@ async fn long_order_is_limited_in_bytes_and_needs_level() {
     assert_eq!(ok(&store, long()).await["lines"].as_array().unwrap().len(), LINES_MAX);
     ok(&store, patch("/v1/items/3", &json!({ "title": "x".repeat(121) }))).await;
     store.send(long()).await.problem(Code::Invalid, NOT_APPLIED);
-
-    let earlier = Store::start_at(Level::new(7)).await;
-    let merged = post("/v1/orders", &json!({ "lines": lines }));
-    earlier.send(merged).await.problem(Code::WrongState, NOT_APPLIED);
-    earlier.get("/v1/journal").await.problem(Code::WrongState, None);
-    assert_eq!(earlier.item(1).await.get("on_hand"), None);
 }
 
 #[tokio::test]

@@ -288,15 +288,6 @@ async fn draft_of_other_shop_is_not_sold() {
 }
 
 #[tokio::test]
-async fn published_products_need_no_switches() {
-    let store = Store::start_at(pygmy_storage::disk::Level::new(7)).await;
-    let file = "Handle,Title,Type,Variant Price,Status\nc,Coat,A,1,active\n";
-    assert_eq!(report(&store.send(import("", file)).await)["created"], 1);
-    let draft = store.send(import("", file.replace("active", "draft"))).await;
-    assert!(draft.json()["detail"].as_str().unwrap().contains("level"), "{}", draft.text());
-}
-
-#[tokio::test]
 async fn dry_run_shows_rows_as_stored() {
     let store = Store::start().await;
     let rows = "9;Tee;Drinks;2,50;\n".repeat(IMPORT_PREVIEW_ROWS + 1);

@@ -15,7 +15,7 @@ use crate::{
 
 impl Columns {
     /// Finds the column of each field, and returns the questions about the unclear ones.
-    pub(super) fn assign(&mut self, unknown: &[Field]) -> Vec<Question> {
+    pub(super) fn assign(&mut self) -> Vec<Question> {
         let mut questions = Vec::new();
         // The stock is that of all locations, unless the client names its columns.
         if self.is_mapped("/stock") {
@@ -33,12 +33,12 @@ impl Columns {
         fields.sort_by_key(|field| *field != Field::ReorderPoint);
         // The price in cents is found with the price.
         for field in fields {
-            if !matches!(field, Field::PriceCents | Field::Codes) && !unknown.contains(&field) {
+            if !matches!(field, Field::PriceCents | Field::Codes) {
                 questions.extend(self.assign_field(field).err());
             }
         }
         questions.extend(self.ask_about_delivery());
-        let has_other_sku = !unknown.contains(&Field::Sku) && self.assign_other_sku();
+        let has_other_sku = self.assign_other_sku();
         if !self.has("/title") {
             self.assign_catalog_title(has_other_sku);
         }

@@ -27,8 +27,6 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ColumnMap {
     pub(crate) pairs: Map<Field>,
-    /// The fields that the store does not have yet, so that their names mean nothing.
-    unknown: Vec<Field>,
     /// Whether the stock of the file replaces that of existing items.
     pub sets_stock: bool,
 }
@@ -37,11 +35,6 @@ impl ColumnMap {
     /// Parses pairs such as `Artikel=title,Notes=`. A column without a field is left out.
     pub fn parse(text: &str) -> Result<Self, String> {
         Map::parse(text).map(|pairs| Self { pairs, ..Self::default() })
-    }
-
-    /// Treats the columns of these fields like unknown ones, for a store without the fields.
-    pub fn ignore<'a>(&mut self, fields: impl Iterator<Item = &'a str>) {
-        self.unknown.extend(fields.filter_map(Field::parse));
     }
 }
 
@@ -167,16 +160,15 @@ impl Columns {
         names: &[&str],
         rows: &FirstRows,
         map: &Map<Field>,
-        ColumnMap { unknown, sets_stock, .. }: &ColumnMap,
+        ColumnMap { sets_stock, .. }: &ColumnMap,
     ) -> (Self, Vec<Question>) {
         let mut all = Header::new(names, rows, map);
         let mut questions = all.ask_about_map(map);
-        let field = |name| Field::parse(name).filter(|field| !unknown.contains(field));
-        let is_own = names.iter().all(|name| name.is_empty() || field(name).is_some());
+        let is_own = names.iter().all(|name| name.is_empty() || Field::parse(name).is_some());
         let profile = Profile::of(is_own, &all.folded_names());
         all.iter_mut().for_each(|column| column.take_role(profile));
         let is_exact =
-            names.iter().all(|name| field(name).is_some_and(|field| field != Field::Price));
+            names.iter().all(|name| Field::parse(name).is_some_and(|field| field != Field::Price));
         let mut columns = Self {
             all,
             profile,
@@ -186,15 +178,14 @@ impl Columns {
             sets_stock: *sets_stock,
             assumed: Vec::new(),
         };
-        let has_codes = !unknown.contains(&Field::Codes);
-        columns.assign_codes(|column| has_codes && column.name == "codes");
-        questions.extend(columns.assign(unknown));
+        columns.assign_codes(|column| column.name == "codes");
+        questions.extend(columns.assign());
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
-            questions.extend(columns.misspellings(unknown));
+            questions.extend(columns.misspellings());
         }
         if !questions.iter().any(Question::has_guess) {
-            questions.extend(columns.missing_fields(has_codes));
+            questions.extend(columns.missing_fields());
         }
         // A list of changes has a key, no stock, and nothing but the fields that it changes.
         let is_other = |it: &TableColumn| {
@@ -207,7 +198,7 @@ impl Columns {
                 || !columns.has_key()
                 || map.without_column() == Some(Field::Topic));
         // Last, because a question may offer the barcode as the SKU.
-        if has_codes && questions.is_empty() {
+        if questions.is_empty() {
             columns.assign_codes(|column| column.names_codes(profile));
         }
         (columns, questions)

@@ -125,11 +125,11 @@ impl Columns {
     }
 
     /// Asks about the columns that look like misspelled fields, whose values would be lost.
-    pub(super) fn misspellings(&self, ignored: &[Field]) -> impl Iterator<Item = Question> {
+    pub(super) fn misspellings(&self) -> impl Iterator<Item = Question> {
         self.unknown().into_iter().filter(|_| self.profile.origin != Origin::Shop).filter_map(
             |column| {
                 let field = names::misspelled(&column.folded)
-                    .find(|field| !ignored.contains(field) && !self.has(field.column().pointer))?;
+                    .find(|field| !self.has(field.column().pointer))?;
                 Some(self.which(&[column], field))
             },
         )
@@ -185,7 +185,7 @@ impl Columns {
     }
 
     /// Asks for the required fields. A table without titles or prices changes existing items only.
-    pub(super) fn missing_fields(&self, has_codes: bool) -> Vec<Question> {
+    pub(super) fn missing_fields(&self) -> Vec<Question> {
         let [title, topic, price] = ["/title", "/topic", "/price_cents"].map(|at| self.has(at));
         let has_unknown = !self.unknown().is_empty();
         let is_stock_list = self.has_key() && self.has("/stock") && !price;
@@ -204,9 +204,7 @@ impl Columns {
         // A delivery has its own question, and must not be advised to map a stock.
         let has_changes = fed.any(|field| !matches!(field, Field::Id | Field::Sku))
             || !self.with_units(Units::Delivered).is_empty()
-            || has_codes
-                && has_unknown
-                && self.unknown().iter().all(|it| it.names_codes(self.profile));
+            || has_unknown && self.unknown().iter().all(|it| it.names_codes(self.profile));
         // Each guess changes what the next question can offer, so they come one at a time.
         let question =
             if !title && (may_hide && topic || !self.has_key()) && can_guess(Field::Title) {

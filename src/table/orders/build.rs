@@ -110,7 +110,7 @@ impl OrderBuilder {
     /// its first line.
     pub fn orders(&mut self, rows: Vec<OrderRow>) -> Vec<(u64, Result<PastOrder, RowProblem>)> {
         let groups = match &self.form {
-            Some(form) if rows.len() > 1 && form.options.numbers != Numbers::Unique => {
+            Some(form) if rows.len() > 1 => {
                 groups::split(form, rows, |rows| misses_total(form, rows))
             }
             _ => vec![rows],
@@ -168,7 +168,7 @@ fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), Ro
     order.misread_at = dated.misread_time().filter(|at| *at != placed).map(|at| at.to_string());
     counts.in_zone += u64::from(dated.time(Field::PlacedAt)?.is_some_and(|(_, is)| is));
     let clock = dated.text(Field::Time);
-    if clock.is_some() && first.form.options.numbers != Numbers::Unique {
+    if clock.is_some() {
         order.date_alone = dated.date_alone().filter(|at| *at < placed).map(|at| at.to_string());
     }
     counts.without_time += u64::from(clock.is_some_and(|text| dates::time_of_day(text).is_none()));

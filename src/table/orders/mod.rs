@@ -68,8 +68,6 @@ pub struct OrderOptions {
 /// Whether several orders can have one number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Numbers {
-    /// The store is below feature level 13, and cannot tell such orders apart.
-    Unique,
     /// The rows decide.
     MayRepeat,
     /// The user says so.

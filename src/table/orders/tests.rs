@@ -344,11 +344,11 @@ fn amounts_and_items_show_order_of_row() {
     ] {
         let rows = rows.replace(" / ", "\n1,2020-01-");
         let file = format!("{HEAD},{column}\n1,2020-01-{rows}");
-        let found = [Numbers::MayRepeat, Numbers::Repeat, Numbers::Unique].map(|numbers| {
+        let found = [Numbers::MayRepeat, Numbers::Repeat].map(|numbers| {
             let options = OrderOptions { numbers, ..options(&format!("{column}={column}")) };
             read_all(file.as_bytes(), options).unwrap().0.len()
         });
-        assert_eq!(found, [expected[0], expected[1], 1], "{rows}");
+        assert_eq!(found, expected, "{rows}");
     }
     let exchange = "01,CAP,1,15, / 10,CAP,-1,15, / 10,HAT,1,20,";
     assert_eq!(refunds("label", exchange), "10T00 1500 [1]");

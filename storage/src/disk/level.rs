@@ -155,32 +155,6 @@ pub const WITHHOLDS_BY_DEFAULT: Level = Level(17);
 pub(crate) const DATED_TRANSFERS: Level = Level(17);
 /// A delivery can name the order that it fulfils.
 pub const NAMED_ORDERS: Level = Level(17);
-
-// The rules of the crates above this one.
-
-/// A heartbeat has its age.
-pub const HEARTBEAT_AGES: Level = Level(3);
-/// A member knows the refusals for a full disk and for a name in use.
-pub const DETAILED_REFUSALS: Level = Level(3);
-/// A heartbeat has the time of the follower's last reply.
-pub const REPLY_TIMES: Level = Level(4);
-/// A member announces its new address.
-pub const ANNOUNCEMENTS: Level = Level(4);
-/// Every member can execute a change of the membership.
-pub const MEMBER_CHANGES: Level = Level(4);
-/// A member knows the reminders that expose an old copy of its data.
-pub const REMINDERS: Level = Level(12);
-/// Backups can be encrypted to post-quantum keys.
-pub const POST_QUANTUM_KEYS: Level = Level(12);
-/// The leader announces a jump of log time, so that it ages no reservation and no key.
-pub const SKIPPED_TIME: Level = Level(15);
-/// The leader announces the time before its start, so that it ages no key.
-pub const SKIPPED_DOWNTIME: Level = Level(16);
-/// Every member accepts an item that is sent back with its unbooked units.
-pub const SHOWN_UNBOOKED: Level = Level(16);
-/// A fact is booked once for its reference by default. Earlier levels would take any other fact
-/// with that reference for a repetition.
-pub const UNIQUE_FACTS: Level = COMPARED_REPETITIONS;
 /// A token with a location hands over no order that is collected at another one.
 pub(crate) const OWN_COLLECTIONS: Level = Level(17);
 /// The present reference of an order says which shop has it, and not the first one.
@@ -191,6 +165,9 @@ pub(crate) const WHOLE_ERASURES: Level = Level(17);
 impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
+    /// The lowest level at which a cluster serves: that of version 0.7.0. The leader raises older
+    /// data to it, and members that do not support it are refused.
+    pub const SERVED: Self = Self(16);
     /// The newest level that this build supports.
     pub const LATEST: Self = Self(17);
 

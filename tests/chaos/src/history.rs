@@ -85,7 +85,7 @@ pub struct History {
     pub follow_ups: Vec<FollowUp>,
     /// All writes to carts with the limited item.
     pub carts: Vec<CartWrite>,
-    /// All scenes. A store below their feature level has none.
+    /// All scenes.
     pub scenes: Vec<Scene>,
     /// The export of the whole ledger, in a run with scenes.
     pub exported: Vec<Movement>,

@@ -68,7 +68,7 @@ pub struct RunSpec {
     pub seed: u64,
     /// The kinds of faults. Each must occur.
     pub faults: Vec<FaultKind>,
-    /// Whether the store has shipments, refunds and the journal: feature level 8.
+    /// Whether the store has refunds, the journal, carts and scenes. The fake one has none.
     pub has_journal: bool,
 }
 
@@ -158,18 +158,16 @@ async fn run_on(
     let items = collect::load_items(cluster, spec.items, spec.stock).await?;
     if spec.has_journal {
         collect::commit_until_shipped(cluster, spec.commits()).await?;
+        collect::load_cart_item(cluster).await?;
     }
     if spec.commits() {
         println!("commit_until_shipped is on");
     }
-    let has_carts = spec.has_journal && collect::load_cart_item(cluster).await?;
     collect::await_same_index(cluster).await?;
 
     let mut load = Load::start(cluster.apis(), spec.load, &items, clock);
     if spec.has_journal {
         load.add_shippers(cluster.apis(), spec.commits(), spec.seed);
-    }
-    if has_carts {
         load.add_shoppers(cluster.apis(), spec.seed);
     }
     if let Some(lossy) = cluster.lossy_facade() {
@@ -236,7 +234,7 @@ async fn run_on(
         history.reads.len(),
     );
     let mut checks = check(&history);
-    checks.extend(has_carts.then(|| carts(&history)));
+    checks.extend(spec.has_journal.then(|| carts(&history)));
     checks.extend(scenes(&history));
     checks.push(from_list("after the faults every node serves and catches up", problems));
     checks.push(from_list("no node ends by itself", monitor.exits.take()));

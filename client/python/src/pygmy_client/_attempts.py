@@ -101,11 +101,10 @@ class Attempts:
         # Without an outcome and an echo, it may answer a proxy's request for its error page.
         is_refusal = 400 <= reply.status < 500 and "pygmy-echo" in reply.headers
         outcome = stated.get("outcome") or ("not_applied" if is_refusal else None)
-        # Earlier versions mark a recorded refusal only when they repeat it.
-        marks = [reply.headers.get(name) for name in ("pygmy-recorded", "idempotent-replayed")]
+        is_recorded = reply.headers.get("pygmy-recorded") == "true"
         if outcome == "applied":
             self.settled = "applied"
-        elif outcome == "not_applied" and "true" in marks:
+        elif outcome == "not_applied" and is_recorded:
             self.settled = "not_applied"
         elif outcome == "not_applied":
             self.open -= 1

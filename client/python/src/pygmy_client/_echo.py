@@ -22,6 +22,6 @@ def is_misdirected(method: str, request: Mapping[str, str], reply: Mapping[str, 
     own = request["Pygmy-Echo"]
     if "pygmy-echo" in reply:
         return reply["pygmy-echo"] != f"{method} {own}"
-    # Earlier versions repeat only the request id, which counts unless a proxy has replaced it.
+    # If a proxy has removed the echo, the request id counts, unless the proxy has replaced it.
     repeated = reply.get("x-request-id", "")
     return repeated.startswith(WRITE) and repeated != own

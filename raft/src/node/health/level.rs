@@ -5,6 +5,9 @@
 //! operator can return to the earlier version, or raise the level at once. A new cluster starts
 //! with the highest level that all members support. See [`pygmy_storage::disk::level`] for its
 //! effects.
+//!
+//! No cluster serves below [`Level::SERVED`]. The leader of older data raises it to that level at
+//! once, through the log, so all earlier entries are replayed by their own rules.
 
 use std::{collections::BTreeMap, sync::Weak, time::Duration};
 
@@ -12,6 +15,7 @@ use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     disk::Level,
     model::{Command, Outcome},
+    state::State,
 };
 
 use crate::{
@@ -19,7 +23,7 @@ use crate::{
     identity::Identity,
     member::{Member, NodeId},
     node::{Node, after},
-    peer::Transport,
+    peer::{Transport, quorum::has_quorum},
     proposal::WriteError,
     types::TypeConfig,
 };
@@ -87,6 +91,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The feature level of the cluster, as far as this node has applied the log.
     pub fn level(&self) -> Level {
         self.read_views.level()
+    }
+
+    /// Whether the cluster has a level at which it serves, and its policy, as far as this node has
+    /// applied the log.
+    pub(in crate::node) fn is_open(&self) -> bool {
+        self.level() >= Level::SERVED && self.read_views.peek(State::policy_is_set) == Some(true)
     }
 
     /// Raises the feature level of the cluster, by default to the highest level that this node
@@ -172,14 +182,47 @@ impl<E: Environment, T: Transport> Node<E, T> {
         available.map(|(level, since)| (level, TypeConfig::<E>::now() - since))
     }
 
+    /// Whether the voters that answer with a version before [`Level::SERVED`] are needed for a
+    /// quorum. A leader of this version could then not serve, so this node must not campaign.
+    pub(in crate::node) fn needs_older_voters(&self) -> bool {
+        let answers = self.answers();
+        let is_older = |id: &NodeId| answers.get(id).is_some_and(|answer| answer.is_too_old());
+        let voters = self.voters();
+        let others = voters.iter().flatten().filter(|id| !is_older(id)).copied().collect();
+        voters.iter().flatten().any(is_older) && !has_quorum(&voters, &others)
+    }
+
     /// On the leader of a new cluster: raises the level to the highest one that every member
     /// supports.
     pub(in crate::node) async fn set_initial_level(&self) {
         self.survey().await;
-        if let Some((level, _)) = self.supported_level()
-            && level > self.level()
+        let level = self.available_level().max(Level::SERVED);
+        if level > self.level()
+            && let Some(time) = self.log_time()
         {
-            self.propose_level(level).await;
+            self.raise_first(level, time.now_ms).await;
+        }
+    }
+
+    /// On the leader of older data: raises the level to [`Level::SERVED`].
+    pub(in crate::node) async fn raise_older_data(&self) {
+        self.survey().await;
+        // Log time stays, so that the next write can announce the downtime, which then ages no key.
+        self.raise_first(Level::SERVED, self.read_views.log_time_ms()).await;
+    }
+
+    /// Raises the level of a cluster that accepts no write yet. A minority may be down, because
+    /// each member must be upgraded before it returns. The caller retries after a failure.
+    async fn raise_first(&self, level: Level, stamp_ms: u64) {
+        let upgraded =
+            self.answers().iter().filter(|(_, it)| !it.is_too_old()).map(|(id, _)| *id).collect();
+        if !has_quorum(&self.voters(), &upgraded) || self.check_disk_space().is_err() {
+            return;
+        }
+        let from = self.level();
+        let raise = self.write_at(stamp_ms, &Command::RaiseLevel(level));
+        if let Ok(Some(())) = TypeConfig::<E>::timeout(RAISE_TIMEOUT, raise).await {
+            tracing::info!(%from, %level, "raised the feature level of the cluster");
         }
     }
 
@@ -207,10 +250,9 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             }
         }
         let available = node.supported_level();
-        // While the policy is not set, the cluster is new, and `set_initial_level` raises its
-        // level.
         let (true, Some((level, since))) = (node.is_leader(), available) else { continue };
-        if level <= node.level() || !node.view().state.policy_is_set() {
+        // Until the cluster serves, `set_initial_level` or `raise_older_data` sets its level.
+        if level <= node.level() || !node.is_open() {
             continue;
         }
         if since >= node.settings.raise_level_after {

@@ -4,10 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::{
-    disk::level::{SKIPPED_DOWNTIME, SKIPPED_TIME},
-    model::{Command, Proposal},
-};
+use pygmy_storage::model::{Command, Proposal};
 
 use super::clock::LogTime;
 use crate::{
@@ -43,7 +40,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// the outcome is unknown.
     pub(in crate::node) async fn skip_downtime(&self, time: LogTime, until_ms: u64) -> Option<()> {
         let end_ms = time.downtime_end_ms.unwrap_or(0).min(until_ms);
-        if end_ms <= self.read_views.log_time_ms() || self.level() < SKIPPED_DOWNTIME {
+        if end_ms <= self.read_views.log_time_ms() {
             return Some(());
         }
         self.write_at(0, &Command::SkipDowntime(end_ms)).await
@@ -59,7 +56,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             self.health.clock.wait_until_set().await;
             let time @ LogTime { now_ms, before_jump_ms, .. } = self.log_time()?;
             self.skip_downtime(time, now_ms).await?;
-            if before_jump_ms < now_ms && self.level() >= SKIPPED_TIME {
+            if before_jump_ms < now_ms {
                 self.write_at(before_jump_ms, &Command::SkipTime(now_ms)).await?;
                 if self.refusals.due("a jump of log time").is_some() {
                     let by_s = (now_ms - before_jump_ms) / 1000;

@@ -23,7 +23,7 @@ use crate::{
     member::{Member, NodeId},
     node::{MemberVersion, Node},
     peer::{
-        Transport,
+        OLDER_THAN_SERVED, Transport,
         call::call,
         wire::{HelloReply, PeerRequest, PeerResponse},
     },
@@ -57,6 +57,13 @@ pub(in crate::node) struct Answer {
     /// The estimated time at which the member read its clock: the middle of the call, by a
     /// monotonic clock that counts sleep.
     at_ms: u64,
+}
+
+impl Answer {
+    /// Whether the member's version is from before [`Level::SERVED`].
+    pub(super) fn is_too_old(&self) -> bool {
+        Level::new(self.hello.level) < Level::SERVED
+    }
 }
 
 /// The replies of the members that answered one survey, and that of this node.
@@ -114,7 +121,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
         excluded
             .extend(answers.iter().filter_map(|(id, a)| Some((*id, a.hello.exclusion.clone()?))));
         drop(excluded);
+        for Answer { hello, .. } in answers.values().filter(|answer| answer.is_too_old()) {
+            let HelloReply { name, version, .. } = hello;
+            self.warnings.note(format!("{name} runs version {version}: {OLDER_THAN_SERVED}"));
+        }
         *self.health.answers.lock() = answers;
+        self.update_campaigning();
         self.record_versions(&versions);
         self.compare_disks();
         versions
@@ -168,22 +180,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
     fn compare_clocks(&self, answers: &Answers) -> BTreeMap<NodeId, MemberVersion> {
         let now_ms = self.health.clock.monotonic_ms();
         let running_on = |clock_ms: u64, answer: &Answer| {
-            // The first release does not send its clock.
             let age = Duration::from_millis(now_ms.saturating_sub(answer.at_ms));
-            (clock_ms > 0 && age <= READING_AGE_MAX).then(|| clock_ms.saturating_add(millis(age)))
+            (!answer.is_too_old() && age <= READING_AGE_MAX)
+                .then(|| clock_ms.saturating_add(millis(age)))
         };
         let clock_of = |answer: &Answer| {
             running_on(answer.hello.steady_clock_ms.unwrap_or(answer.hello.clock_ms), answer)
         };
         let readings = |voters: &BTreeSet<NodeId>| -> Vec<Option<u64>> {
-            let answered: Vec<_> = voters.iter().filter_map(|id| answers.get(id)).collect();
-            // Beside such members, the clocks within a majority must do. Writes wait for them.
-            match answered.len() * 2 > voters.len()
-                && answered.iter().any(|a| a.hello.clock_ms == 0)
-            {
-                true => answered.into_iter().filter_map(clock_of).map(Some).collect(),
-                false => voters.iter().map(|id| clock_of(answers.get(id)?)).collect(),
-            }
+            voters.iter().map(|id| clock_of(answers.get(id)?)).collect()
         };
         let readings: Vec<_> = self.voters().iter().map(readings).collect();
         let estimate = self.health.clock.correct(&readings, self.read_views.log_time_ms());
@@ -197,8 +202,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let offset =
                 |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
             let clock_offset_ms = running_on(answer.hello.clock_ms, answer).and_then(offset);
-            // The first release does not send its level either.
-            let level = Level::new(answer.hello.level).max(Level::FIRST);
+            let level = Level::new(answer.hello.level);
             (*id, MemberVersion { version: answer.hello.version.clone(), level, clock_offset_ms })
         };
         answers.iter().map(version_of).collect()

@@ -105,7 +105,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Whether this node may start an election: after a timeout, in a fast fail-over, or for a
     /// transfer.
     pub(in crate::node) fn may_campaign(&self) -> bool {
-        self.standing.may_vote() && self.is_sole_process()
+        self.standing.may_vote() && self.is_sole_process() && !self.needs_older_voters()
     }
 
     /// Tells the Raft core whether it may start elections after a timeout.

@@ -10,7 +10,6 @@
 use std::sync::atomic::Ordering;
 
 use openraft::async_runtime::watch::WatchReceiver;
-use pygmy_storage::disk::{Level, level::REMINDERS};
 
 use super::exclusion::Cause;
 use crate::{
@@ -52,7 +51,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Reminds a member whose reply shows that it has never heard of this node.
     pub(in crate::node) fn remind_stranger(&self, hello: &HelloReply, address: &str) {
         let is_stranger = hello.node_id != self.id() && hello.durable_index_of_caller.is_none();
-        if is_stranger && Level::new(hello.level) >= REMINDERS {
+        if is_stranger {
             self.remind(hello.node_id, address);
         }
     }
@@ -60,9 +59,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Reminds a node that answers with another id at a member's address. It may be a copy from
     /// before that member joined again.
     pub(in crate::node) fn remind_other_id(&self, error: &CallError, address: &str) {
-        if let CallError::Refused { refusal: Refusal::WrongTarget { there, .. }, .. } = error
-            && self.level() >= REMINDERS
-        {
+        if let CallError::Refused { refusal: Refusal::WrongTarget { there, .. }, .. } = error {
             self.remind(*there, address);
         }
     }

@@ -35,13 +35,10 @@ pub(super) async fn await_recovery<E: Environment, T: Transport>(node: Weak<Node
         }
     }
     // openraft is satisfied with a commit index from an earlier term. This node may have shown a
-    // newer state. The leader of a new cluster raises the feature level before it sets the policy:
-    // a client that has read can use both.
+    // newer state. The leader first opens the cluster, so a client that has read can use its
+    // feature level and its policy.
     while let Some(node) = node.upgrade() {
-        if node.staleness().is_some()
-            && node.view().state.policy_is_set()
-            && node.standing.recover()
-        {
+        if node.staleness().is_some() && node.is_open() && node.standing.recover() {
             tracing::info!(index = node.view().index(), "caught up; reads are served");
             return;
         }

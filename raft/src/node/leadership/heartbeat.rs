@@ -7,7 +7,6 @@
 use std::{sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::level::HEARTBEAT_AGES;
 
 use crate::{
     environment::Environment,
@@ -41,15 +40,14 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 
 impl<E: Environment, T: Transport> Node<E, T> {
     fn update_quorum_ack(&self) {
-        let is_understood = self.level() >= HEARTBEAT_AGES;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters = metrics.membership_config.membership().get_joint_config();
-        let acknowledged = is_understood.then(|| QuorumAck {
+        let acknowledged = QuorumAck {
             leader: self.id(),
             voters: voters.clone(),
             sent_at: self.leadership.quorum.accepted_at(metrics.vote, voters),
-        });
+        };
         drop(metrics);
         self.leadership.quorum.set(acknowledged);
     }

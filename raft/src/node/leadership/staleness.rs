@@ -10,7 +10,6 @@ use std::{
 
 use arc_swap::ArcSwapOption;
 use openraft::{RaftMetrics, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::{Level, level::REPLY_TIMES};
 
 use crate::{
     environment::{Environment, millis},
@@ -79,11 +78,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.staleness().is_some_and(|staleness| staleness <= self.settings.failure_window)
     }
 
-    /// The time for the reply to a heartbeat. `None` if this node has the level of an earlier
-    /// version.
-    pub(in crate::node) fn reply_time(&self) -> Option<ReplyTime> {
-        let (process, since_start_ms) = (self.process, self.since_start_ms());
-        (self.settings.level >= REPLY_TIMES).then_some(ReplyTime { process, since_start_ms })
+    /// The time for the reply to a heartbeat.
+    pub(in crate::node) fn reply_time(&self) -> ReplyTime {
+        ReplyTime { process: self.process, since_start_ms: self.since_start_ms() }
     }
 
     /// The earliest time at which a heartbeat with this time of an earlier reply can have been
@@ -93,13 +90,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(in crate::node) fn earliest_sending_time(
         &self,
         reply_time: Option<ReplyTime>,
-        leader: Level,
     ) -> Option<u64> {
-        match reply_time {
-            Some(time) => (time.process == self.process).then_some(time.since_start_ms),
-            // With an earlier version on one side, a delay cannot be detected.
-            None => (leader.min(self.settings.level) < REPLY_TIMES).then(|| self.since_start_ms()),
-        }
+        reply_time.filter(|time| time.process == self.process).map(|time| time.since_start_ms)
     }
 
     /// Records a message that a leader sent at `sent_ms` or later. A quorum had acknowledged the

@@ -19,7 +19,6 @@ use std::{
 
 use futures_util::future::{join_all, join3};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::level::ANNOUNCEMENTS;
 
 use crate::{
     backoff::Backoff,
@@ -67,7 +66,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         }
         if node.has_moved(&recorded) {
             node.announce_move(&recorded, members, &mut backoff).await;
-        } else if is_alone && node.check_level_for_moves().is_ok() {
+        } else if is_alone {
             // A failure says no more than the missing leader does.
             drop(node.announce(members).await);
             backoff.pause();
@@ -120,16 +119,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         (api, peer) != (&recorded.api, &recorded.peer)
     }
 
-    /// Errors: as far as this node has applied the log, members may not know announcements.
-    fn check_level_for_moves(&self) -> Result<(), String> {
-        match self.level() >= ANNOUNCEMENTS {
-            true => Ok(()),
-            false => Err(format!(
-                "that needs feature level {ANNOUNCEMENTS}. Change the configuration back"
-            )),
-        }
-    }
-
     /// Announces addresses that differ from the recorded ones, and warns after a failure.
     async fn announce_move(
         &self,
@@ -147,8 +136,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         ));
     }
 
-    /// Announces the configured addresses. The receivers check the feature level, because this node
-    /// may not have applied its rise.
+    /// Announces the configured addresses.
     async fn announce(&self, members: Vec<(NodeId, Member)>) -> Result<(), String> {
         let Member { api, peer, .. } = self.settings.member.clone();
         let own = Announcement { api, peer, process: self.process };
@@ -171,11 +159,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             replies.keys().copied().filter(|_| as_copy.is_none()).collect();
         self.update_campaigning();
         let refusal = as_copy.or_else(|| refusals.next());
-        if replies.is_empty() {
-            self.check_level_for_moves()?;
-            if !targets.is_empty() {
-                return Err("no other member answers; check [[cluster.members]]".to_owned());
-            }
+        if replies.is_empty() && !targets.is_empty() {
+            return Err("no other member answers; check [[cluster.members]]".to_owned());
         }
         // One acceptance is enough, as for the move of a follower. A lagging member that refuses
         // may need the new address of this leader to catch up.
@@ -210,7 +195,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 return Err(format!("{} is up at {address}; {IS_COPY}", old.name));
             }
         }
-        self.check_level_for_moves()?;
         if at_new != Some(new.process) {
             return Err(format!("{} cannot reach it at {}", self.name(), new.peer));
         }

@@ -5,10 +5,7 @@
 //! in the registry, and no later leader grants such a request.
 
 use bytes::Bytes;
-use pygmy_storage::{
-    disk::level::REGISTRY,
-    model::{Command, Outcome, Proposal, RegistryChange},
-};
+use pygmy_storage::model::{Command, Outcome, Proposal, RegistryChange};
 
 use crate::{
     environment::Environment,
@@ -35,7 +32,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// On the leader: records a demotion, and forgets those of former members.
     pub(super) async fn record_demotion(&self, demoted: NodeId) -> Result<(), WriteError> {
-        let Some(cluster) = self.cluster().filter(|_| self.level() >= REGISTRY) else {
+        let Some(cluster) = self.cluster() else {
             return Ok(());
         };
         let version = self.read_views.registry().get(RECORD).map(|record| record.version);

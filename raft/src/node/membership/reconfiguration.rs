@@ -3,7 +3,6 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::level::MEMBER_CHANGES;
 
 use crate::{
     environment::Environment,
@@ -50,14 +49,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     async fn send_change(&self, change: &MemberChange) -> Result<(), ChangeError> {
-        // Before its recovery, this node may not know the feature level.
+        // Before its recovery, the cluster may not be open.
         let (id, leader) = self.leader().filter(|_| self.has_recovered()).ok_or(RETRY)?;
-        if self.level() < MEMBER_CHANGES {
-            return Err(ChangeError::Refused(format!(
-                "it needs feature level {MEMBER_CHANGES}; finish the upgrade with `pygmy cluster \
-                 raise-level`"
-            )));
-        }
         if id == self.id() {
             return self.execute_change(change).await;
         }

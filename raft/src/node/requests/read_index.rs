@@ -52,10 +52,10 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
+use pygmy_base::coalesce::coalesce;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{
-    coalesce::coalesce,
     environment::Environment,
     log_store::Promised,
     member::NodeId,

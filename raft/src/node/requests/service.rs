@@ -5,17 +5,16 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use openraft::{OptionalSend, errors::RaftError, raft::AppendEntriesResponse};
-use pygmy_storage::disk::{codec, level::HEARTBEAT_AGES};
+use pygmy_storage::disk::{Level, codec};
 
 use crate::{
     credentials::{CallHeader, SecretProof},
     environment::Environment,
     node::{Node, leadership::cluster_events::LeaderExit},
     peer::{
-        OldVersion, Refusal, Transport,
+        OLDER_THAN_SERVED, OldVersion, Refusal, Transport,
         wire::{PeerRequest, PeerResponse},
     },
-    proposal::WriteError,
     types::TypeConfig,
 };
 
@@ -53,19 +52,22 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Ok(sealed.unwrap_or_else(|| codec::seal(&response)))
     }
 
-    /// Refuses a caller whose version does not support the cluster's feature level, because it
-    /// could not decode the cluster's messages. Only `Hello` is answered, so that the caller can
-    /// report the reason.
+    /// Refuses a caller whose version is from before [`Level::SERVED`], or does not support the
+    /// cluster's feature level. Only `Hello` is answered, so that the caller can report the reason.
     fn check_level(&self, header: &CallHeader, request: &PeerRequest<E>) -> Result<(), Refusal> {
         let cluster = self.level();
-        if header.level >= cluster || matches!(request, PeerRequest::Hello) {
+        if header.level >= cluster.max(Level::SERVED) || matches!(request, PeerRequest::Hello) {
             return Ok(());
         }
-        let refusal = Refusal::OldVersion(OldVersion {
-            cluster: cluster.number(),
-            caller: header.level.number(),
-            version: self.settings.version.clone(),
-        });
+        let version = self.settings.version.clone();
+        let refusal = if cluster < Level::SERVED {
+            // The only refusal that all versions know, and whose text they show.
+            let name = self.name();
+            Refusal::Malformed(format!("{name} runs version {version}, and {OLDER_THAN_SERVED}"))
+        } else {
+            let caller = header.level.number();
+            Refusal::OldVersion(OldVersion { cluster: cluster.number(), caller, version })
+        };
         self.log_refusal(header, &refusal);
         Err(refusal)
     }
@@ -167,7 +169,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             PeerRequest::Join(member) => {
                 let added = Box::pin(self.add_learner(member)).await;
-                return Ok(PeerResponse::Join(added.map_err(|e| e.for_level(header.level))));
+                return Ok(PeerResponse::Join(added));
             }
             // A node that belongs to no cluster can neither vote nor append: it may have lost votes
             // and entries with its disk.
@@ -188,16 +190,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
             PeerRequest::Append(rpc, quorum_age_ms, reply_time) => {
                 let (vote, committed) = (rpc.vote, rpc.leader_commit);
                 let response = self.raft.append_entries(rpc).await.map_err(stopped)?;
-                // Below this level, leaders do not send the age, and each append counts as fresh.
-                let is_sent = self.level() >= HEARTBEAT_AGES;
-                let quorum_age_ms = quorum_age_ms.or((!is_sent).then_some(0));
-                let sent_ms = self.earliest_sending_time(reply_time, header.level);
+                let sent_ms = self.earliest_sending_time(reply_time);
                 if let (Some(age_ms), Some(sent_ms)) = (quorum_age_ms, sent_ms)
                     && !matches!(response, AppendEntriesResponse::HigherVote(_))
                 {
                     self.heard_from_leader(vote, committed, sent_ms, age_ms);
                 }
-                PeerResponse::Append(response, quorum_age_ms.and_then(|_| self.reply_time()))
+                PeerResponse::Append(response, quorum_age_ms.map(|_| self.reply_time()))
             }
             PeerRequest::Vote(rpc) | PeerRequest::PreVote(rpc)
                 if self.match_indexes.proves_loss(header.from, rpc.last_log_id) =>
@@ -230,15 +229,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 PeerResponse::ReadIndex(self.read_index_for_peer(header.from, vote).await)
             }
             PeerRequest::Propose(all) => {
-                let results = Box::pin(self.propose_many(&all, PROPOSE_TIMEOUT)).await;
-                let for_caller =
-                    |result: Result<_, WriteError>| result.map_err(|e| e.for_level(header.level));
-                PeerResponse::Propose(results.into_iter().map(for_caller).collect())
+                PeerResponse::Propose(Box::pin(self.propose_many(&all, PROPOSE_TIMEOUT)).await)
             }
             PeerRequest::Status => PeerResponse::Status(Box::pin(self.acknowledged_status()).await),
             PeerRequest::Promote => {
-                let promoted = Box::pin(self.promote(header.from)).await;
-                PeerResponse::Promote(promoted.map_err(|e| e.for_level(header.level)))
+                PeerResponse::Promote(Box::pin(self.promote(header.from)).await)
             }
             PeerRequest::Change(change) => {
                 PeerResponse::Change(Box::pin(self.execute_change(&change)).await)

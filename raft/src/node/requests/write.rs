@@ -15,6 +15,7 @@ use openraft::{
     raft::ClientWriteResult,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
+use pygmy_base::coalesce::coalesce;
 use pygmy_storage::{
     apply::CHUNKS_PER_ENTRY,
     disk::Level,
@@ -27,7 +28,6 @@ use super::{
     pacing::{BULK_RETRY, Cost},
 };
 use crate::{
-    coalesce::coalesce,
     environment::Environment,
     member::NodeId,
     node::Node,
@@ -216,7 +216,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if now >= until {
             return Err(WriteError::NoLeader);
         }
-        Ok((self.leader_id(), until - now))
+        // A leader of an earlier version would accept writes below this level.
+        let leader = self.leader_id().filter(|_| self.level() >= Level::SERVED);
+        Ok((leader, until - now))
     }
 
     /// Waits before a write is retried.
@@ -311,13 +313,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Encodes the log entry of a write, with its log time.
     ///
-    /// Errors: the cluster's feature level is too low for the command, the members' clocks were not
-    /// compared in time, or there is no disk space.
+    /// Errors: the cluster's feature level is too low for the command or for any write, the members'
+    /// clocks were not compared in time, or there is no disk space.
     async fn stamp(
         &self,
         Proposed { key, command, author }: &Proposed,
         deadline: Duration,
     ) -> Result<EntryData, WriteError> {
+        if self.level() < Level::SERVED {
+            return Err(WriteError::NoLeader);
+        }
         // A member with a larger disk must be able to replace one whose disk is full.
         if !matches!(command, Command::ReserveNodeId { .. }) {
             self.check_disk_space()?;

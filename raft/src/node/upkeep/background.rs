@@ -7,7 +7,7 @@ use std::{sync::Weak, time::Duration};
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
-    model::{Command, Currency, Policy},
+    model::{Command, Currency},
     state::State,
 };
 
@@ -15,7 +15,7 @@ use crate::{
     environment::Environment,
     node::{Node, after},
     peer::Transport,
-    proposal::{Proposed, WriteError},
+    proposal::Proposed,
     state_machine::StateMachine,
     types::TypeConfig,
 };
@@ -48,8 +48,10 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         node.drive_snapshot(&mut requested).await;
         node.drive_purge();
         node.forget_source().await;
-        if node.is_leader() {
-            node.set_initial_policy().await;
+        if node.is_leader() && !node.is_open() {
+            node.open().await;
+        }
+        if node.is_leader() && node.is_open() {
             node.leave_joint_consensus().await;
             node.tick().await;
             node.restock(&mut restocked).await;
@@ -141,39 +143,33 @@ impl<E: Environment, T: Transport> Node<E, T> {
         due
     }
 
-    /// Sets the initial feature level and policy of a new cluster.
-    async fn set_initial_policy(&self) {
-        if self.read_views.peek(State::policy_is_set) != Some(false) {
+    /// Gives a new cluster its feature level and policy, or raises the level of older data.
+    async fn open(&self) {
+        // A new leader may not have applied the entries that have opened the cluster.
+        let last = self.status().last_log_index.unwrap_or(0);
+        let replay = TypeConfig::<E>::timeout(OWN_WRITE_TIMEOUT, self.read_views.wait_for(last));
+        if replay.await.is_err() || self.is_open() {
             return;
         }
-        self.set_initial_level().await;
+        if self.read_views.peek(State::policy_is_set) == Some(false) {
+            self.set_initial_level().await;
+            self.set_initial_policy().await;
+        } else {
+            self.raise_older_data().await;
+        }
+    }
+
+    async fn set_initial_policy(&self) {
         let mut policy = self.settings.policy.clone();
         // A client may have set other decimals already. With items, each attempt would be refused.
         let decimals = Currency::decimals_of(self.view().state.policy().currency);
         if decimals != Currency::DECIMALS_DEFAULT {
             policy.currency = None;
         }
-        let proposed = Proposed {
-            key: None,
-            command: Command::SetPolicy(policy.clone()),
-            author: Default::default(),
-        };
-        let mut set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
-        if matches!(set, Err(WriteError::LevelTooLow(_))) {
-            tracing::warn!(
-                "a member of an earlier version does not know the currency of the policy; set it \
-                 after the upgrade with `pygmy policy set`"
-            );
-            let policy = Policy { currency: None, ..policy };
-            let proposed = Proposed {
-                key: None,
-                command: Command::SetPolicy(policy),
-                author: Default::default(),
-            };
-            set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
-        }
+        let proposed =
+            Proposed { key: None, command: Command::SetPolicy(policy), author: Default::default() };
         // After a failure the policy is still not set, so the next check retries this.
-        if let Err(error) = set {
+        if let Err(error) = self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
             tracing::debug!(%error, "setting the initial policy failed; retrying");
         }
     }

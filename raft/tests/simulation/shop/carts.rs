@@ -4,7 +4,6 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use pygmy_storage::{
-    disk::Level,
     model::{
         ChangeOrder, Command, ItemId, OrderChange, OrderId, Outcome, PlaceOrder, PlaceOrderLine,
         Precondition, PutItem, RefundAmounts, ReplaceLines, ReservationId, ReservationStatus,
@@ -18,17 +17,10 @@ use crate::{oracle::ObservedOutcome, trace::Trace};
 
 const ITEM: ItemId = super::ITEM + 1;
 const LIMIT: u64 = 4;
-/// The feature level from which an order keeps its counts while it has no customer.
-const LEVEL: Level = Level::new(12);
 
 impl Clerk {
-    /// Serves a customer with the limited item, if the cluster has the feature level.
+    /// Serves a customer with the limited item.
     pub(super) async fn fill_cart(&mut self, until: Duration) {
-        let cluster = &self.cluster;
-        if !cluster.slots().filter_map(|slot| cluster.node(slot)).any(|node| node.level() >= LEVEL)
-        {
-            return;
-        }
         self.is_filling_cart = true;
         if self.cluster.slots().all(|slot| self.lacks_item(slot, ITEM)) {
             let item = PutItem {
@@ -39,12 +31,12 @@ impl Clerk {
                 customer_limit: Some(LIMIT),
                 ..PutItem::default()
             };
-            self.send(Command::PutItem(item), None).await;
+            self.send(Command::PutItem(item)).await;
         } else if let Some(order) = self.check_out().await {
             for _ in 0..self.chance.within(0, 4) {
                 if self.cluster.trace.is_before(until) {
                     let change = ChangeOrder::new(order, None, self.choose_correction());
-                    self.send(Command::ChangeOrder(change), None).await;
+                    self.send(Command::ChangeOrder(change)).await;
                 }
             }
         }
@@ -76,17 +68,16 @@ impl Clerk {
             Command::PlaceOrder(PlaceOrder { lines, customer, ..PlaceOrder::default() })
         } else {
             let reserve = Reserve { lines, customer, ttl_ms: TTL_MS, ..Reserve::default() };
-            let (request, _) = self.send(Command::Reserve(reserve), None).await;
+            let (request, _) = self.send(Command::Reserve(reserve)).await;
             let (_, Outcome::Reservation(held)) = request.effect()? else { return None };
             let id = held.id;
-            self.send(Command::ReplaceLines(ReplaceLines::new(id, self.choose_lines())), None)
-                .await;
+            self.send(Command::ReplaceLines(ReplaceLines::new(id, self.choose_lines()))).await;
             match self.chance.percent(70) {
                 true => Command::ConfirmReservation { id },
                 false => Command::ReleaseReservation { id },
             }
         };
-        self.send(last, None).await.1.map(|order| order.id)
+        self.send(last).await.1.map(|order| order.id)
     }
 }
 

@@ -119,25 +119,6 @@ export async function ledgerIsExported() {
   await until("the export", hasSale);
 }
 
-/** The page gets the replies of nodes that have feature level 13, and so no `to_ship`. */
-export async function earlierLevelKeepsItsForms() {
-  await page.route("**/v1/cluster", (route) => route.fulfill({ json: { level: 13 } }));
-  await page.route(/\/v1\/orders\/\d+$/, async (route) => {
-    const response = await route.fetch();
-    const body = (await response.text()).replace(/,"to_ship":\d+/g, "");
-    await route.fulfill({ response, body });
-  });
-  await page.reload();
-  await api("POST", `/v1/items/${VASE}/stock`, { delta: 2, reason: "received" });
-  await openOrder({ lines: [line(VASE, 3), line(WRAP, 1)] });
-  await act(page, /^Ship/, {}, "is partly shipped");
-  await see(page, ".timeline", /2 × Vase$/);
-  assert.equal(await countButtons(/Take back|Cancel units/), 0);
-  const refund = await openForm(page, /^Refund/);
-  assert.equal(await refund.locator(".packing").count(), 0);
-  await press(page, "Close");
-}
-
 export async function sizeIsSwapped() {
   const [SMALL, LARGE] = [30_011, 30_012];
   await create(SMALL, "Tunic M", { sku: "TUNIC-M", stock: 1 });

@@ -346,22 +346,6 @@ export async function itemIsWrittenOffOnceWhileItSells() {
   assert.equal(await onHand(418), 96);
 }
 
-export async function stockFormsSendVersionWithoutFacts() {
-  await page.route("**/v1/cluster", (route) => route.fulfill({ json: { level: 14 } }));
-  await openItem(419);
-  await hideTimeouts(page);
-  for (const name of ["Write off", "Count"]) {
-    const dialog = await openForm(page, name);
-    await fill(dialog, { units: "3", Reference: "old" });
-    await sell(419, 1, AT_TILL);
-    const sent = page.waitForRequest("**/stock");
-    await press(dialog, name);
-    assert.doesNotMatch((await sent).postData(), /happened_at|unique_reference/);
-    await settle(page, "has changed since this form was opened");
-    await press(page, "Close");
-  }
-}
-
 export async function writeOffBeforeRetryIsNamed() {
   await openItem(422);
   await page.route("**/stock", (route) => route.abort());

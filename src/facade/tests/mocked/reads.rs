@@ -376,17 +376,6 @@ async fn facade_detects_itself_as_seed() {
     serving.abort();
 }
 
-/// Members of an earlier version repeat the index that the client named.
-#[tokio::test]
-async fn index_from_client_is_ignored() {
-    let store = Store::of_three().await;
-    let client = store.facade(|_| {}).await;
-    let last = client.order(5).await.header(header::INDEX).unwrap().to_owned();
-    let page = client.get("/v1/changes?after=999999&limit=1").await;
-    assert_eq!(page.header(header::INDEX), Some("999999"), "the mock behaves like such a member");
-    assert_eq!(client.get("/heartbeat/").await.header(header::INDEX), Some(last.as_str()));
-}
-
 #[tokio::test]
 async fn read_works_after_restore() {
     let store = Store::of_three().await;

@@ -17,11 +17,11 @@ pub(in crate::cli) async fn settings(args: Settings) -> Result<CommandOutput, Co
     let client = args.reading.remote.client()?;
     if !args.set.is_empty() {
         let changed = client.execute(PatchClusterSettings::new(&patch)).await;
-        changed.map_err(|error| admin_error(error.into()))?;
+        changed.map_err(admin_error)?;
     }
     let settings = client.execute(GetClusterSettings::new()).await.map_err(|error| {
         match args.set.is_empty() {
-            true => admin_error(error.into()),
+            true => admin_error(error),
             false => CommandError {
                 message: format!("the settings were changed, but cannot be shown: {error}"),
                 exit: Exit::Unknown,

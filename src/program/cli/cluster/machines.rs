@@ -34,7 +34,7 @@ async fn execute(
     client: &Client,
     request: impl Request<Reply = Machines>,
 ) -> Result<Machines, CommandError> {
-    client.execute(request).await.map_err(|error| admin_error(error.into()))
+    client.execute(request).await.map_err(admin_error)
 }
 
 /// Creates a join token.
@@ -110,14 +110,6 @@ pub(in crate::cli) async fn await_retirement(
         let mut due = all.filter(|machine| machine.joined || machine.name == removed);
         due.all(|machine| members.contains(&machine.name.as_str()))
     };
-    // An earlier version has no such route.
-    if client
-        .execute(GetMachines::new())
-        .await
-        .is_err_and(|error| error.refusal().is_some_and(|p| p.status == 404))
-    {
-        return OWN_ROTATION.to_owned();
-    }
     match await_rotation(client, is_retired).await {
         Ok(all) if all.authority.is_empty() => OWN_ROTATION.to_owned(),
         Ok(_) => "Its token is revoked, and the cluster secret is rotated. Erase its disk: it has \

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use pygmy_storage::disk::Level;
+
 use super::members;
 use crate::{
     api::{ClusterStatus, MemberAction, MemberChange},
@@ -14,6 +16,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub(in crate::cli) async fn restart(args: Restart) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let mut cluster = client.cluster_status().await?;
+    if Level::new(cluster.level) < Level::SERVED {
+        return Err(no(format!(
+            "the cluster has feature level {}, and this version serves from level {} on, so \
+             nothing was restarted. Either upgrade all members to 0.7.0 first and run `pygmy \
+             cluster raise-level`, or take a backup, stop all members, and start them with this \
+             version",
+            cluster.level,
+            Level::SERVED
+        )));
+    }
     let mut names = args.members;
     if names.is_empty() {
         if let Some(down) = cluster.members.iter().find(|member| !member.up) {

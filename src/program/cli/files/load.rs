@@ -16,8 +16,7 @@ use std::{
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
-use pygmy_rest::{LateFields, parse_row};
-use pygmy_storage::disk::Level;
+use pygmy_rest::parse_row;
 use pygmy_table::{
     ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal,
     amount::{DECIMALS, DECIMALS_DEFAULT},
@@ -34,7 +33,7 @@ use crate::{
     },
     client::{
         Client, ClientError, Precondition,
-        request::{GetCluster, RequestError, SetItem},
+        request::{RequestError, SetItem},
     },
 };
 
@@ -77,7 +76,6 @@ struct Catalog {
     options: Options,
     /// The number of items.
     total: usize,
-    late: LateFields,
     /// How the file was read, as far as that is no matter of course.
     notes: Vec<String>,
 }
@@ -87,11 +85,9 @@ impl Catalog {
     fn items(&self) -> impl Iterator<Item = (u64, PutItemBody)> + use<> {
         // The check has read the same bytes without an error.
         let mut reader = pygmy_table::open_shared(self.file.clone(), self.options.clone()).ok();
-        let mut late = self.late.clone();
         iter::from_fn(move || {
             let reader = reader.as_mut()?;
-            let mut values = parse_row(reader.next().ok()??, reader).ok()?;
-            late.remove(&mut values.optional);
+            let values = parse_row(reader.next().ok()??, reader).ok()?;
             Some((values.id?, values.into_body()?))
         })
     }
@@ -110,11 +106,7 @@ pub(in crate::cli) async fn store(
 ) -> Result<CommandOutput, CommandError> {
     let money = amounts::currency(client).await?;
     file.options.currency = money.currency;
-    let mut catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
-    if !catalog.late.notes().is_empty() {
-        catalog.late.level = Some(Level::new(client.execute(GetCluster::new()).await?.level));
-        catalog.notes.extend(catalog.late.notes());
-    }
+    let catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
     let Catalog { total, notes, .. } = &catalog;
     let progress = ProgressBar::new(*total as u64);
     let mut counts = Counts::default();
@@ -231,7 +223,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
              an item on each further line"
         )));
     }
-    Ok(Catalog { file, options, total: numbers.len(), late, notes: notes.unwrap_or_default() })
+    Ok(Catalog { file, options, total: numbers.len(), notes: notes.unwrap_or_default() })
 }
 
 /// What the check of a catalog has found.
@@ -239,7 +231,6 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
 struct Check {
     /// The numbers of the valid items.
     numbers: BTreeSet<u64>,
-    late: LateFields,
     /// The first problems, with their lines.
     problems: Vec<(u64, String)>,
     has_more_problems: bool,
@@ -270,8 +261,7 @@ impl Check {
             Ok(ItemValues { id: None, .. }) => {
                 Some("has no item number; pygmy import needs none".to_owned())
             }
-            Ok(mut values @ ItemValues { id: Some(id), .. }) => {
-                self.late.remove(&mut values.optional);
+            Ok(values @ ItemValues { id: Some(id), .. }) => {
                 self.lacks_columns |= values.into_body().is_none();
                 (!self.numbers.insert(id)).then(|| format!("item {id} is not unique"))
             }

@@ -124,7 +124,7 @@ pub(in crate::cli) async fn refund(args: Refund) -> Result<CommandOutput, Comman
     let mut body = api::RefundOrder::new(args.item.into_iter().chain(args.line), args.shipping);
     (body.reference, body.unique_reference, body.happened_at, body.location) =
         args.fact.into_fields();
-    // An amount alone is a return without lines, which stores of earlier versions know, too.
+    // An amount alone is a return without lines.
     if body == api::RefundOrder::default() {
         let mut body = api::ReturnBody::default();
         body.reason = args.reason;
@@ -166,8 +166,7 @@ async fn record(
 /// Shows an order, and names the amount to pay for its last refund.
 fn show_refund(order: &api::OrderDetails, json: bool) -> CommandOutput {
     let mut output = show_order(order, json);
-    // A store of an earlier version sends no ids, and its last return may be a later one.
-    if let Some(own) = order.returns.last().filter(|own| !own.id.is_empty())
+    if let Some(own) = order.returns.last()
         && !json
     {
         let amount = show::money(own.refund_cents, order.currency_decimals);

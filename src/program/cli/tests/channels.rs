@@ -134,17 +134,11 @@ async fn export_asks_for_ledger() {
 }
 
 #[tokio::test]
-async fn load_sends_shipping_from_its_level_on() {
+async fn load_sends_shipping() {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(b"id,title,topic,price,requires_shipping\n8,T,A,1,true\n").unwrap();
-    for (level, sent) in [(13, json!(null)), (14, json!(true))] {
-        let mut status = crate::api::ClusterStatus::default();
-        status.level = level;
-        let store =
-            Mock::script(vec![MockReply::json(200, status), MockReply::json(201, item(8, "T", 0))])
-                .await;
-        let ran = pygmy(&store.url, &["load", file.path().to_str().unwrap()]).await;
-        assert_eq!((ran.exit, ran.error.contains("feature level")), (Exit::Ok, sent.is_null()));
-        assert_eq!(store.seen().pop().unwrap().body["requires_shipping"], sent);
-    }
+    let store = Mock::script(vec![MockReply::json(201, item(8, "T", 0))]).await;
+    let ran = pygmy(&store.url, &["load", file.path().to_str().unwrap()]).await;
+    assert_eq!(ran.exit, Exit::Ok);
+    assert_eq!(store.seen().pop().unwrap().body["requires_shipping"], true);
 }

@@ -13,8 +13,8 @@ async fn store() -> mock::Mock {
     });
     mock::Mock::start(move |seen| match seen.line.as_str() {
         GET_MONEY => MockReply::json(200, json!({"currency": "KWD", "decimals": 3})),
-        GET_STOCK_POLICY | GET_TIME_ZONE => MockReply::problem(404, "not_found", None, false),
-        "PUT /v1/policy/currency" | "PUT /v1/policy/money" => MockReply::json(200, &seen.body),
+        line @ (GET_STOCK_POLICY | GET_TIME_ZONE) => plain_setting(line).expect("a setting"),
+        "PUT /v1/policy/money" => MockReply::json(200, &seen.body),
         "GET /v1/policy" => MockReply::json(200, &policy).with("etag", "\"1\""),
         line if line.contains("/v1/orders") => MockReply::json(200, &sold),
         _ => MockReply::json(200, item(8, "T", 1)),

@@ -27,15 +27,25 @@ use super::*;
 use crate::client::mock::{self, MockReply, MockRequest, item, order};
 
 /// The request by which a command learns the decimals.
-const GET_CURRENCY: &str = "GET /v1/policy/currency";
 const GET_MONEY: &str = "GET /v1/policy/money";
 
 const GET_STOCK_POLICY: &str = "GET /v1/policy/stock";
 const GET_TIME_ZONE: &str = "GET /v1/policy/time-zone";
 const GET_LOCATIONS: &str = "GET /v1/locations";
 
-/// A mock that answers the reads of currency, stock policy and locations itself, as a store of a
-/// version without them.
+/// The reply of a store without currency, shipments, time zone and locations to their reads.
+fn plain_setting(line: &str) -> Option<MockReply> {
+    let setting = match line {
+        GET_MONEY => json!({"currency": null}),
+        GET_STOCK_POLICY => json!({"commit_until_shipped": false}),
+        GET_TIME_ZONE => json!({"time_zone": null}),
+        GET_LOCATIONS => json!({"locations": []}),
+        _ => return None,
+    };
+    Some(MockReply::json(200, setting))
+}
+
+/// A mock that answers the reads of [`plain_setting`] itself.
 struct Mock {
     url: String,
     store: mock::Mock,
@@ -43,13 +53,9 @@ struct Mock {
 
 impl Mock {
     async fn start(answer: impl Fn(&MockRequest) -> MockReply + Send + Sync + 'static) -> Self {
-        let store = mock::Mock::start(move |seen| match seen.line.as_str() {
-            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY | GET_TIME_ZONE | GET_LOCATIONS => {
-                MockReply::problem(404, "not_found", None, false)
-            }
-            _ => answer(seen),
-        })
-        .await;
+        let answer =
+            move |seen: &MockRequest| plain_setting(&seen.line).unwrap_or_else(|| answer(seen));
+        let store = mock::Mock::start(answer).await;
         Self { url: store.url.clone(), store }
     }
 
@@ -62,14 +68,7 @@ impl Mock {
 
     /// The other requests.
     fn seen(&self) -> Vec<MockRequest> {
-        self.store
-            .seen()
-            .into_iter()
-            .filter(|seen| {
-                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY, GET_TIME_ZONE, GET_LOCATIONS]
-                    .contains(&seen.line.as_str())
-            })
-            .collect()
+        self.store.seen().into_iter().filter(|seen| plain_setting(&seen.line).is_none()).collect()
     }
 }
 

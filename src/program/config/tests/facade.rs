@@ -46,7 +46,7 @@ fn facade_errors_name_file_line_and_key() {
         ),
         (
             ("[facade]", "[node]\n[facade]"),
-            "FILE:1: node: unknown section; the sections are facade, log",
+            "FILE:1: node: unknown section; the sections are facade, log, credentials",
         ),
         (
             ("seeds", "seed = 1\nseeds"),

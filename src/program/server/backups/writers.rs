@@ -8,7 +8,6 @@ use pygmy_rest::{
     backup_record::{BackupRecord, Writer},
     cluster_settings, registry,
 };
-use pygmy_storage::disk::level::REGISTRY;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -18,9 +17,6 @@ pub(super) async fn run(node: Arc<Node>, has_schedule: bool) {
     while !node.is_draining() {
         tokio::time::sleep(CHECK_INTERVAL).await;
         let Some(cluster) = node.cluster().filter(|_| node.has_recovered()) else { continue };
-        if node.level() < REGISTRY {
-            continue;
-        }
         let own = Writer { cluster: cluster.to_string(), id: node.id(), name: node.name().into() };
         let members = node.members();
         let is_member = |writer: &Writer| {

@@ -16,7 +16,7 @@ use pygmy_rest::{
     machines::{Kind, Machine, Machines, ROTATION_EPOCHS, now_ms},
     registry,
 };
-use pygmy_storage::{disk::level::REGISTRY, model::TokenChange};
+use pygmy_storage::model::TokenChange;
 use tokio::time::Instant;
 
 use super::{WRITE_TIMEOUT, change_token, failure};
@@ -52,10 +52,6 @@ impl Leader {
         own: &Own,
         secrets: &Secrets,
     ) -> Result<()> {
-        if node.level() < REGISTRY {
-            // The data of an earlier version was restored.
-            return Ok(production::raise_level(node, None, WRITE_TIMEOUT).await.map(drop)?);
-        }
         let mut next = all.clone();
         if !all.is_of(node) {
             let require_token = |settings: &mut ClusterSettings| {

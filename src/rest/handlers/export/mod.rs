@@ -148,10 +148,8 @@ pub(super) async fn export(
     };
     let reply = api.read(freshness).await?;
     let view = Arc::clone(&reply.view);
-    match what {
-        "journal" | "sales" => api.require_stock_and_money(Some(&view))?,
-        "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
-        _ => {}
+    if what == "items" {
+        table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency));
     }
     if let Some(reference) = counted {
         differences::check_exists(Arc::clone(&view), reference).await?;

@@ -7,8 +7,6 @@ use serde::Serialize;
 
 use super::{Source, row_writer::RowWriter};
 
-/// The `pygmy count` of 0.6.0 takes any further number for a rival of `on_hand`, unless the name of
-/// its column has `location` in it.
 const COLUMNS: [&str; 10] = [
     "item",
     "sku",

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange, PreviewRow};
 use pygmy_storage::{
-    disk::{Level, level::EQUAL_BOOKS},
     model::{Item, PutItemsRow},
     query::View,
 };
@@ -31,13 +30,8 @@ pub(super) fn show_kept_stock(view: &View, preview: &mut [PreviewRow]) {
 /// A field with its old and its new value.
 pub(super) type Difference = (&'static str, Value, Value);
 
-/// The fields in which a row differs from its item. `stock`: the count that the item would get,
-/// in a cluster of that level.
-pub(super) fn differences(
-    row: &PutItemsRow,
-    item: &Item,
-    stock: Option<(u64, Level)>,
-) -> Vec<Difference> {
+/// The fields in which a row differs from its item. `stock`: the count that the item would get.
+pub(super) fn differences(row: &PutItemsRow, item: &Item, stock: Option<u64>) -> Vec<Difference> {
     fn of<T: PartialEq + Into<Value>>(
         field: &'static str,
         old: T,
@@ -45,7 +39,7 @@ pub(super) fn differences(
     ) -> Option<Difference> {
         new.filter(|new| *new != old).map(|new| (field, old.into(), new.into()))
     }
-    let settled = |level| match level >= EQUAL_BOOKS && item.check_only_at_main().is_ok() {
+    let settled = match item.check_only_at_main().is_ok() {
         true => item.below_zero(),
         false => item.unbooked,
     };
@@ -53,14 +47,12 @@ pub(super) fn differences(
         of("price_cents", item.price_cents, (!row.absent.price).then_some(row.price_cents)),
         of("title", &*item.title, (!row.absent.title).then_some(&row.title)),
         of("topic", &*item.topic, (!row.absent.topic).then_some(&row.topic)),
-        of("stock", item.on_hand(), stock.map(|(units, _)| units)),
+        of("stock", item.on_hand(), stock),
         // Even a count of 0 settles unbooked units.
         of(
             "committed",
             item.committed(),
-            stock
-                .filter(|(units, _)| *units == 0)
-                .map(|(_, level)| item.committed() - settled(level)),
+            stock.filter(|units| *units == 0).map(|_| item.committed() - settled),
         ),
     ];
     let optional = OPTIONAL_COLUMNS.iter().map(|(name, old, new)| of(name, old(item), new(row)));

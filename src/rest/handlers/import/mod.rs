@@ -14,7 +14,6 @@ mod codes;
 mod counts;
 mod deliveries;
 mod existing;
-mod late_fields;
 mod parameters;
 mod read;
 mod repeats;
@@ -37,16 +36,12 @@ use pygmy_http::{
     request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{
-    disk::level::STOCK_AND_MONEY,
-    model::{Currency, ImportStock, PutItemsRow},
-};
+use pygmy_storage::model::{Currency, ImportStock, PutItemsRow};
 use pygmy_table::{
     DELIVERY_WARNING, HeaderReport, ItemColumns, ItemValues, STOCK_COMMANDS, advice_of_note,
 };
 use tokio::sync::mpsc;
 
-pub use self::late_fields::LateFields;
 pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
@@ -205,9 +200,6 @@ async fn run(
     let currency = current.view.state.policy().currency;
     options.table.currency_decimals = Currency::decimals_of(currency);
     options.table.currency = currency.map(|currency| currency.as_str().to_owned());
-    let has_switches = current.view.state.level() >= STOCK_AND_MONEY;
-    options.late.level = Some(current.view.state.level());
-    options.table.map.ignore(options.late.names());
     options.table.map.sets_stock = options.stock == ImportStock::Set;
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
@@ -225,7 +217,6 @@ async fn run(
         unchanged_since,
         timeout,
         dry_run_view,
-        has_switches,
         next_entry: 0,
     };
     let mut progress = Progress::default();

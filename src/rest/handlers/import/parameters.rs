@@ -12,7 +12,6 @@ use pygmy_http::{
 use pygmy_storage::model::{ImportStock, LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
 
-use super::LateFields;
 use crate::{extract::Params, node_api::Api};
 
 /// The media type of NDJSON.
@@ -38,7 +37,6 @@ pub(super) struct Options {
     pub(super) unchanged_since: Option<LogIndex>,
     /// Whether the client has said that the file is no supplier's delivery.
     pub(super) is_own_catalog: bool,
-    pub(super) late: LateFields,
 }
 
 pub(super) fn options(
@@ -76,14 +74,7 @@ pub(super) fn options(
     }
     let plain = pygmy_table::Options::new(is_json, bytes_max, IMPORT_ROW_BYTES_MAX);
     let table = pygmy_table::Options { encoding, decimal, map, ..plain };
-    Ok(Options {
-        table,
-        stock,
-        dry_run,
-        unchanged_since,
-        is_own_catalog,
-        late: LateFields::default(),
-    })
+    Ok(Options { table, stock, dry_run, unchanged_since, is_own_catalog })
 }
 
 /// `map`: the fields of columns with other names.

@@ -6,15 +6,12 @@ use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::{
-    disk::Level,
-    model::{ImportStock, Metadata, NewCodes, PutItemsRow},
-};
+use pygmy_storage::model::{ImportStock, Metadata, NewCodes, PutItemsRow};
 use pygmy_table::{HeaderReport, Inferred, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
-    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, LateFields, Problems,
+    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems,
     parameters::{Options, too_large},
     rows,
 };
@@ -49,7 +46,6 @@ pub(super) async fn read(
         bytes_max,
         sets_stock: options.stock == ImportStock::Set,
         guards_catalog: !options.is_own_catalog && !options.dry_run,
-        late: options.late.clone(),
         count: 0,
         problems: Problems::default(),
         header: HeaderReport::default(),
@@ -79,15 +75,13 @@ pub struct ParsedItems {
 
 /// Parses a body like an import, without writing anything.
 pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
-    let mut options = Options {
+    let options = Options {
         table: pygmy_table::Options::new(!is_csv, u64::MAX, IMPORT_ROW_BYTES_MAX),
         stock: ImportStock::OnlyNew,
         dry_run: false,
         unchanged_since: None,
         is_own_catalog: false,
-        late: LateFields::default(),
     };
-    options.late.level = Some(Level::LATEST);
     let (groups, mut queue) = mpsc::channel::<Vec<EntryRows>>(1);
     let mut body = body.into_data_stream();
     let collect = async {
@@ -112,7 +106,6 @@ struct Parser<'a> {
     sets_stock: bool,
     /// Whether a file that may be a delivery must leave titles and prices alone.
     guards_catalog: bool,
-    late: LateFields,
     /// The number of rows so far.
     count: u64,
     problems: Problems,
@@ -152,7 +145,6 @@ impl Parser<'_> {
             self.add_rows(&mut file).await?;
         }
         (self.header, self.notes) = (file.header(), file.notes());
-        self.notes.extend(self.late.notes());
         self.send().await;
         Ok(())
     }
@@ -202,8 +194,7 @@ impl Parser<'_> {
     }
 
     /// Adds a row to the last entry, or to a new one if that is full.
-    fn add(&mut self, line: u64, mut values: ItemValues, file: &Reader) {
-        self.late.remove(&mut values.optional);
+    fn add(&mut self, line: u64, values: ItemValues, file: &Reader) {
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone());
         }

@@ -17,7 +17,6 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::{
-    disk::level::STOCK_AND_MONEY,
     model::{
         Author, Command, ImportOutcome, ImportStock, Item, ItemId, KeyClaim, LogIndex, Outcome,
         PutItems, PutItemsRow, Rejection,
@@ -107,8 +106,6 @@ pub(super) struct Writer<'a> {
     pub(super) timeout: Duration,
     /// The view that a dry run compares the rows with. `None` writes them.
     pub(super) dry_run_view: Option<&'a View>,
-    /// Whether the feature level allows `active` and `track_stock`.
-    pub(super) has_switches: bool,
     /// The number of the next entry.
     pub(super) next_entry: u64,
 }
@@ -160,10 +157,6 @@ impl Writer<'_> {
                 }
             }
             entry.retain(&mut progress.problems, |line, row| {
-                // Exports of shops always have the switches. Below their level, all are on anyway.
-                for switch in [&mut row.flags.is_active, &mut row.flags.is_tracked] {
-                    switch.take_if(|is_on| *is_on && !self.has_switches);
-                }
                 let occurrence = progress.repeats.check(line, row)?;
                 repeated.extend((occurrence != Occurrence::First).then_some((line, occurrence)));
                 Ok(())
@@ -464,46 +457,7 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
     if let (Some(_), Err(why)) = (changed, item.check_only_at_main()) {
         return Prediction::Refused("stock", why.to_string());
     }
-    match changed {
-        // With back-orders, more units can be reserved than there are. Later levels take the count.
-        Some(stock)
-            if stock < item.reserved.min(item.stock) && view.state.level() < STOCK_AND_MONEY =>
-        {
-            Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
-        }
-        Some(_) | None => {
-            let mut changed = differences(row, item, stock.zip(Some(view.state.level())));
-            changed.extend(added_codes(view, row, item));
-            Prediction::Stored(item, changed)
-        }
-    }
-}
-
-/// Why a row was refused and, where that is not obvious, what to do.
-fn detail(reason: &Rejection) -> String {
-    match reason {
-        // Only rows without some fields need an existing item.
-        Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
-            format!("{reason}; a new item needs the columns title, topic and price_cents")
-        }
-        _ => reason.to_string(),
-    }
-}
-
-/// Adds the outcome of an entry.
-fn add_outcome(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
-    progress.created += u64::from(outcome.created);
-    progress.replaced += u64::from(outcome.replaced);
-    progress.unchanged += u64::from(outcome.unchanged);
-    for refusal in &outcome.refusals {
-        let line = lines.get(refusal.position as usize).copied().unwrap_or(0);
-        progress.problems.add(|| RowProblem {
-            line,
-            pointer: String::new(),
-            detail: detail(&refusal.reason),
-        });
-    }
-    // The outcome lists the first refusals only.
-    progress.problems.count +=
-        u64::from(outcome.refused).saturating_sub(outcome.refusals.len() as u64);
+    let mut changed = differences(row, item, stock);
+    changed.extend(added_codes(view, row, item));
+    Prediction::Stored(item, changed)
 }

@@ -164,7 +164,7 @@ async fn book(
         Sheet::read(api, (purpose, dry_run), params, &parts, body).await.map_err(not_applied)?;
     let deadline = Instant::now() + api.timeout(&parts.headers).map_err(not_applied)?;
     let before = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    api.require_level(sheet.level(), Some(&before.view)).map_err(not_applied)?;
+    api.require_level(sheet.level(), &before.view).map_err(not_applied)?;
     let author = api.author(&parts.headers).map_err(not_applied)?;
     let (view, own) = (Arc::clone(&before.view), author.location.clone());
     let resolve = move || (sheet.unknown_location(&view), sheet.resolve(&view, own));

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use pygmy_client::api::StockReportLine;
 use pygmy_storage::{
     Result,
-    disk::level::{STOCKROOM, WITHHOLDS_BY_DEFAULT},
+    disk::level::WITHHOLDS_BY_DEFAULT,
     model::{Booking, Item, LogTimeMs, SourceFilter},
     query::View,
 };
@@ -78,7 +78,7 @@ pub(super) fn add(
                 notes.extend(replaced_count(before, &reference, results)?);
             }
             let is_last = sheet.report.next_cursor.is_none();
-            if !sheet.steps.is_full && is_last && after.state.level() >= STOCKROOM {
+            if !sheet.steps.is_full && is_last {
                 list_uncounted(after, sheet, results)?;
             }
         }
@@ -95,10 +95,7 @@ pub(super) fn add(
         };
     let mut advice = doubled.advice(if report.dry_run { HOW_TO_BELIEVE } else { &afterwards });
     advice.extend(open_orders::advice(after, &report.open_orders));
-    // An earlier level has none of the remedies.
-    if after.state.level() >= STOCKROOM {
-        report.advice.extend_from_slice(&advice);
-    }
+    report.advice.extend_from_slice(&advice);
     report.notes.extend(advice.into_iter().map(|one| one.text).chain(notes));
     Ok(())
 }

@@ -14,10 +14,7 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::{
-        Level,
-        level::{FACTS, NAMED_ORDERS, STOCKROOM},
-    },
+    disk::{Level, level::NAMED_ORDERS},
     model::{Booking, Locations, LogTimeMs},
 };
 use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions, StockRow};
@@ -181,13 +178,7 @@ impl Sheet {
 
     /// The feature level that its fields need.
     pub(super) fn level(&self) -> Level {
-        if self.body.order.is_some() {
-            NAMED_ORDERS
-        } else if self.has_steps() || self.body.new_goods.is_some() {
-            STOCKROOM
-        } else {
-            FACTS
-        }
+        if self.body.order.is_some() { NAMED_ORDERS } else { Level::SERVED }
     }
 
     fn has_steps(&self) -> bool {

@@ -99,7 +99,7 @@ fn requested_part(command: &Command) -> Vec<u8> {
             codec::encode(&Command::CreateItem(create))
         }
         Command::ChangeOrder(change) => {
-            codec::encode(change.for_earlier_level(None).as_ref().unwrap_or(command))
+            codec::encode(change.as_earlier_command().as_ref().unwrap_or(command))
         }
         _ => codec::encode(command),
     }

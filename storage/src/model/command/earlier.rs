@@ -37,9 +37,9 @@ impl ReservationChange {
 }
 
 impl ChangeOrder {
-    /// The same request for a cluster below the level of this command, with the facts of the sale
-    /// that it needs. `None` if such a cluster has no command for it.
-    pub fn for_earlier_level(&self, sale: Option<&Order>) -> Option<Command> {
+    /// The command that held this request before level 8, without the facts of its sale. It gives
+    /// the request its fingerprint. `None` if no such command holds it.
+    pub(super) fn as_earlier_command(&self) -> Option<Command> {
         let is_plain = self.version.or(self.happened_ms).is_none()
             && self.reference.is_none()
             && self.location.is_none()
@@ -47,13 +47,15 @@ impl ChangeOrder {
         let order = is_plain.then_some(self.order)?;
         Some(match self.change.clone() {
             OrderChange::Patch { label, metadata, customer: None, reference: None } => {
-                let sold = sale.map_or_else(Metadata::default, |sale| sale.metadata.clone());
+                let sold = Metadata::default();
                 Command::AmendOrder(AmendOrder { order, label, metadata, sold })
             }
             OrderChange::Cancel { refund, reason } if refund == RefundAmounts::default() => {
-                Command::CancelOrder(match sale {
-                    Some(sale) => CancelOrder::of(sale, reason),
-                    None => CancelOrder { order, lines: Vec::new(), placed_index: 0, reason },
+                Command::CancelOrder(CancelOrder {
+                    order,
+                    lines: Vec::new(),
+                    placed_index: 0,
+                    reason,
                 })
             }
             OrderChange::Return { lines, restock, refund, reason }
@@ -69,7 +71,7 @@ impl ChangeOrder {
                     restock,
                     refund_cents: refund.cents,
                     reason,
-                    sold: sale.map_or_else(Sold::default, Sold::of),
+                    sold: Sold::default(),
                 })
             }
             OrderChange::Patch { .. }

@@ -46,13 +46,6 @@ impl Plot {
             .chain(commits.then_some(Self::ChannelOrder))
     }
 
-    /// The feature level that it needs.
-    pub fn level(self) -> u64 {
-        match self {
-            Self::LateFacts | Self::Locations | Self::ChannelOrder => 15,
-            _ => 14,
-        }
-    }
 }
 
 /// The replies in one scene.

@@ -306,7 +306,7 @@ impl Load {
         }
     }
 
-    /// Adds clients that refund orders, and that ship them if `ships`. They need feature level 8.
+    /// Adds clients that refund orders, and that ship them if `ships`.
     pub fn add_shippers(&mut self, targets: &Arc<[SocketAddr]>, ships: bool, seed: u64) {
         // They cancel, too. The cancellers are numbered by their places.
         let first = u32::try_from(self.cancellers.len()).expect("there are few cancellers");
@@ -332,7 +332,7 @@ impl Load {
         }
     }
 
-    /// Adds a client for each plot. They begin when the cluster has their feature level.
+    /// Adds a client for each plot.
     pub fn add_scenes(&mut self, targets: &Arc<[SocketAddr]>, commits: bool, seed: u64) {
         for (id, plot) in (0..).zip(Plot::all(commits)) {
             let mut rng = ChaCha8Rng::seed_from_u64(seed);

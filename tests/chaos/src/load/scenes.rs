@@ -16,15 +16,9 @@ use crate::{
 /// The pause between two scenes, and between two polls.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Waits for the feature level, and then plays a plot until the load ends, at least once.
+/// Plays a plot until the load ends, at least once.
 pub(super) async fn run(stage: Stage, plot: Plot) -> Vec<Scene> {
     let mut scenes: Vec<Scene> = Vec::new();
-    while stage.level().await < Some(plot.level()) {
-        if stage.shared.has_ended() {
-            return scenes;
-        }
-        sleep(PAUSE).await;
-    }
     while scenes.is_empty() || !stage.shared.has_ended() {
         let item = stage.shared.scene_item.replace(stage.shared.scene_item.get() + 2);
         let units = stage.rng.borrow_mut().random_range(3..9);

@@ -42,12 +42,6 @@ impl Stage {
         }
     }
 
-    /// The feature level, if the first target replies.
-    pub(super) async fn level(&self) -> Option<u64> {
-        let reply = self.new_client().get(0, "/v1/cluster").await.ok()?;
-        reply.json::<Value>().ok()?["level"].as_u64()
-    }
-
     fn new_client(&self) -> Client {
         Client::new(Arc::clone(&self.targets), Duration::from_secs(2))
     }

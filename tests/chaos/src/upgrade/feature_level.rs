@@ -21,9 +21,9 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval at which a condition is polled.
 const POLL: Duration = Duration::from_millis(100);
 
-/// The feature level in a member's reply. The first release does not report it and has level 1.
-pub(super) async fn level(fleet: &Fleet<'_>, member: usize) -> Result<u64> {
-    Ok(fleet.get(member, "/v1/cluster").await?["level"].as_u64().unwrap_or(1))
+/// The feature level in a member's reply.
+async fn level(fleet: &Fleet<'_>, member: usize) -> Result<u64> {
+    fleet.get(member, "/v1/cluster").await?["level"].as_u64().context("a status without a level")
 }
 
 /// Checks that the level cannot be raised while a member runs the old build.

@@ -16,15 +16,7 @@ use anyhow::{Context, Result};
 use tokio::task::LocalSet;
 
 use self::fleet::Fleet;
-use crate::{
-    check::{Check, carts, check, interface, scenes},
-    cluster::{Cluster, ClusterSpec, Facade, Storage},
-    collect, gaps,
-    history::{Clock, History, Plot},
-    load::{Load, LoadSpec},
-    protocol::Kind,
-    run::{confirmed_writes, finish, from_list, missing_outcomes},
-};
+use crate::{check::{Check, carts, check, interface, scenes}, cluster::{Cluster, ClusterSpec, Facade, Storage}, collect, gaps, history::{Clock, History}, load::{Load, LoadSpec}, protocol::Kind, run::{confirmed_writes, finish, from_list, missing_outcomes}};
 
 /// Items that are sold.
 const ITEMS: u32 = 16;
@@ -126,23 +118,17 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     let items = collect::load_items(cluster, ITEMS, STOCK).await?;
     let fleet = Fleet::new(cluster, &facades, &spec.old, &spec.new, clock);
     // Locations and channel orders then go through the whole upgrade.
-    let commits = feature_level::level(&fleet, 0).await? >= Plot::Locations.level();
-    if commits {
-        collect::commit_until_shipped(cluster, true).await?;
-        println!("commit_until_shipped is on, with locations and channel orders");
-    }
-    let has_withheld = withheld::prepare(&fleet).await?;
-    let has_carts = collect::load_cart_item(cluster).await?;
+    collect::commit_until_shipped(cluster, true).await?;
+    withheld::prepare(&fleet).await?;
+    collect::load_cart_item(cluster).await?;
     let targets = facades.iter().map(Facade::address).collect();
     let mut load = Load::start(&targets, spec.load, &items, clock);
-    if has_carts {
-        load.add_shoppers(&targets, spec.load.seed);
-    }
-    // The old facade may lack their routes.
-    load.add_scenes(&[facades[1].address()].into(), commits, spec.load.seed);
+    load.add_shoppers(&targets, spec.load.seed);
+    // The scenes expect the replies of the new facade.
+    load.add_scenes(&[facades[1].address()].into(), true, spec.load.seed);
 
     let mut steps = steps::run(&fleet, spec.calm).await;
-    if has_withheld && steps.is_ok() {
+    if steps.is_ok() {
         steps = withheld::check(&fleet).await;
     }
     let load_end = clock.now();
@@ -150,7 +136,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     let failed = shared.failed.take();
     let mut history = History {
         through_facades: true,
-        commits,
+        commits: true,
         started_ms: Some(clock.started_ms()),
         items,
         attempts: records.attempts,
@@ -179,7 +165,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     history.violations = std::mem::take(&mut shared.inspector.borrow_mut().violations);
     if complete {
         checks.extend(check(&history));
-        checks.extend(has_carts.then(|| carts(&history)));
+        checks.push(carts(&history));
         checks.extend(scenes(&history));
     } else {
         checks.push(interface(&history));

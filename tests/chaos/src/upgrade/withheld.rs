@@ -3,11 +3,9 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::{feature_level::level, fleet::Fleet};
+use super::fleet::Fleet;
 use crate::history::{ItemId, SCENE_ITEM_MIN};
 
-/// The first feature level that withholds units.
-const WITHHOLDING_LEVEL: u64 = 16;
 /// No scene gets this number.
 const ITEM: ItemId = 2 * SCENE_ITEM_MIN;
 
@@ -24,12 +22,8 @@ async fn expect_offer(fleet: &Fleet<'_>, available: u64, withheld: u64) -> Resul
     Ok(())
 }
 
-/// The depot has 5 lamps and the mall 3. The mall sells 5 and counts 0, so 2 are withheld. Returns
-/// whether the old build withholds units.
-pub(super) async fn prepare(fleet: &Fleet<'_>) -> Result<bool> {
-    if level(fleet, 0).await? < WITHHOLDING_LEVEL {
-        return Ok(false);
-    }
+/// The depot has 5 lamps and the mall 3. The mall sells 5 and counts 0, so 2 are withheld.
+pub(super) async fn prepare(fleet: &Fleet<'_>) -> Result<()> {
     for line in [
         "location set mall",
         &format!("put-item {ITEM} --sku HELD --title Lamp --topic Scenes --price 1 --stock 5"),
@@ -39,7 +33,7 @@ pub(super) async fn prepare(fleet: &Fleet<'_>) -> Result<bool> {
     ] {
         run(fleet, line).await?;
     }
-    expect_offer(fleet, 3, 2).await.map(|()| true)
+    expect_offer(fleet, 3, 2).await
 }
 
 /// The units are still withheld, the step that the item names releases them, and the store now

@@ -11,9 +11,6 @@ import { checkAccess } from "../../shared/access.js";
 import { connect, shopSettingsOf } from "../../shared/settings.js";
 import { MODULE, type PygmyOptions, type Shop } from "../../shop.js";
 
-/** The feature level with promises at a location. */
-const PICKUP_LEVEL = 16;
-
 class PygmyService implements Shop {
   readonly settings;
   readonly client;
@@ -47,8 +44,7 @@ async function check({ options, logger }: LoaderOptions<unknown>): Promise<void>
   const settings = shopSettingsOf(options as PygmyOptions);
   const [client, { locations }] = [connect(settings), settings];
   checkMapping(locations);
-  const needs = locations && { level: PICKUP_LEVEL };
-  const hasAnswered = await checkAccess(client, logger ?? console, settings, needs);
+  const hasAnswered = await checkAccess(client, logger ?? console, settings);
   if (hasAnswered && locations) await checkMappedNames(client, locations);
 }
 

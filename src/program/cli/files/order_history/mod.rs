@@ -38,18 +38,7 @@ pub(in crate::cli) async fn import(mut args: ImportOrders) -> Result<CommandOutp
     if args.time_zone.is_none() {
         args.time_zone = local_time::zone(&client).await?;
     }
-    let nothing = PastOrders::default();
-    let probe = client.execute(request::ImportOrders::new(&nothing).dry_run(true)).await?;
-    let numbers = match (probe.sums.is_some(), args.numbers_repeat) {
-        (true, true) => Numbers::Repeat,
-        (true, false) => Numbers::MayRepeat,
-        (false, false) => Numbers::Unique,
-        (false, true) => {
-            return Err(no("--numbers-repeat needs feature level 13, so nothing was imported; \
-                           complete the upgrade of the store first"
-                .to_owned()));
-        }
-    };
+    let numbers = if args.numbers_repeat { Numbers::Repeat } else { Numbers::MayRepeat };
     let options = options(&args, money, numbers)?;
     let (path, decimals) = (args.file.clone(), options.currency_decimals);
     let channel = args.channel.clone();

@@ -216,13 +216,6 @@ pub(super) fn notes(report: &Report) -> Option<String> {
             report.completed
         ));
     }
-    if report.sums.is_none() && report.created + report.existing > 0 {
-        notes.push(
-            "The store is below feature level 13, so it reports no sums, and files that overlap or \
-             use a number again can be booked wrongly. Upgrade it before you import such files."
-                .to_owned(),
-        );
-    }
     if !report.problems.is_empty() {
         let rows = report.problems.iter().map(|Problem { order, place }| {
             vec![

@@ -130,11 +130,7 @@ pub(in crate::cli) async fn safety_stock(args: SafetyStock) -> Result<CommandOut
 }
 
 async fn locations(client: &Client) -> Result<Vec<Location>, ClientError> {
-    match client.execute(ListLocations::new()).await.map_err(ClientError::from) {
-        // A store of an earlier version.
-        Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(Vec::new()),
-        reply => Ok(reply?.locations),
-    }
+    Ok(client.execute(ListLocations::new()).await?.locations)
 }
 
 /// Reads all files, so that one run names the faults of each.

@@ -158,7 +158,7 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         }
         Purpose::Transfer => format!("{given} of {items} moved"),
         Purpose::Safety => format!("safety stock of {items} set{at}"),
-        _ => format!("{received} of {items} received{at}"),
+        Purpose::Delivery => format!("{received} of {items} received{at}"),
     };
     format!("{start}: {result}.")
 }
