@@ -6,13 +6,11 @@ PROFILE ?= cluster
 NODE ?=
 ARGS ?=
 CUTS ?= 20
-# PEERS is the older name.
-PEERS ?= etcd,postgres
-BASELINES ?= $(PEERS)
+BASELINES ?= etcd,postgres
 ROUNDS ?= 5
 SECONDS ?= 5
 OUT ?= target/bench.jsonl
-FROM ?= e829025
+FROM ?= fdaf3da
 SEEDS ?= 1000
 SWEEPS ?= sample
 TARGET ?=
@@ -23,7 +21,7 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check guide-check msrv-check api-check lint-check doc-check \
+	image image-check guide-check msrv-check lint-check doc-check \
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
 	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check demo \
@@ -56,7 +54,6 @@ help:
 	@echo "make fix                                format, and apply the suggestions of the lints"
 	@echo "make msrv-check                         compile with the oldest supported Rust"
 	@echo "make deny-check                         check the dependencies against deny.toml"
-	@echo "make api-check                          compile a program that names every released Rust item"
 	@echo
 	@echo "Check with faults:"
 	@echo "make sim [SEEDS=1000]                   simulate clusters with faults, one run for each seed"
@@ -64,7 +61,7 @@ help:
 	@echo "make week-check                         play a shop's week while the leader is killed"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
 	@echo "make fuzz [TARGET=backup] [SECONDS=60]  fuzz the parsers, guided by coverage"
-	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
+	@echo "make upgrade-check [FROM=fdaf3da]       upgrade a cluster of that commit under load"
 	@echo
 	@echo "Check the documents:"
 	@echo "make examples-check                     run the requests of the documents, compare the replies"
@@ -145,9 +142,6 @@ msrv-check:
 
 deny-check:
 	scripts/check/deny-check.sh
-
-api-check:
-	cargo check --package pygmy-released-client
 
 chaos:
 	tests/chaos.sh $(ARGS)

@@ -14,15 +14,15 @@ function save(string $name, string $text): void {
 
 /**
  * Returns the reply or the refusal. Both calls are safe to repeat, so a lost reply needs no special
- * care. A store below feature level 16 refuses the fields of `$dated`, and gets only `$body`.
+ * care.
  */
-function put(string $path, array $body, array $dated, string $advice): array {
+function put(string $path, array $body, string $advice): array {
     $url = getenv('PYGMY_URL') ?: 'http://127.0.0.1:8080';
     $header = ['Content-Type: application/json'];
     $token = getenv('PYGMY_TOKEN_FILE');
     if ($token) $header[] = 'Authorization: Bearer ' . trim(file_get_contents($token));
     $context = stream_context_create([
-        'http' => ['method' => 'PUT', 'header' => $header, 'content' => json_encode($dated + $body),
+        'http' => ['method' => 'PUT', 'header' => $header, 'content' => json_encode($body),
             'timeout' => 15, 'ignore_errors' => true, 'follow_location' => 0],
         'ssl' => array_filter(['cafile' => getenv('PYGMY_CA_FILE')]),
     ]);
@@ -32,8 +32,7 @@ function put(string $path, array $body, array $dated, string $advice): array {
     $failure = ($reply['detail'] ?? "No reply from $url.") . " $advice";
     if ($reply['retryable'] ?? true) fail(3, $failure);
     if (in_array($reply['code'], ['unauthenticated', 'forbidden'])) fail(1, $failure);
-    $mayBeOlder = $dated && in_array($reply['code'], ['malformed', 'invalid', 'wrong_state']);
-    return $mayBeOlder ? put($path, $body, [], $advice) : $reply;
+    return $reply;
 }
 
 /** The field for the reservation that has put the goods of a receipt aside, if there is one. */
@@ -58,9 +57,9 @@ function report(array $rows, string $advice): ?string {
             if ($moved !== NO_UNITS) $movements[] = ['sku' => $sku, 'happened_at' => $at] + $moved;
             $totals[$sku] = $line;
         }
-        $body = ['revision' => $revision, 'lines' => $lines, 'happened_at' => $at];
-        $dated = ['created_at' => $createdAt, 'lines' => $movements] + $aside;
-        $reply = put(rawurlencode($reference), $body, $dated, $advice);
+        $body = ['revision' => $revision, 'lines' => $movements, 'happened_at' => $at];
+        $body += ['created_at' => $createdAt] + $aside;
+        $reply = put(rawurlencode($reference), $body, $advice);
         $code = $reply['code'] ?? null;
         if ($code && $code !== 'revision_conflict') return $reply['detail'];
         if ($code || !isset($reports[$reply['revision']])) {
@@ -139,7 +138,7 @@ if ($action === 'hold') {
     ['reference' => $reference, 'created_at' => $createdAt] = $rowsOf[$receipt][0];
     $wanted = fn (array $line): array => ['sku' => $line['sku'], 'quantity' => $line['quantity']];
     $body = ['lines' => array_map($wanted, $lines)];
-    $newer = ['created_at' => $createdAt, 'in_hand' => true] + aside([...$rowsOf[$receipt], $row]);
-    $reply = put(rawurlencode($reference) . '/hold', $body, $newer, $advice);
+    $body += ['created_at' => $createdAt, 'in_hand' => true] + aside([...$rowsOf[$receipt], $row]);
+    $reply = put(rawurlencode($reference) . '/hold', $body, $advice);
     if (isset($reply['code'])) fail(1, "$receipt: $reply[detail] $advice");
 }

@@ -19,7 +19,7 @@ readonly TYPESCRIPT_TYPES=client/typescript/src/openapi.ts
 readonly PYTHON_SOURCES=(
     client/python/src examples/*/*.py scripts/{old-records,store-level,stored_*}.py
     scripts/build/client_document.py scripts/check/documents/{manual,pages}.py
-    scripts/build/released_api/statements.py scripts/check/week/*.py scripts/measure/*.py
+    scripts/check/week/*.py scripts/measure/*.py
     scripts/check/{tills,rebooking}.py
 )
 

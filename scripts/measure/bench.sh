@@ -32,12 +32,11 @@ install_baseline() {
         say "cannot install $2; see the error above"
 }
 
-# `--peers` is the older name of `--baselines`.
 baselines=
 for ((place = 1; place <= $#; place++)); do
     case ${!place} in
-        --baselines=* | --peers=*) baselines=${!place#*=} ;;
-        --baselines | --peers)
+        --baselines=*) baselines=${!place#*=} ;;
+        --baselines)
             next=$((place + 1))
             baselines=${!next:-}
             ;;

@@ -11,8 +11,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-# FOLLOWERS is the former name of the variable.
-SUBSCRIBERS=${SUBSCRIBERS:-${FOLLOWERS:-1000}}
+SUBSCRIBERS=${SUBSCRIBERS:-1000}
 ROUNDS=${ROUNDS:-5}
 KINDS=${KINDS:-order}
 TARGET="${CARGO_TARGET_DIR:-target}"

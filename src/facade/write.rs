@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use http::{HeaderValue, header::RETRY_AFTER};
+use http::header::RETRY_AFTER;
 use pygmy_base::sabotage;
 use pygmy_client::{
     api::{ProblemDetails, WriteOutcome, header},
@@ -16,7 +16,7 @@ use pygmy_client::{
 };
 use pygmy_http::{
     changed_items,
-    outcome::{Date, KeyMaker, as_unknown, is_generated},
+    outcome::{Date, as_unknown},
     prefer::PREFER,
     problem::{ApiError, Code},
     request_headers,

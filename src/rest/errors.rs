@@ -311,7 +311,6 @@ fn advice(why: &LocationRefusal) -> &'static str {
         LocationRefusal::CollectedAt(_) | LocationRefusal::InPool(()) => {
             " To use another location, first change the order's `pickup_location`."
         }
-        _ => "",
     }
 }
 

@@ -8,20 +8,20 @@ use pygmy_harness::{ports::free_port, process::pygmy, single::Single};
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use super::{expect_no_breaks, released_lines};
+use super::{expect_no_breaks, released};
 
 /// The recorded file has a line for each command, each of its flags and values, and each example in
 /// the help.
 #[test]
 fn released_command_lines_are_accepted() {
     let (mut program, mut refused) = (Cli::command(), Vec::new());
-    for (commit, line) in released_lines("command-lines.txt") {
+    for line in released("command-lines.txt").lines() {
         let words = std::iter::once("pygmy").chain(line.split(' '));
         let matches = program.try_get_matches_from_mut(words);
         if let Err(error) = matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
             let error = error.to_string();
             let reason = error.lines().next().unwrap_or_default();
-            refused.push(format!("{commit}: pygmy {line}: {reason}"));
+            refused.push(format!("pygmy {line}: {reason}"));
         }
     }
     expect_no_breaks("The command line", &refused);
@@ -40,20 +40,20 @@ fn argument<'a>(program: &'a Command, words: &[&str], flag: &str) -> Option<&'a 
 fn released_flags_keep_their_defaults_and_variables() {
     let program = Cli::command();
     let mut changed = Vec::new();
-    for (commit, line) in released_lines("defaults.txt") {
+    for line in released("defaults.txt").lines() {
         let (command, rest) = line.split_once(" --").unwrap();
         let (flag, default) = rest.split_once(' ').unwrap();
         let words: Vec<&str> = command.split(' ').collect();
         let Some(argument) = argument(&program, &words, flag) else {
-            changed.push(format!("{commit}: pygmy {command}: --{flag} is missing"));
+            changed.push(format!("pygmy {command}: --{flag} is missing"));
             continue;
         };
         if argument.get_default_values() != [default] {
             let today = argument.get_default_values();
-            changed.push(format!("{commit}: pygmy {command}: --{flag} {default} is now {today:?}"));
+            changed.push(format!("pygmy {command}: --{flag} {default} is now {today:?}"));
         }
         if flag == "url" && argument.get_env().is_none_or(|name| name != "PYGMY_URL") {
-            changed.push(format!("{commit}: pygmy {command}: PYGMY_URL has no effect"));
+            changed.push(format!("pygmy {command}: PYGMY_URL has no effect"));
         }
     }
     expect_no_breaks("The command line", &changed);

@@ -5,21 +5,11 @@ use std::{collections::BTreeMap, fs, path::Path};
 use pygmy::config::{ConfigError, FacadeConfig, NodeConfig, Sources};
 use pygmy_harness::process::pygmy;
 
-use super::{RELEASES, expect_no_breaks, released, released_lines};
+use super::{expect_no_breaks, released};
 
-/// Released files with their commit and path: those of the repository, and those of a real cluster.
-fn files() -> Vec<(&'static str, String, String)> {
-    let mut found = Vec::new();
-    for (commit, json) in released("configuration.json.gz") {
-        let files: BTreeMap<String, String> = serde_json::from_str(&json).unwrap();
-        found.extend(files.into_iter().map(|(name, text)| (commit, name, text)));
-    }
-    found
-}
-
-/// The text of a file of one release.
-fn file(commit: &str, name: &str) -> String {
-    files().into_iter().find(|file| (file.0, &*file.1) == (commit, name)).unwrap().2
+/// Released files by their path: those of the repository, and those of a real cluster.
+fn files() -> BTreeMap<String, String> {
+    serde_json::from_str(&released("configuration.json.gz")).unwrap()
 }
 
 /// The subcommand that reads a file.
@@ -51,18 +41,18 @@ fn written(directory: &Path, text: &str) -> Sources {
 async fn released_files_pass_the_check() {
     let directory = tempfile::tempdir().unwrap();
     let mut refused = Vec::new();
-    for (commit, name, text) in files() {
+    for (name, text) in files() {
         let path = directory.path().join("released.toml");
         fs::write(&path, &text).unwrap();
         let line = [command_of(&text), "--check", "--config", path.to_str().unwrap()];
         let output = pygmy(&line).await;
         if !output.status.success() {
             let reason = String::from_utf8_lossy(&output.stderr);
-            refused.push(format!("{commit}: {name}: {}", reason.trim()));
+            refused.push(format!("{name}: {}", reason.trim()));
         }
         let in_repository = Path::new(env!("CARGO_MANIFEST_DIR")).join(&name);
         if name.starts_with("config/") && !in_repository.exists() {
-            refused.push(format!("{commit}: {name}: is missing from the repository"));
+            refused.push(format!("{name}: is missing from the repository"));
         }
     }
     expect_no_breaks("The configuration", &refused);
@@ -80,7 +70,7 @@ fn released_keys_accept_their_documented_values() {
     let directory = tempfile::tempdir().unwrap();
     let mut refused = Vec::new();
     let mut keys = 0;
-    for (commit, name, text) in files() {
+    for (name, text) in files() {
         let lines: Vec<&str> = text.lines().collect();
         let documented = (0..lines.len()).filter(|place| without_comment(lines[*place]).is_some());
         for place in documented {
@@ -89,13 +79,13 @@ fn released_keys_accept_their_documented_values() {
             lines[place] = without_comment(lines[place]).unwrap();
             let sources = written(directory.path(), &lines.join("\n"));
             if let Err(error) = load(command_of(&text), &sources) {
-                refused.push(format!("{commit}: {name}: {}: {error}", lines[place]));
+                refused.push(format!("{name}: {}: {error}", lines[place]));
             }
         }
         let all = lines.iter().map(|line| without_comment(line).unwrap_or(line));
         let sources = written(directory.path(), &all.collect::<Vec<_>>().join("\n"));
         if let Err(error) = load(command_of(&text), &sources) {
-            refused.push(format!("{commit}: {name}: all keys together: {error}"));
+            refused.push(format!("{name}: all keys together: {error}"));
         }
     }
     assert!(keys > 50, "found only {keys} documented keys");
@@ -104,12 +94,12 @@ fn released_keys_accept_their_documented_values() {
 
 /// The sources of a documented file with a rate limit, without which the keys of its details have
 /// no effect.
-fn limited(directory: &Path, commit: &str, command: &str) -> Sources {
+fn limited(directory: &Path, command: &str) -> Sources {
     let (name, section) = match command {
         "facade" => ("config/cluster/facade.toml", "FACADE"),
         _ => ("config/cluster/node1.toml", "API"),
     };
-    let mut sources = written(directory, &file(commit, name));
+    let mut sources = written(directory, &files()[name]);
     sources.env.push((format!("PYGMY_{section}_RATE_LIMIT_PER_SECOND"), "10".to_owned()));
     sources
 }
@@ -118,18 +108,18 @@ fn limited(directory: &Path, commit: &str, command: &str) -> Sources {
 fn released_variables_and_set_flags_take_effect() {
     let directory = tempfile::tempdir().unwrap();
     let mut broken = Vec::new();
-    for (commit, line) in released_lines("environment.txt") {
+    for line in released("environment.txt").lines() {
         let (command, setting) = line.split_once(' ').unwrap();
         let (name, value) = setting.split_once('=').unwrap();
-        let usual = load(command, &limited(directory.path(), commit, command)).unwrap();
+        let usual = load(command, &limited(directory.path(), command)).unwrap();
 
-        let mut by_variable = limited(directory.path(), commit, command);
+        let mut by_variable = limited(directory.path(), command);
         by_variable.env.retain(|(other, _)| other != name);
         by_variable.env.push((name.to_owned(), value.to_owned()));
         let key = name.trim_start_matches("PYGMY_").to_lowercase().replacen('_', ".", 1);
-        let by_flag = limited(directory.path(), commit, command).with_flag("--set", &key, value);
+        let by_flag = limited(directory.path(), command).with_flag("--set", &key, value);
         for (form, sources) in [(name, by_variable), (&*format!("--set {key}"), by_flag)] {
-            let place = format!("{commit}: pygmy {command}: {form}={value}");
+            let place = format!("pygmy {command}: {form}={value}");
             match load(command, &sources) {
                 Ok(config) if config == usual => broken.push(format!("{place} has no effect")),
                 Ok(_) => {}
@@ -146,7 +136,7 @@ fn released_secret_file_is_read() {
     let secret = directory.path().join("secret");
     fs::write(&secret, "a secret of the operator\n").unwrap();
     let secret = secret.display().to_string();
-    let mut sources = written(directory.path(), &file(RELEASES[0], "config/cluster/node1.toml"));
+    let mut sources = written(directory.path(), &files()["config/cluster/node1.toml"]);
     sources.env.push(("PYGMY_CLUSTER_SECRET_FILE".to_owned(), secret));
     let config = NodeConfig::load(&sources).unwrap();
     assert_eq!(config.cluster.secret.expose(), "a secret of the operator");
@@ -158,15 +148,13 @@ async fn released_relay_keys_pass_the_check() {
     let (secret, path) = (directory.path().join("secret"), directory.path().join("relay.toml"));
     fs::write(&secret, format!("whsec_{}", "abcd".repeat(8))).unwrap();
     let mut refused = Vec::new();
-    for (commit, text) in released("relay.toml") {
-        let text = text.replace("/etc/pygmy/shop.secret", secret.to_str().unwrap());
-        let all: Vec<_> = text.lines().map(|line| without_comment(line).unwrap_or(line)).collect();
-        for text in [all.join("\n"), text.replace("# mode = \"changes\"", "mode = \"stock\"")] {
-            fs::write(&path, text).unwrap();
-            let output = pygmy(&["relay", "--check", "--config", path.to_str().unwrap()]).await;
-            if !output.status.success() {
-                refused.push(format!("{commit}: {}", String::from_utf8_lossy(&output.stderr)));
-            }
+    let text = released("relay.toml").replace("/etc/pygmy/shop.secret", secret.to_str().unwrap());
+    let all: Vec<_> = text.lines().map(|line| without_comment(line).unwrap_or(line)).collect();
+    for text in [all.join("\n"), text.replace("# mode = \"changes\"", "mode = \"stock\"")] {
+        fs::write(&path, text).unwrap();
+        let output = pygmy(&["relay", "--check", "--config", path.to_str().unwrap()]).await;
+        if !output.status.success() {
+            refused.push(String::from_utf8_lossy(&output.stderr).into_owned());
         }
     }
     expect_no_breaks("The configuration of the relay", &refused);

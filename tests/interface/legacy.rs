@@ -41,8 +41,7 @@ async fn legacy_replies_are_unchanged() {
 
 async fn expect_released_replies(file: &str, address: &str) {
     create_items(address).await;
-    // These replies never change, so only the first release has recorded them.
-    let [(_, released)] = released(file).try_into().unwrap();
+    let released = released(file);
     let mut today = String::new();
     for line in released.lines() {
         if let Some(request) = line.strip_prefix("> ") {

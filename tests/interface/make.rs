@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{expect_no_breaks, released_lines};
+use super::{expect_no_breaks, released};
 
 /// The recorded file has a name on each line. Those of variables are in upper case.
 #[test]
@@ -15,13 +15,13 @@ fn released_make_targets_and_variables_exist() {
         .flat_map(|(targets, _)| targets.split_whitespace())
         .collect();
     let mut missing = Vec::new();
-    for (commit, name) in released_lines("make.txt") {
+    for name in released("make.txt").lines() {
         if name.starts_with(char::is_uppercase) {
             if !makefile.contains(&format!("$({name})")) {
-                missing.push(format!("{commit}: variable {name} has no effect"));
+                missing.push(format!("variable {name} has no effect"));
             }
-        } else if !targets.contains(&name.as_str()) {
-            missing.push(format!("{commit}: target {name} is missing"));
+        } else if !targets.contains(&name) {
+            missing.push(format!("target {name} is missing"));
         }
     }
     expect_no_breaks("make", &missing);

@@ -2,7 +2,7 @@
 
 use pygmy_harness::cluster::{Cluster, Spec};
 
-use super::{expect_no_breaks, released_lines};
+use super::{expect_no_breaks, released};
 
 /// The recorded file has the `# TYPE` lines of a node and of a facade.
 #[tokio::test]
@@ -14,10 +14,10 @@ async fn released_metrics_keep_names_and_types() {
     for url in [cluster.node("node1", "/metrics"), cluster.facade("/metrics")] {
         today += &cluster.http.get(&url).await.body;
     }
-    let missing: Vec<String> = released_lines("metrics.txt")
-        .into_iter()
-        .filter(|(_, released)| !today.lines().any(|line| line == released))
-        .map(|(commit, line)| format!("{commit}: {line} is missing"))
+    let missing: Vec<String> = released("metrics.txt")
+        .lines()
+        .filter(|released| !today.lines().any(|line| line == *released))
+        .map(|line| format!("{line} is missing"))
         .collect();
     expect_no_breaks("The monitoring", &missing);
 }

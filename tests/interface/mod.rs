@@ -1,10 +1,9 @@
-//! Programs written against a released version keep working: compares its HTTP interface, command
-//! line, configuration, metrics and `make` targets with the current ones.
+//! Programs that follow the manual of version 0.7.0 keep working: compares its HTTP interface,
+//! command line, configuration, metrics and `make` targets with the current ones, and compiles its
+//! Rust programs.
 //!
-//! Each directory beside this file is named after a released commit or version, and contains its
-//! recorded interfaces. It may leave out files and lines that an earlier release has. These files
-//! are never edited. New routes, fields, flags and keys are always allowed. The program
-//! `tests/released-client` tests the Rust interface.
+//! The directory `0.7.0` has the recorded interfaces. New routes, fields, flags and keys are always
+//! allowed. A line leaves the recording only with an upgrade step in the changelog.
 
 mod command_line;
 mod comparison;
@@ -14,49 +13,28 @@ mod make;
 mod metrics;
 mod openapi;
 mod output;
+mod rust;
 
-use std::{fs, io::Read, path::PathBuf};
+use std::{fs, io, path::PathBuf};
 
 use flate2::read::GzDecoder;
 
-/// The released commits and versions, oldest first.
-const RELEASES: [&str; 6] = ["e829025", "136c74c", "993a832", "0.5.0", "0.6.0", "0.7.0"];
-
-/// A recorded file of each release that has it, with the commit. Names that end with `.gz` are
-/// decompressed.
-fn released(name: &str) -> Vec<(&'static str, String)> {
-    let directory = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/interface");
-    let mut found = Vec::new();
-    for commit in RELEASES {
-        assert!(directory.join(commit).is_dir(), "the files of {commit} are missing");
-        let path = directory.join(commit).join(name);
-        if path.exists() {
-            let (bytes, mut text) = (fs::read(&path).unwrap(), String::new());
-            match name.ends_with(".gz") {
-                true => GzDecoder::new(&*bytes).read_to_string(&mut text).unwrap(),
-                false => (&*bytes).read_to_string(&mut text).unwrap(),
-            };
-            found.push((commit, text));
-        }
+/// A recorded file. Names that end with `.gz` are decompressed.
+fn released(name: &str) -> String {
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/interface/0.7.0").join(name);
+    let bytes = fs::read(&path).unwrap();
+    match name.ends_with(".gz") {
+        true => io::read_to_string(GzDecoder::new(&*bytes)).unwrap(),
+        false => String::from_utf8(bytes).unwrap(),
     }
-    assert!(!found.is_empty(), "no release has {name}");
-    found
 }
 
-/// The lines of a recorded file of all releases, each with the commit.
-fn released_lines(name: &str) -> Vec<(&'static str, String)> {
-    let files = released(name);
-    let lines = files.iter().flat_map(|(commit, text)| text.lines().map(|line| (*commit, line)));
-    lines.map(|(commit, line)| (commit, line.to_owned())).collect()
-}
-
-/// Fails if there are differences that break a program written for a released version, and lists
-/// them. Each begins with the commit of that version.
+/// Fails if there are differences that break a program written for the release, and lists them.
 fn expect_no_breaks(what: &str, breaks: &[String]) {
     assert!(
         breaks.is_empty(),
-        "{what} of a released version no longer works in {} places. Restore each, or keep the old \
-         form beside the new one:\n  {}",
+        "{what} of the released version no longer works in {} places. Restore each, or give its \
+         upgrade step in the changelog:\n  {}",
         breaks.len(),
         breaks.join("\n  ")
     );

@@ -1,13 +1,12 @@
-//! Compares the current OpenAPI document with the released ones.
+//! Compares the current OpenAPI document with the released one.
 
 use pygmy_harness::{http::Http, single::Single};
 use serde_json::{Value, json};
 
 use super::{comparison::breaks, expect_no_breaks, released};
 
-/// The document of the first release, for the tests of the comparison.
 fn released_document() -> Value {
-    serde_json::from_str(&released("openapi.json.gz")[0].1).unwrap()
+    serde_json::from_str(&released("openapi.json.gz")).unwrap()
 }
 
 #[tokio::test]
@@ -15,12 +14,7 @@ async fn openapi_document_is_compatible_with_release() {
     let node = Single::prepare();
     let _process = node.start().await;
     let today = Http::new().get(&format!("http://{}/openapi.json", node.listen)).await.json();
-    let mut found = Vec::new();
-    for (commit, document) in released("openapi.json.gz") {
-        let breaks = breaks(&serde_json::from_str(&document).unwrap(), &today);
-        found.extend(breaks.iter().map(|line| format!("{commit}: {line}")));
-    }
-    expect_no_breaks("The HTTP interface", &found);
+    expect_no_breaks("The HTTP interface", &breaks(&released_document(), &today));
 }
 
 /// The released document with a change at a JSON pointer. Without a value, the place is removed.
@@ -64,12 +58,12 @@ fn comparison_detects_each_kind_of_break() {
         (format!("{ORDERS}/get/parameters/0/required"), Some(json!(true)), "is now required"),
         (format!("{ORDERS}/get/parameters/-"), Some(parameter), "shop: is new and required"),
         (
-            "/paths/~1v1~1items/get/parameters/3/schema/enum".to_owned(),
+            "/paths/~1v1~1items/get/parameters/13/schema/enum".to_owned(),
             Some(json!(["id"])),
             "value \"title\" is refused",
         ),
         (
-            "/paths/~1v1~1items/get/parameters/3/schema/default".to_owned(),
+            "/paths/~1v1~1items/get/parameters/13/schema/default".to_owned(),
             Some(json!("title")),
             "default \"id\" is now \"title\"",
         ),
@@ -119,7 +113,7 @@ fn comparison_detects_each_kind_of_break() {
             Some(json!("queued")),
             "value \"queued\" is new",
         ),
-        (format!("{SCHEMAS}/Problem/properties/code/enum/0"), None, "value \"malformed\" is miss"),
+        (format!("{SCHEMAS}/OrderResultStatus/enum/0"), None, "is missing"),
         // The released client refuses a policy with an unknown field.
         (
             format!("{SCHEMAS}/Policy/properties/tax"),
@@ -152,11 +146,9 @@ fn comparison_allows_additions() {
         (format!("{SCHEMAS}/NewOrder/properties/voucher"), text()),
         (format!("{SCHEMAS}/NewOrder/properties/customer/maxLength"), Some(json!(400))),
         (format!("{SCHEMAS}/NewOrder/properties/customer/pattern"), None),
-        (format!("{SCHEMAS}/Order/properties/tax_cents"), text()),
-        (format!("{SCHEMAS}/Order/required/-"), Some(json!("tax_cents"))),
-        (format!("{SCHEMAS}/Problem/properties/code/enum/-"), Some(json!("not_paid"))),
-        ("/paths/~1v1~1items/get/parameters/3/schema/enum/-".to_owned(), Some(json!("stock"))),
-        (format!("{SCHEMAS}/Problem/properties/code/enum"), None),
+        (format!("{SCHEMAS}/Order/properties/voucher"), text()),
+        (format!("{SCHEMAS}/Order/required/-"), Some(json!("voucher"))),
+        ("/paths/~1v1~1items/get/parameters/13/schema/enum/-".to_owned(), Some(json!("stock"))),
         (format!("{SCHEMAS}/Order/properties/placed_at/format"), Some(json!("date-time"))),
         (format!("{SCHEMAS}/Order/properties/id/format"), Some(json!("int64"))),
     ];

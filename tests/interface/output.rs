@@ -12,12 +12,7 @@ use super::{expect_no_breaks, released};
 
 #[tokio::test]
 async fn released_output_keeps_its_fields() {
-    for (commit, released) in released("output.txt") {
-        expect_fields(commit, &released).await;
-    }
-}
-
-async fn expect_fields(commit: &str, released: &str) {
+    let released = released("output.txt");
     let node = Single::prepare();
     let _process = node.start().await;
     let directory = node.directory.path().display().to_string();
@@ -33,7 +28,6 @@ async fn expect_fields(commit: &str, released: &str) {
         let words: Vec<&str> = line.split(' ').chain(["--url", &node.listen]).collect();
         let output = String::from_utf8(pygmy(&words).await.stdout).unwrap();
         today += &format!("> {command}\n{output}");
-        let command = &format!("{commit}: {command}");
         let (expected, output) = (ends(expected), ends(&output));
         // CSV: the first line names the columns. New columns may be appended.
         if serde_json::from_str::<Value>(expected[0]).is_err() {

@@ -4,12 +4,8 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use pygmy_raft::node::{Freshness, ReadError};
-use pygmy_storage::disk::Level;
 
-use super::{
-    harness::{Cluster, DEADLINE, SHORT, eventually},
-    levels::await_level,
-};
+use super::harness::{Cluster, DEADLINE, SHORT, eventually};
 
 const BOUND: Duration = Duration::from_millis(500);
 

@@ -20,7 +20,7 @@ use pygmy_storage::{
     query::View,
 };
 
-use super::orders::{check_customer_and_reference, find, no_such_order};
+use super::orders::{check_customer_and_reference, find};
 use crate::{
     charges::check_amount,
     errors::{self, not_applied},

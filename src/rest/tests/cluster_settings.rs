@@ -7,7 +7,7 @@ use futures_util::{FutureExt, stream};
 use pygmy_client::api::{ClusterSettings, WriteOutcome};
 use pygmy_http::problem::Code;
 use pygmy_raft::production;
-use pygmy_storage::disk::{Level, MemoryVolume};
+use pygmy_storage::disk::MemoryVolume;
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 

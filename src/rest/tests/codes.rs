@@ -1,8 +1,7 @@
 //! The barcodes of items, and the numbers of their suppliers.
 
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::level::FACTS;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
     edits::assert_consistent,

@@ -3,7 +3,6 @@
 use axum::body::Body;
 use futures_util::StreamExt;
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, buy, post, put, request};

@@ -1,6 +1,5 @@
 //! Facts that name an item by a SKU that it no longer has.
 
-use pygmy_storage::disk::level::FACTS;
 use serde_json::json;
 
 use super::{

@@ -1,6 +1,5 @@
 //! `requires_shipping` in the files of a catalog.
 
-use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, request};

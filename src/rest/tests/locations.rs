@@ -3,7 +3,7 @@
 
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::{Level, level::FACTS};
+use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use super::{

@@ -1,7 +1,6 @@
 //! The reorder point of an item, in requests and in files.
 
 use pygmy_client::api::AMOUNT_MAX;
-use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, post, put, request};

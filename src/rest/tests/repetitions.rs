@@ -1,6 +1,5 @@
 //! A used reference: `reference_taken` for a repetition, `reference_reused` for another fact.
 
-use pygmy_storage::disk::level::FACTS;
 use serde_json::{Value, json};
 
 use super::{

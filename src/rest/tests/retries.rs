@@ -4,7 +4,6 @@ use std::fmt::Write;
 
 use pygmy_client::api::{WriteOutcome, header};
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, TestReply, TestRequest, buy, post, put, request};

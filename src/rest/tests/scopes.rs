@@ -2,7 +2,6 @@
 
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::problem::Code;
-use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, get, post, put, request};

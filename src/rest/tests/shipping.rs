@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pygmy_client::api::{LINES_MAX, WriteOutcome};
 use pygmy_http::problem::Code;
 use pygmy_storage::{
-    disk::{Level, MemoryVolume},
+    disk::MemoryVolume,
     model::{Command, StockPolicy},
 };
 use serde_json::{Value, json};
@@ -273,8 +273,7 @@ async fn parcel_that_has_left_is_recorded_after_count() {
 async fn undecided_store_warns_and_refuses_found_units() {
     let store = Store::start().await;
     ok(&store, buy(1, 3)).await;
-    let mut upgraded = StockPolicy::default();
-    upgraded.is_undecided = true;
+    let upgraded = StockPolicy { is_undecided: true, ..StockPolicy::default() };
     store.node.write(None, Command::SetStockPolicy(upgraded), TIMEOUT).await.unwrap();
     let warnings = || async { store.get("/v1/cluster").await.json()["warnings"].to_string() };
     assert!(warnings().await.contains("commit_until_shipped"));

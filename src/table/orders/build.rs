@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use pygmy_client::api::{OrderDetails, PastOrder, PastReturnLine, RowProblem};
 
 use super::{
-    Numbers, OrderRow,
+    OrderRow,
     cells::{Form, Row, is_tax_included, json, of_order, text},
     dates, exported,
     fields::Field,

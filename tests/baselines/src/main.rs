@@ -42,8 +42,7 @@ struct Cli {
     #[arg(long, value_name = "NAME", requires = "before")]
     before_name: Option<String>,
     /// Also measure these systems: etcd, postgres
-    // `--peers` is the released name.
-    #[arg(long, alias = "peers", value_enum, value_delimiter = ',')]
+    #[arg(long, value_enum, value_delimiter = ',')]
     baselines: Vec<SystemName>,
     /// Run only these rows, such as checkout-64, channel-64, drop, buy-64, or the group sales
     #[arg(long, value_delimiter = ',', value_parser = phase)]
@@ -204,17 +203,4 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
         parent: cli.dir.clone(),
         out: cli.out.clone(),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn baselines_flag_keeps_released_name() {
-        for flag in ["--baselines", "--peers"] {
-            let cli = Cli::try_parse_from(["pygmy-baselines", flag, "etcd,postgres"]).unwrap();
-            assert_eq!(cli.baselines, [SystemName::Etcd, SystemName::Postgres], "{flag}");
-        }
-    }
 }

@@ -461,3 +461,32 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
     changed.extend(added_codes(view, row, item));
     Prediction::Stored(item, changed)
 }
+
+/// Why a row was refused and, where that is not obvious, what to do.
+fn detail(reason: &Rejection) -> String {
+    match reason {
+        // Only rows without some fields need an existing item.
+        Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
+            format!("{reason}; a new item needs the columns title, topic and price_cents")
+        }
+        _ => reason.to_string(),
+    }
+}
+
+/// Adds the outcome of an entry.
+fn add_outcome(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
+    progress.created += u64::from(outcome.created);
+    progress.replaced += u64::from(outcome.replaced);
+    progress.unchanged += u64::from(outcome.unchanged);
+    for refusal in &outcome.refusals {
+        let line = lines.get(refusal.position as usize).copied().unwrap_or(0);
+        progress.problems.add(|| RowProblem {
+            line,
+            pointer: String::new(),
+            detail: detail(&refusal.reason),
+        });
+    }
+    // The outcome lists the first refusals only.
+    progress.problems.count +=
+        u64::from(outcome.refused).saturating_sub(outcome.refusals.len() as u64);
+}
