@@ -172,7 +172,7 @@ openapi-check:
 	scripts/check/openapi-check.sh
 
 examples-check:
-	scripts/examples-check.sh
+	scripts/check/examples-check.sh
 
 clients-check:
 	scripts/check/clients-check.sh $(ARGS)
@@ -214,7 +214,7 @@ released-plugins-check:
 	scripts/check/released-plugins-check.sh $(ARGS)
 
 ui-check:
-	scripts/ui-check.sh $(ARGS)
+	scripts/check/ui-check.sh $(ARGS)
 
 guide-check:
 	scripts/check/guide-check.sh

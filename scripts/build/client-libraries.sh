@@ -17,7 +17,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly PYTHON_TYPES=client/python/src/pygmy_client/types.py
 readonly TYPESCRIPT_TYPES=client/typescript/src/openapi.ts
 readonly PYTHON_SOURCES=(
-    client/python/src examples/*/*.py scripts/{old-records,store-level,stored_*}.py
+    client/python/src examples/*/*.py scripts/build/{store-level,stored_*}.py
     scripts/build/client_document.py scripts/check/documents/{manual,pages}.py
     scripts/check/week/*.py scripts/measure/*.py
     scripts/check/{tills,rebooking}.py

@@ -1,4 +1,4 @@
-"""The records of feature level 16, for scripts/store-level.py."""
+"""The records of feature level 16, for scripts/build/store-level.py."""
 
 from stored_facts import Facts, hours_ago, units
 

@@ -2,9 +2,9 @@
 # Lints the web pages, and uses them in Chromium against three nodes and a facade:
 # scripts/check/ui/scenario.mjs.
 #
-#   scripts/ui-check.sh             takes about a minute after the build
-#   scripts/ui-check.sh --record    also writes the pictures docs/ui-*.png
-#   scripts/ui-check.sh --firefox   only the scans, with real keys in a window of Firefox
+#   scripts/check/ui-check.sh             takes about a minute after the build
+#   scripts/check/ui-check.sh --record    also writes the pictures docs/ui-*.png
+#   scripts/check/ui-check.sh --firefox   only the scans, with real keys in a window of Firefox
 #
 # Needs node, npm, python3, and chromium-headless-shell or chromium; --record needs pngquant, and
 # uses the font Inter if it is installed; --firefox needs firefox-esr, xvfb-run and xdotool. The
@@ -12,7 +12,7 @@
 # this script. PYGMY_BIN names another binary and skips the build.
 
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 readonly PACKAGES=(
     playwright-core@1.64.1 axe-core@4.14.1 eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1
@@ -27,7 +27,7 @@ case $* in
 '') needed=() ;;
 --record) needed=(pngquant) ;;
 --firefox) needed=(firefox-esr xvfb-run xdotool) display=(xvfb-run --auto-servernum) ;;
-*) die "usage: scripts/ui-check.sh [--record|--firefox]" ;;
+*) die "usage: scripts/check/ui-check.sh [--record|--firefox]" ;;
 esac
 for command in npm python3 "${needed[@]}"; do
     command -v "$command" >/dev/null ||

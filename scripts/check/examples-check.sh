@@ -2,15 +2,15 @@
 # Runs the requests of README.md, the tour and docs/api/ against three nodes and a facade, and
 # compares the replies with those in the documents.
 #
-#   scripts/examples-check.sh             takes half a minute after the build
-#   scripts/examples-check.sh --record    renews the replies that docs/api/ shows instead
+#   scripts/check/examples-check.sh             takes half a minute after the build
+#   scripts/check/examples-check.sh --record    renews the replies that docs/api/ shows instead
 #
 # Needs curl, jq and python3. The servers listen on free ports of loopback, store their data in a
 # temporary directory, and stop with this script. PYGMY_BIN names another binary and skips the
 # build.
 
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Fills a single node of some build, and stores its data for tests/released.
 
-    scripts/store-level.py PROGRAM [--draft | --archive]
+    scripts/build/store-level.py PROGRAM [--draft | --archive]
 
 Writes tests/released/level-N.tar.zst, where N is the feature level of the program. The store has
 the kinds of records of that level. `--draft` is for the first builds of levels 9 and 10, and writes
@@ -276,7 +276,7 @@ def main(program: Path, is_draft: bool, is_archive: bool) -> None:
         content = ["expected", "node1", "store.backup"]
         if is_archive:
             file, content = f"archive-{level}.tar.zst", ["archive", "expected"]
-        archive = Path(__file__).resolve().parents[1] / "tests/released" / file
+        archive = Path(__file__).resolve().parents[2] / "tests/released" / file
         pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf"]
         subprocess.run([*pack, archive, *content], cwd=directory, check=True)
         print(f"wrote {archive} at {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}")

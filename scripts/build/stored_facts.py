@@ -1,4 +1,4 @@
-"""The records of feature level 15, for scripts/store-level.py.
+"""The records of feature level 15, for scripts/build/store-level.py.
 
 They are written twice: early, so that they leave memory, and after the last snapshot, so that a
 node which rebuilds its state decodes their commands from the log.

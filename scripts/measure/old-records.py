@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures how long requests for old records delay the sales of a single node.
 
-    scripts/old-records.py PROGRAM [CHUNKS]
+    scripts/measure/old-records.py PROGRAM [CHUNKS]
 
 Fills a node with CHUNKS (500) thousands of imported orders, and as many orders with keys. Then it
 sends each kind of request for records from all over the history, while a client buys. It prints the
