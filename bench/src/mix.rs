@@ -173,7 +173,7 @@ impl Picker {
     }
 
     /// The next operation, of the given kind.
-    pub fn pick_of(&mut self, kind: Kind) -> Operation<'_> {
+    pub(crate) fn pick_of(&mut self, kind: Kind) -> Operation<'_> {
         let count = if kind == Kind::Batch { self.batch } else { 1 };
         self.chosen.clear();
         for _ in 0..count {

@@ -102,12 +102,12 @@ impl Tally {
     }
 
     /// The latencies as JSON, in microseconds; null if there are none.
-    pub fn latency_json(&self) -> Value {
+    pub(crate) fn latency_json(&self) -> Value {
         latencies_json(&self.micros)
     }
 
     /// The latencies of failed operations as JSON, in microseconds; null if there are none.
-    pub fn error_latency_json(&self) -> Value {
+    pub(crate) fn error_latency_json(&self) -> Value {
         latencies_json(&self.error_micros)
     }
 }

@@ -204,7 +204,8 @@ mod tests {
             Mock::start(move |seen| match seen.line.as_str() {
                 "GET /v1/cluster" => MockReply::json(
                     200,
-                    json!({"cluster_id": cluster, "leader": null, "term": 1, "members": [],
+                    json!({"cluster_id": cluster, "leader": null, "term": 1,
+        "level": 17, "available_level": 17, "members": [],
                         "maintenance": false}),
                 ),
                 "GET /v1/items/5" => MockReply::json(200, item(5, "T", 4)),
@@ -250,7 +251,8 @@ mod tests {
             let apis = reported_apis.lock().expect("free");
             let members: Vec<_> = apis.iter().enumerate().map(member).collect();
             let leader = reported_leader.lock().expect("free").clone();
-            json!({"cluster_id": "c", "leader": leader, "term": 1, "maintenance": false,
+            json!({"cluster_id": "c", "leader": leader, "term": 1,
+        "level": 17, "available_level": 17, "maintenance": false,
                 "members": members})
         };
         let answer = move |request: &MockRequest| match request.line.as_str() {

@@ -220,7 +220,8 @@ async fn concurrent_resumes_keep_their_dates() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
         "GET /v1/cluster" => MockReply::json(
             200,
-            json!({"cluster_id": "new", "leader": null, "term": 1, "members": [],
+            json!({"cluster_id": "new", "leader": null, "term": 1,
+        "level": 17, "available_level": 17, "members": [],
                 "maintenance": false}),
         ),
         _ => MockReply::json(201, order(7, 2)),

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// With less free space than this, a leader refuses writes of clients.
-pub const FULL_BYTES: u64 = 32 << 20;
+pub(crate) const FULL_BYTES: u64 = 32 << 20;
 
 /// With less free space than this, a leader transfers leadership to a member with more.
 pub(crate) const LOW_BYTES: u64 = 64 << 20;

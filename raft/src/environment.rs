@@ -146,11 +146,7 @@ impl Environment for Tokio {
     }
 
     fn uptime() -> Option<Duration> {
-        #[cfg(target_os = "linux")]
-        const CLOCK: ClockId = ClockId::CLOCK_BOOTTIME;
-        #[cfg(not(target_os = "linux"))]
-        const CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
-        CLOCK.now().ok().map(Duration::from)
+        ClockId::CLOCK_BOOTTIME.now().ok().map(Duration::from)
     }
 
     fn random_bytes() -> [u8; 16] {

@@ -20,7 +20,7 @@ use crate::{
     node::{self, ClusterStatus, MemberPurge, RaiseError, Settings, StartError},
     peer::http::HttpTransport,
     proposal::{Reply, WriteError},
-    restore::{Phase, RestoreError, Restored, restore_corrected},
+    restore::{self, Phase, RestoreError, Restored},
 };
 
 /// The node of a server.
@@ -96,7 +96,7 @@ pub fn peer_router(node: Arc<Node>) -> Router {
     listener::router(node)
 }
 
-/// [`restore_corrected`].
+/// [`restore::restore`].
 #[inline(never)]
 pub fn restore(
     volume: &Arc<dyn Volume>,
@@ -105,5 +105,5 @@ pub fn restore(
     open: &mut dyn FnMut() -> pygmy_storage::Result<Box<dyn Read>>,
     progress: &mut dyn FnMut(Phase),
 ) -> Result<Restored, RestoreError> {
-    restore_corrected::<Tokio>(volume, member, now_ms, open, progress)
+    restore::restore::<Tokio>(volume, member, now_ms, open, progress)
 }

@@ -118,19 +118,11 @@ pub fn check_empty(volume: &dyn Volume) -> Result<(), RestoreError> {
 /// only member of a new cluster. `open` opens the backup at its start, and is called twice.
 /// `progress` is called at the start of each phase and after about each mebibyte written.
 ///
+/// All times in the backup that are later than `now_ms` are set to `now_ms`. Held reservations keep
+/// their remaining time.
+///
 /// Errors: see [`RestoreError`]. If anything was written, a node does not start on the volume.
 pub fn restore<E: Environment>(
-    volume: &Arc<dyn Volume>,
-    member: (NodeId, Member),
-    open: &mut dyn FnMut() -> pygmy_storage::Result<Box<dyn Read>>,
-    progress: &mut dyn FnMut(Phase),
-) -> Result<Restored, RestoreError> {
-    restore_corrected::<E>(volume, member, LogTimeMs::MAX, open, progress)
-}
-
-/// Like [`restore`], for a backup whose log time is in the future: all times in it that are later
-/// than `now_ms` are set to `now_ms`. Held reservations keep their remaining time.
-pub fn restore_corrected<E: Environment>(
     volume: &Arc<dyn Volume>,
     (node_id, member): (NodeId, Member),
     now_ms: LogTimeMs,
@@ -151,7 +143,7 @@ pub fn restore_corrected<E: Environment>(
     progress(Phase::Copying);
     let copied = &mut || progress(Phase::Copying);
     let (mut from, correction) = (open()?, correction.as_ref());
-    let file = store::copy_corrected_snapshot(&**volume, &mut *from, &raft, correction, copied)?;
+    let file = store::copy_snapshot(&**volume, &mut *from, &raft, correction, copied)?;
     progress(Phase::Loading);
     let (mut store, _, _) = StateStore::open(volume.clone())?;
     let level = store.install(file, &mut || progress(Phase::Loading))?.state.level();

@@ -6,31 +6,31 @@
 pub use pygmy_base::sabotage::{FORGET_LOST_ANSWER, IGNORE_FILE_LIMIT, active};
 
 /// Appends are acknowledged long before they are written.
-pub const ACK_BEFORE_SYNC: &str = "ack_before_sync";
+pub(crate) const ACK_BEFORE_SYNC: &str = "ack_before_sync";
 /// A linearizable read is answered from the state that the replica has, without a read index.
-pub const NO_READ_INDEX: &str = "no_read_index";
+pub(crate) const NO_READ_INDEX: &str = "no_read_index";
 /// The idempotency key of a proposal is ignored.
-pub const IGNORE_KEYS: &str = "ignore_keys";
+pub(crate) const IGNORE_KEYS: &str = "ignore_keys";
 
 /// A restarted leader continues in its old term and reuses log ids for new entries.
-pub const LEADER_RESTORE: &str = "leader_restore";
+pub(crate) const LEADER_RESTORE: &str = "leader_restore";
 
 /// Entries are stamped with the leader's wall clock; the other members' clocks are ignored.
-pub const LEADER_CLOCK: &str = "leader_clock";
+pub(crate) const LEADER_CLOCK: &str = "leader_clock";
 
 /// Appends are acknowledged although their write or sync failed. Failed checkpoints and snapshots
 /// are retried, so the node continues.
-pub const IGNORE_FAILED_SYNC: &str = "ignore_failed_sync";
+pub(crate) const IGNORE_FAILED_SYNC: &str = "ignore_failed_sync";
 
 /// The leader accepts writes while the disk is full. A checkpoint or snapshot without disk space
 /// stops the node.
-pub const STOP_WHEN_FULL: &str = "stop_when_full";
+pub(crate) const STOP_WHEN_FULL: &str = "stop_when_full";
 
 /// The leader does not detect that a member has lost acknowledged entries, and sends them again.
-pub const IGNORE_LOST_ENTRIES: &str = "ignore_lost_entries";
+pub(crate) const IGNORE_LOST_ENTRIES: &str = "ignore_lost_entries";
 
 /// A node that joins replaces a running member with the same name.
-pub const REPLACE_RUNNING_MEMBER: &str = "replace_running_member";
+pub(crate) const REPLACE_RUNNING_MEMBER: &str = "replace_running_member";
 
 /// A node votes and acknowledges from its start, checks its directory a second later, and stores no
 /// exclusion.

@@ -9,8 +9,9 @@ mod table;
 use pygmy_base::role::Role;
 use pygmy_client::api::Scope;
 
+pub(crate) use self::lookup::HEALTH;
 pub use self::{
-    lookup::{Found, HEALTH, Route, find, operations, route_of, routes},
+    lookup::{Found, Route, find, operations, route_of, routes},
     table::{ENDPOINTS, paths},
 };
 

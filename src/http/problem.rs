@@ -9,7 +9,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{
-    Method, StatusCode, Uri,
+    StatusCode,
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
 };
 use pygmy_client::api::{
@@ -241,7 +241,7 @@ impl ApiError {
 
     /// The seconds for `Retry-After`: the time that was set, or the default for the statuses that
     /// need one.
-    pub fn retry_after_s(&self) -> Option<u64> {
+    pub(crate) fn retry_after_s(&self) -> Option<u64> {
         let status = self.0.code.status();
         let wanted =
             status == StatusCode::SERVICE_UNAVAILABLE || status == StatusCode::TOO_MANY_REQUESTS;
@@ -325,22 +325,6 @@ impl IntoResponse for ApiError {
         response.extensions_mut().insert(self);
         response
     }
-}
-
-/// The fallback handler of a router.
-pub async fn no_route(method: Method, uri: Uri) -> ApiError {
-    ApiError::new(
-        Code::NotFound,
-        format!("There is no route {method} {}. /openapi.json lists all routes.", uri.path()),
-    )
-}
-
-/// The handler for an unsupported method of a route. axum adds `Allow`.
-pub async fn wrong_method(method: Method, uri: Uri) -> ApiError {
-    ApiError::new(
-        Code::MethodNotAllowed,
-        format!("{} does not support {method}. The Allow header lists its methods.", uri.path()),
-    )
 }
 
 #[cfg(test)]

@@ -122,10 +122,11 @@ mod tests {
     use tower::ServiceExt;
 
     use super::*;
-    use crate::problem;
+    use crate::problem::{ApiError, Code};
 
     fn routes() -> Router {
-        Router::new().route("/id", routing::get(|| async { text() })).fallback(problem::no_route)
+        let no_route = || async { ApiError::new(Code::NotFound, "There is no such route.") };
+        Router::new().route("/id", routing::get(|| async { text() })).fallback(no_route)
     }
 
     async fn ask(path: &str, id: Option<&[u8]>) -> (String, String) {

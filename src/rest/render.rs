@@ -23,7 +23,7 @@ use pygmy_http::{
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
     model::{ChangeRow, Currency, Item, LogTimeMs, Metadata, Prices, Source},
-    query::MovementRow,
+    query::Movement,
 };
 use serde::Serialize;
 
@@ -198,13 +198,13 @@ pub(super) fn source(source: &Source) -> [Option<String>; 4] {
 }
 
 /// A row of the ledger.
-pub(super) fn movement(row: &MovementRow) -> api::LedgerRowDetails {
-    let (mut shown, movement) = (api::LedgerRowDetails::default(), &row.movement);
-    (shown.delta, shown.counted) = (movement.delta, row.counted);
-    shown.reason = movement.reason.as_str().to_owned();
-    shown.reference = movement.reference.as_deref().map(str::to_owned);
-    (shown.order, shown.reservation) = (movement.order, movement.reservation);
-    (shown.index, shown.at) = (movement.index, time(movement.at_ms));
+pub(super) fn movement(row: &Movement) -> api::LedgerRowDetails {
+    let mut shown = api::LedgerRowDetails::default();
+    (shown.delta, shown.counted) = (row.delta, row.counted);
+    shown.reason = row.reason.as_str().to_owned();
+    shown.reference = row.reference.as_deref().map(str::to_owned);
+    (shown.order, shown.reservation) = (row.order, row.reservation);
+    (shown.index, shown.at) = (row.index, time(row.at_ms));
     [shown.actor, shown.channel, shown.happened_at, shown.location] = source(&row.source);
     shown.note = row.note.as_deref().map(str::to_owned);
     shown.other_location = row.other_location.as_deref().map(str::to_owned);

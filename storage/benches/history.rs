@@ -12,7 +12,7 @@ use pygmy_storage::{
     disk::{DirVolume, Volume},
     model::{
         BatchOrder, Command, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition, Proposal,
-        PutItem,
+        PutItem, SourceFilter,
     },
     packed::{ChunkIndex, Packed, Summary},
     persist::{checkpoint::DirtyPages, store::StateStore},
@@ -99,20 +99,21 @@ fn pages(criterion: &mut Criterion, view: &View) {
         bench.iter(|| {
             let customer = Some(customer(random.random_range(0..CUSTOMERS)));
             let filter = OrderFilter { customer, ..OrderFilter::default() };
-            view.orders(&filter, None, 100).expect("a page")
+            view.list_orders(&filter.clone().into(), None, 100).expect("a page")
         });
     });
     group.bench_function("a customer without orders", |bench| {
         bench.iter(|| {
             let customer = Some(customer(CUSTOMERS + random.random_range(0..CUSTOMERS)));
             let filter = OrderFilter { customer, ..OrderFilter::default() };
-            view.orders(&filter, None, 100).expect("a page")
+            view.list_orders(&filter.clone().into(), None, 100).expect("a page")
         });
     });
     group.bench_function("100 orders of a common item", |bench| {
         bench.iter(|| {
             let filter = OrderFilter { item: Some(1), ..OrderFilter::default() };
-            view.orders(&filter, Some(random.random_range(0..ORDERS)), 100).expect("a page")
+            view.list_orders(&filter.clone().into(), Some(random.random_range(0..ORDERS)), 100)
+                .expect("a page")
         });
     });
     group.bench_function("100 orders of an hour", |bench| {
@@ -120,17 +121,20 @@ fn pages(criterion: &mut Criterion, view: &View) {
             let from_ms = random.random_range(0..ORDERS * ORDER_INTERVAL_MS);
             let to_ms = Some(from_ms + 3_600_000);
             let filter = OrderFilter { from_ms: Some(from_ms), to_ms, ..OrderFilter::default() };
-            view.orders(&filter, None, 100).expect("a page")
+            view.list_orders(&filter.clone().into(), None, 100).expect("a page")
         });
     });
     group.bench_function("100 orders without a filter", |bench| {
         bench.iter(|| {
             let after = Some(random.random_range(0..ORDERS));
-            view.orders(&OrderFilter::default(), after, 100).expect("a page")
+            view.list_orders(&Default::default(), after, 100).expect("a page")
         });
     });
     group.bench_function("the newest 20 movements of an item", |bench| {
-        bench.iter(|| view.ledger(random.random_range(2..=ITEMS), None, 20).expect("a page"));
+        bench.iter(|| {
+            view.ledger((random.random_range(2..=ITEMS), &SourceFilter::default()), None, 20)
+                .expect("a page")
+        });
     });
     group.finish();
 }

@@ -170,7 +170,7 @@ fn queries(criterion: &mut Criterion) {
     });
     let all = OrderFilter::default();
     group.bench_function("page of 100 orders", |bench| {
-        bench.iter(|| view.orders(&all, Some(500), 100));
+        bench.iter(|| view.list_orders(&all.clone().into(), Some(500), 100));
     });
     group.finish();
 }

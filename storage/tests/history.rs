@@ -9,7 +9,8 @@ use pygmy_storage::{
     disk::{Batch, DirVolume, Engine, Key, Level, MemoryEngine, MemoryVolume, Volume},
     model::{
         BatchOrder, ChangeStock, Command, Order, OrderStatus, PlaceOrder, PlaceOrderLine,
-        PlaceOrders, Precondition, Proposal, PutItem, StockChange, StockReason, reference_key,
+        PlaceOrders, Precondition, Proposal, PutItem, Source, SourceFilter, StockChange,
+        StockReason, reference_key,
     },
     packed::History,
     persist::{
@@ -18,7 +19,7 @@ use pygmy_storage::{
         store::{self, StateStore},
         verify,
     },
-    query::{Movement, MovementReason, OrderFilter, View},
+    query::{Movement, MovementReason, OrderFilter, OrderListing, View},
     state::{Effects, State},
 };
 use rand::{Rng, SeedableRng};
@@ -96,6 +97,10 @@ impl Shop {
                     reservation: None,
                     index,
                     at_ms: self.now,
+                    source: Source::default(),
+                    counted: None,
+                    other_location: None,
+                    note: None,
                 };
                 self.movements.push((line.item, sale));
             }
@@ -112,6 +117,10 @@ impl Shop {
             reservation: None,
             index: self.state().applied().unwrap(),
             at_ms: self.now,
+            source: Source::default(),
+            counted: None,
+            other_location: None,
+            note: None,
         };
         self.movements.push((item, movement));
     }
@@ -195,9 +204,15 @@ impl Shop {
     fn newest(&self, filter: &OrderFilter, limit: usize) -> Vec<Arc<Order>> {
         let (view, mut before, mut rows) = (self.view(), None, Vec::new());
         loop {
-            let page = view.newest_orders(filter, before, limit).unwrap();
+            let page = view
+                .list_orders(
+                    &OrderListing { newest_first: true, ..filter.clone().into() },
+                    before,
+                    limit,
+                )
+                .unwrap();
             assert!(page.rows.len() <= limit);
-            rows.extend(page.rows);
+            rows.extend(page.rows.into_iter().map(|row| row.order));
             let Some(next) = page.next_after else { return rows };
             assert!(before.is_none_or(|before| next < before), "each page makes progress");
             before = Some(next);
@@ -208,9 +223,9 @@ impl Shop {
     fn found(&self, filter: &OrderFilter, limit: usize) -> Vec<Arc<Order>> {
         let (view, mut after, mut rows) = (self.view(), None, Vec::new());
         loop {
-            let page = view.orders(filter, after, limit).unwrap();
+            let page = view.list_orders(&filter.clone().into(), after, limit).unwrap();
             assert!(page.rows.len() <= limit);
-            rows.extend(page.rows);
+            rows.extend(page.rows.into_iter().map(|row| row.order));
             assert!(
                 page.next_after.is_none_or(|next| Some(next) > after),
                 "each page makes progress"
@@ -225,7 +240,7 @@ impl Shop {
     fn ledger(&self, item: u64, limit: usize) -> Vec<Movement> {
         let (view, mut before, mut rows) = (self.view(), None, Vec::new());
         loop {
-            let page = view.ledger(item, before, limit).unwrap();
+            let page = view.ledger((item, &SourceFilter::default()), before, limit).unwrap();
             assert!(page.rows.len() <= limit);
             rows.extend(page.rows);
             match page.next {
@@ -329,7 +344,7 @@ fn cursor_stays_valid_during_sales() {
     let mut rows = Vec::new();
     let mut before = None;
     loop {
-        let page = shop.view().ledger(5, before, 20).unwrap();
+        let page = shop.view().ledger((5, &SourceFilter::default()), before, 20).unwrap();
         rows.extend(page.rows);
         before = page.next;
         if before.is_none() {

@@ -25,7 +25,7 @@ use pygmy_harness::{
 use pygmy_storage::{
     disk::DirVolume,
     persist::{store::StateStore, verify::verify},
-    query::{OrderFilter, View},
+    query::View,
 };
 use rand::seq::IteratorRandom;
 use serde_json::{Value, json};
@@ -136,8 +136,8 @@ impl Drill {
 }
 
 fn customers(view: &View) -> Vec<Option<String>> {
-    let orders = view.orders(&OrderFilter::default(), None, 100).unwrap().rows;
-    orders.iter().map(|order| order.customer.as_deref().map(str::to_owned)).collect()
+    let orders = view.list_orders(&Default::default(), None, 100).unwrap().rows;
+    orders.iter().map(|row| row.order.customer.as_deref().map(str::to_owned)).collect()
 }
 
 /// Load, two killed leaders and a purge; then all data directories are deleted.

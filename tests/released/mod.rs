@@ -41,6 +41,8 @@ fn chosen(archives: &[Archive]) -> impl Iterator<Item = &Archive> {
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release, next_order: u64) {
+    // Older data is raised at once, but the newest level waits for its hour.
+    assert_eq!(cluster.status().await.level, 16, "{}", release.name);
     expect_content(cluster, release).await;
     expect_keys_replay(cluster, release).await;
     expect_writes_replay(cluster, release).await;
@@ -101,6 +103,25 @@ async fn open_data_directories(archive: &Archive) {
     assert!(cluster.stop(&last).await.success());
     fs::remove_dir_all(cluster.data(&last).join("db/state-0000000001")).unwrap();
     cluster.start_node(&last);
+    cluster.await_serving().await;
+    cluster.verify().await;
+}
+
+#[tokio::test]
+async fn majority_of_older_cluster_opens() {
+    let archive = &RELEASES[1];
+    let mut cluster = Cluster::prepare(archive.spec());
+    let release = archive.unpack(cluster.directory());
+    cluster.redirect_ports(release.ports);
+    cluster.set_clocks(release.time);
+    cluster.start_node("node1");
+    cluster.start_node("node2");
+    cluster.start_facade();
+    cluster.await_serving().await;
+    expect_content(&cluster, &release).await;
+    expect_new_writes(&cluster, &release, release.count("orders") as u64 + 1).await;
+
+    cluster.start_node("node3");
     cluster.await_serving().await;
     cluster.verify().await;
 }

@@ -17,12 +17,10 @@ pub struct ClusterStatus {
     #[serde(default)]
     pub maintenance: bool,
     /// The feature level in force: the features that members may use.
-    #[serde(default = "first_level")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1))]
     pub level: u8,
     /// The highest level that every member supports, as far as the leader knows. Above `level`
     /// until the leader raises it.
-    #[serde(default = "first_level")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1))]
     pub available_level: u8,
     /// All members.
@@ -87,10 +85,6 @@ impl MemberHealth {
             backup_age_s: None,
         }
     }
-}
-
-fn first_level() -> u8 {
-    1
 }
 
 /// `POST /v1/cluster/level`, and its reply.

@@ -178,7 +178,10 @@ async fn refusal_after_undecodable_success_settles_nothing() {
 /// The client refuses addresses of two clusters before it sends a request.
 #[tokio::test]
 async fn unsent_retry_stays_unknown() {
-    let cluster = |id| json!({"cluster_id": id, "leader": null, "term": 1, "members": []});
+    let cluster = |id| {
+        json!({"cluster_id": id, "leader": null, "term": 1,
+        "level": 17, "available_level": 17, "members": []})
+    };
     let old = Mock::script(vec![MockReply::json(200, cluster("old"))]).await;
     let new = Mock::script(vec![MockReply::json(200, cluster("new"))]).await;
     let store = Client::new(&format!("{},{}", old.url, new.url)).unwrap();

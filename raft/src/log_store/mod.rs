@@ -157,7 +157,7 @@ impl<E: Environment> LogStore<E> {
     }
 
     /// The index of the last entry that is synced. After a purge, that of the last purged entry.
-    pub fn written_index(&self) -> Option<u64> {
+    pub(crate) fn written_index(&self) -> Option<u64> {
         self.shared.cache.lock().written_index()
     }
 
@@ -169,7 +169,7 @@ impl<E: Environment> LogStore<E> {
     }
 
     /// Whether this log has never been part of a cluster.
-    pub fn is_pristine(&self) -> bool {
+    pub(crate) fn is_pristine(&self) -> bool {
         let cache = self.shared.cache.lock();
         cache.vote.is_none() && cache.last_log_id().is_none()
     }
@@ -179,7 +179,7 @@ impl<E: Environment> LogStore<E> {
     /// `has_applied` says whether the state contains entries.
     ///
     /// Errors: [`Error::Corrupt`]. A node that lost its vote must not take part.
-    pub fn check_vote(&self, has_applied: bool) -> Result<()> {
+    pub(crate) fn check_vote(&self, has_applied: bool) -> Result<()> {
         let cache = self.shared.cache.lock();
         let voted = cache.vote.map(|vote| vote.leader_id.term);
         let entries = cache.last_log_id().map_or(0, |id| id.leader_id.term);
@@ -207,12 +207,12 @@ impl<E: Environment> LogStore<E> {
     }
 
     /// The approximate bytes of the entries after an index.
-    pub fn bytes_after(&self, index: u64) -> u64 {
+    pub(crate) fn bytes_after(&self, index: u64) -> u64 {
         self.shared.cache.lock().sizes.bytes_after(index)
     }
 
     /// The lowest index after which there are at most this many bytes of entries, approximately.
-    pub fn index_before(&self, bytes: u64) -> u64 {
+    pub(crate) fn index_before(&self, bytes: u64) -> u64 {
         self.shared.cache.lock().sizes.index_before(bytes)
     }
 
@@ -223,7 +223,7 @@ impl<E: Environment> LogStore<E> {
     }
 
     /// Whether the disk hangs: more than 64 MiB of entries are not written yet.
-    pub fn writer_lags(&self) -> bool {
+    pub(crate) fn writer_lags(&self) -> bool {
         self.shared.cache.lock().writer_lags()
     }
 

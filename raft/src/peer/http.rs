@@ -143,12 +143,8 @@ impl HttpTransport {
     }
 
     fn client_builder(resolver: &Resolver) -> reqwest::ClientBuilder {
-        let builder = reqwest::Client::builder();
-        // Only Linux has this limit for unacknowledged data. Elsewhere such a connection ends with
-        // the timeout of its call, or with that of the kernel's retransmissions.
-        #[cfg(target_os = "linux")]
-        let builder = builder.tcp_user_timeout(KEEPALIVE * (KEEPALIVE_PROBES + 1));
-        builder
+        reqwest::Client::builder()
+            .tcp_user_timeout(KEEPALIVE * (KEEPALIVE_PROBES + 1))
             .no_proxy()
             .dns_resolver(resolver.clone())
             .connect_timeout(CONNECT_TIMEOUT)

@@ -64,7 +64,7 @@ pub enum CallError {
 
 impl CallError {
     /// Whether the request was certainly not delivered, and had no effect.
-    pub fn not_delivered(&self) -> bool {
+    pub(crate) fn not_delivered(&self) -> bool {
         match self {
             Self::Unreachable { .. } | Self::Refused { .. } => true,
             Self::Timeout { .. } | Self::Broken { .. } => false,
@@ -74,8 +74,8 @@ impl CallError {
 
 /// The way of a cluster whose members do not support [`Level::SERVED`].
 pub(crate) const OLDER_THAN_SERVED: &str = "members before version 0.7.0 cannot work beside this \
-    version. Either upgrade all members to 0.7.0 first and run `pygmy cluster raise-level`, or take \
-    a backup, stop all members, and start them with the new version";
+    version. Either upgrade all members to 0.7.0 first and run `pygmy cluster raise-level`, or \
+    take a backup, stop all members, and start them with the new version";
 
 /// Why a receiver refuses a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]

@@ -27,7 +27,7 @@ use crate::{
 };
 
 /// The bytes of a snapshot in one call.
-pub const SNAPSHOT_CHUNK_BYTES: usize = 1 << 20;
+pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 1 << 20;
 /// The largest body of a peer call. A full append and a chunk of a snapshot fit with a margin.
 pub const BODY_BYTES_MAX: usize = 16 << 20;
 
@@ -132,7 +132,7 @@ pub struct SnapshotChunk {
 /// The replies to [`PeerRequest`], variant by variant.
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
-// Released programs match its variants, so none can be boxed.
+// A reply lives only for its call, so a box would save nothing.
 #[allow(clippy::large_enum_variant)]
 pub enum PeerResponse<E: Environment> {
     /// To `Append`. The reply to a heartbeat has its time.

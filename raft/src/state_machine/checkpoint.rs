@@ -64,7 +64,7 @@ impl<E: Environment> StateMachine<E> {
     /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
     /// periodically without an apply, so that an idle node writes its last entries, removes
     /// erased data and indexes old references.
-    pub fn drive_checkpoint(&mut self) -> io::Result<()> {
+    pub(crate) fn drive_checkpoint(&mut self) -> io::Result<()> {
         self.end_or_start_checkpoint()?;
         let is_behind = self.running.is_some() && self.title_bytes >= BULK_TITLE_BYTES;
         self.read_views.set_checkpoint_behind(is_behind);

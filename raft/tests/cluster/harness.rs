@@ -29,11 +29,11 @@ use pygmy_raft::{
 use pygmy_storage::{
     disk::{DirVolume, Level, MemoryVolume, Volume, codec},
     model::{
-        Applied, Command, ItemId, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Policy,
+        Applied, Command, FullOrder, ItemId, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Policy,
         Precondition, PutItem,
     },
     persist::verify,
-    query::{OrderFilter, View},
+    query::View,
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot, task::JoinHandle};
 
@@ -691,7 +691,9 @@ pub(crate) fn purchase(name: &str) -> Command {
 /// The ids of all orders, by reference.
 pub(crate) fn orders_by_reference(view: &View) -> BTreeMap<String, Vec<u64>> {
     let mut found: BTreeMap<String, Vec<u64>> = BTreeMap::new();
-    for order in view.orders(&OrderFilter::default(), None, 1 << 20).unwrap().rows {
+    for FullOrder { order, .. } in
+        view.list_orders(&Default::default(), None, 1 << 20).unwrap().rows
+    {
         let reference = order.reference.as_deref().unwrap_or_default().to_owned();
         found.entry(reference).or_default().push(order.id);
     }

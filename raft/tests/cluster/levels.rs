@@ -10,9 +10,12 @@ use pygmy_raft::{
     node::{Freshness, RaiseError},
     proposal::WriteError,
 };
-use pygmy_storage::{disk::{Level, codec}, model::{Command, Outcome, PutItem}};
+use pygmy_storage::{
+    disk::{Level, codec},
+    model::{Command, CreateItem, Outcome},
+};
 
-use super::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};
+use super::harness::{Cluster, DEADLINE, Load, eventually, purchase, refused};
 
 /// Waits until every running node has applied the command that raised the level.
 pub(crate) async fn await_level(cluster: &Cluster, level: Level) {
@@ -22,11 +25,10 @@ pub(crate) async fn await_level(cluster: &Cluster, level: Level) {
     .await;
 }
 
-/// Replaces the item with a field of the newest feature level.
+/// Creates an item with a field of the newest feature level.
 fn newest_command() -> Command {
     let (title, topic) = ("Newest".to_owned(), "tests".to_owned());
-    let item = PutItem { id: ITEM, title, topic, is_stock_omitted: true, ..PutItem::default() };
-    Command::PutItem(item)
+    Command::CreateItem(CreateItem { title, topic, is_stock_omitted: true, ..Default::default() })
 }
 
 async fn raise(cluster: &Cluster, id: u64, level: Option<Level>) -> Result<Level, RaiseError> {
@@ -144,8 +146,7 @@ async fn upgraded_follower_names_missing_level() {
     cluster.stop(upgraded).await;
     cluster.adjust(upgraded, |_| {});
     cluster.start(upgraded).await;
-    let error =
-        refused(cluster.write(upgraded, None, newest_command(), DEADLINE).await);
+    let error = refused(cluster.write(upgraded, None, newest_command(), DEADLINE).await);
     assert!(matches!(error, WriteError::LevelTooLow(_)), "{error}");
 }
 
@@ -158,7 +159,8 @@ async fn refused_field_fails_no_other_write() {
     cluster.put_item(100).await;
     let follower = cluster.others(cluster.leader().await)[0];
     let results = cluster.ask(follower, move |node| async move {
-        let commands = (0..20).map(|n| if n % 4 == 1 { newest_command() } else { purchase("plain") });
+        let commands =
+            (0..20).map(|n| if n % 4 == 1 { newest_command() } else { purchase("plain") });
         join_all(commands.map(|command| node.write(None, command, DEADLINE))).await
     });
     for (n, result) in results.await.into_iter().enumerate() {
@@ -210,6 +212,21 @@ async fn earlier_version_is_refused_after_raise() {
     cluster.start(3).await;
     cluster.all_serve().await;
     cluster.assert_equal().await;
+}
+
+/// The node alone is no majority, so its data stays below level 16, like that of an old cluster.
+#[tokio::test(flavor = "multi_thread")]
+async fn member_before_served_level_is_told_its_ways() {
+    let cluster = Cluster::stopped(3).await;
+    cluster.start(1).await;
+    let proof = SecretProof::new(&cluster.name, "a secret of these tests");
+    let header = CallHeader { cluster: None, from: 0, target: 0, proof, level: Level::new(15) };
+    let join = codec::seal(&wire::PeerRequest::<Tokio>::Join(cluster.slots[2].member.clone()));
+    let transport = HttpTransport::new().unwrap();
+    let error = refused(transport.call(cluster.peer(1), header, join, DEADLINE).await).to_string();
+    for way in ["upgrade all members to 0.7.0", "stop all members"] {
+        assert!(error.contains(way), "{error}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

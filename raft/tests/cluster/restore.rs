@@ -14,7 +14,7 @@ use pygmy_raft::{
     member::{Member, NodeId},
     node::{Backup, Freshness, StartError},
     read_view::encode_raft,
-    restore::{Phase, RestoreError, Restored, restore, restore_corrected},
+    restore::{Phase, RestoreError, Restored, restore},
     types::alias::{LeaderId, LogId, StoredMembership},
 };
 use pygmy_storage::{
@@ -52,7 +52,8 @@ fn restore_into(volume: Arc<dyn Volume>, member: (NodeId, Member), backup: &[u8]
     let mut phases = Vec::new();
     let bytes: Arc<[u8]> = backup.into();
     let mut open = || Ok(Box::new(Cursor::new(bytes.clone())) as Box<dyn Read>);
-    let restored = restore::<Tokio>(&volume, member, &mut open, &mut |phase| phases.push(phase));
+    let restored =
+        restore::<Tokio>(&volume, member, u64::MAX, &mut open, &mut |phase| phases.push(phase));
     phases.dedup();
     (restored, phases)
 }
@@ -229,7 +230,7 @@ async fn log_time_in_future_is_reported_and_corrected() {
         let volume: Arc<dyn Volume> = Arc::new(cluster.memory(1));
         let mut open = || Ok(Box::new(Cursor::new(backup.clone())) as Box<dyn Read>);
         let member = member(&cluster, 1);
-        restore_corrected::<Tokio>(&volume, member, now_ms, &mut open, &mut |_| {}).unwrap();
+        restore::<Tokio>(&volume, member, now_ms, &mut open, &mut |_| {}).unwrap();
         cluster.start(1).await;
         cluster.all_serve().await;
         let retry = cluster.buy(1, "bought", DEADLINE).await.unwrap();

@@ -17,7 +17,7 @@ use pygmy_storage::{
     disk::codec,
     model::{ItemId, Order, OrderId, Outcome, Rejection},
     persist::verify,
-    query::{OrderFilter, View},
+    query::View,
     state::Check,
 };
 
@@ -227,13 +227,14 @@ impl Oracle {
 
     /// Compares the orders in the store with the replies that the clients got.
     pub(crate) fn check_orders(&self, view: &View, bought: &[Purchase], delivered: &[Delivery]) {
-        let Ok(mut page) = view.orders(&OrderFilter::default(), None, usize::MAX >> 1) else {
+        let Ok(page) = view.list_orders(&Default::default(), None, usize::MAX >> 1) else {
             return self.trace.violation("the orders cannot be read");
         };
         // The orders of the clerks have their own check.
-        page.rows.retain(|order| order.lines[0].item <= ITEMS);
+        let orders = page.rows.into_iter().map(|row| row.order);
+        let orders: Vec<_> = orders.filter(|order| order.lines[0].item <= ITEMS).collect();
         let mut found: BTreeMap<&str, Vec<&Order>> = BTreeMap::new();
-        for order in &page.rows {
+        for order in &orders {
             found.entry(order.reference.as_deref().unwrap_or_default()).or_default().push(order);
         }
         for purchase in bought {
@@ -253,7 +254,7 @@ impl Oracle {
         }
         let unexpected = found.keys();
         self.trace.expect(found.is_empty(), || format!("no client placed {unexpected:?}"));
-        self.check_stock(&page.rows, bought, delivered);
+        self.check_stock(&orders, bought, delivered);
     }
 
     /// Replays all changes of stock in log order: no item is oversold, and an order is rejected

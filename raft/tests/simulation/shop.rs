@@ -16,11 +16,11 @@ use openraft_rt::AsyncRuntime;
 use pygmy_storage::{
     Result,
     model::{
-        ChangeOrder, ChangeStock, Command, EntryKind, ItemId, KeyClaim, LineName, LogIndex, Order,
-        OrderChange, OrderId, Outcome, PlaceOrder, PlaceOrderLine, Precondition, PutItem,
-        RefundAmounts, ReservationChange, Reserve, StockChange, StockPolicy, StockReason,
+        ChangeOrder, ChangeStock, Command, EntryKind, FullOrder, ItemId, KeyClaim, LineName,
+        LogIndex, Order, OrderChange, OrderId, Outcome, PlaceOrder, PlaceOrderLine, Precondition,
+        PutItem, RefundAmounts, ReservationChange, Reserve, StockChange, StockPolicy, StockReason,
     },
-    query::{OrderFilter, View},
+    query::View,
 };
 
 use crate::{
@@ -114,8 +114,8 @@ impl Clerk {
             let command = match self.chance.index(23) {
                 _ if self.cluster.slots().all(|slot| self.lacks_item(slot, ITEM)) => item.clone(),
                 0..=4 => {
-                    let mut policy = StockPolicy::default();
-                    policy.commits = self.chance.percent(75);
+                    let policy =
+                        StockPolicy { commits: self.chance.percent(75), ..StockPolicy::default() };
                     Command::SetStockPolicy(policy)
                 }
                 // A low count makes sold units wait again.
@@ -313,11 +313,12 @@ fn stored(view: &View, confirmed: &mut Vec<Fact>) -> Result<Vec<Fact>> {
         let cents = if row.kind == EntryKind::Cancellation { 0 } else { row.money.cents };
         stored.push((row.index, row.order, row.kind.as_str(), cents));
     }
-    for order in view.orders(&OrderFilter::default(), None, usize::MAX >> 1)?.rows {
+    for FullOrder { order, amendment, .. } in
+        view.list_orders(&Default::default(), None, usize::MAX >> 1)?.rows
+    {
         if order.lines[0].item != ITEM {
             confirmed.push((order.index, order.id, "sale", order.total_cents));
         }
-        let amendment = view.full_order(order.id)?.and_then(|order| order.amendment);
         for shipment in amendment.iter().flat_map(|amendment| &amendment.shipments) {
             let units = shipment.lines.iter().map(|(_, units)| units).sum();
             stored.push((shipment.index, order.id, "shipment", units));

@@ -54,7 +54,7 @@ static ROUTER: LazyLock<matchit::Router<&'static Route>> = LazyLock::new(|| {
 });
 
 /// The paths with [`Mark::Health`]. A list, because each request is compared with it several times.
-pub static HEALTH: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
+pub(crate) static HEALTH: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
     routes().iter().filter(|route| route.is(Mark::Health)).map(|route| route.path).collect()
 });
 

@@ -4,7 +4,6 @@ use std::{
     collections::BTreeMap, net::SocketAddr, ops::RangeInclusive, path::PathBuf, time::Duration,
 };
 
-use pygmy_http::tls;
 use pygmy_raft::member::ClusterId;
 use pygmy_storage::model::Currency;
 

@@ -2,8 +2,6 @@
 
 use std::path::PathBuf;
 
-use pygmy_http::tls;
-
 use super::{
     TlsFiles,
     document::{Document, Value},

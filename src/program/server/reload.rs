@@ -11,7 +11,7 @@ use std::{
 use anyhow::{Context, Result, anyhow};
 use jiff::Timestamp;
 use pygmy_base::task::spawn_blocking;
-use pygmy_http::tls::{self, Tls, TlsFiles};
+use pygmy_http::tls::{Tls, TlsFiles};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, production::Node};
 use tokio::{
     signal::unix::{Signal, SignalKind, signal},

@@ -66,8 +66,8 @@ pub(crate) async fn read_changes(
     node: &Arc<Node>,
     after: LogIndex,
     limit: usize,
-) -> Result<ChangePage<ChangeRow>, ApiError> {
-    read(node, after, move |view| view.change_rows(after, limit)).await
+) -> Result<ChangePage, ApiError> {
+    read(node, after, move |view| view.changes(after, limit)).await
 }
 
 /// Reads at most `limit` changes after an index, without the first `skip` of them.
@@ -76,15 +76,15 @@ pub(super) async fn read_slice(
     after: LogIndex,
     skip: u64,
     limit: usize,
-) -> Result<ChangePage<ChangeRow>, ApiError> {
-    read(node, after, move |view| view.change_row_slice(after, skip, limit)).await
+) -> Result<ChangePage, ApiError> {
+    read(node, after, move |view| view.change_slice(after, skip, limit)).await
 }
 
 async fn read(
     node: &Arc<Node>,
     after: LogIndex,
-    query: impl FnOnce(&View) -> pygmy_storage::Result<Changes<ChangeRow>> + Send + 'static,
-) -> Result<ChangePage<ChangeRow>, ApiError> {
+    query: impl FnOnce(&View) -> pygmy_storage::Result<Changes> + Send + 'static,
+) -> Result<ChangePage, ApiError> {
     crate::errors::check_divergence(node)?;
     let view = node.view();
     let is_in_memory = view.state.changes_are_in_memory(after);

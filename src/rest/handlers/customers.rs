@@ -111,7 +111,7 @@ pub(super) async fn erase_order(
     let fields = PersonalFields { customer: true, reference, metadata, reasons };
     let plan = move |view: &View, _| {
         let Some(row) = view.full_order(id)? else { return Ok(None) };
-        Ok(Some((view.try_plan_order_erasure(&row, fields)?, None)))
+        Ok(Some((view.plan_order_erasure(&row, fields)?, None)))
     };
     erase_all(&api, &headers, Some(id), unshipped, plan).await
 }

@@ -298,7 +298,7 @@ pub(super) async fn ledger(
     let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());
     let has_sales = params.choice("sales", &["true", "false"]) == "true";
     params.finish()?;
-    let read = if has_sales { View::ledger_rows } else { View::ledger_rows_without_sales };
+    let read = if has_sales { View::ledger } else { View::ledger_without_sales };
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
     let page = read_blocking(move || read(&view, (id, &source), before, limit)).await?;

@@ -13,9 +13,12 @@ use std::io::{self, Read, Write};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-pub(crate) use self::{hash::hash_like, seal::seal_joined};
+pub(crate) use self::{
+    hash::{hash_like, hash64},
+    seal::seal_joined,
+};
 pub use self::{
-    hash::{hash_of, hash64, hash128},
+    hash::{hash_of, hash128},
     pack::Packer,
     seal::{HEADER_BYTES, seal, seal_body, seal_for, unseal, unseal_body},
 };

@@ -16,7 +16,7 @@ pub struct Space {
 impl Space {
     /// Snapshots, backups and other large files leave this much space for the log and the state, in
     /// bytes.
-    pub const RESERVE_BYTES: u64 = 48 << 20;
+    pub(crate) const RESERVE_BYTES: u64 = 48 << 20;
 
     /// The space of the file system with this directory or file.
     pub(crate) fn at(path: &Path) -> Result<Self> {

@@ -122,7 +122,7 @@ impl Error {
     /// This error of a read, as damage if the disk cannot read a sector. A copy from another place
     /// helps then, too.
     #[must_use]
-    pub fn bad_sector_as_damage(self) -> Self {
+    pub(crate) fn bad_sector_as_damage(self) -> Self {
         match self {
             Self::Io { context, source } if Errno::from_io_error(&source) == Some(Errno::IO) => {
                 Self::corrupt(context, source.to_string())

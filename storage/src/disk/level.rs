@@ -62,15 +62,13 @@ pub(crate) const COUNTS_WITHOUT_CUSTOMER: Level = Level(12);
 /// An import of orders carries the result of its proposer's search.
 pub(crate) const SEARCHED_IMPORTS: Level = Level(12);
 /// An import of orders adds only the sales and refunds that are missing, and reports its sums.
-pub const OVERLAPPING_IMPORTS: Level = Level(13);
+pub(crate) const OVERLAPPING_IMPORTS: Level = Level(13);
 /// A row of an import whose topic is absent can have one for a new item.
 pub(crate) const DEFAULT_TOPICS: Level = Level(13);
 /// Each reservation knows which of its units are not on the shelf.
 pub(crate) const WAITING_HOLDS: Level = Level(14);
 /// New lines of a reservation may keep its units of an inactive item.
 pub(crate) const KEPT_INACTIVE: Level = Level(14);
-/// An item says whether it needs a shipment.
-pub const SHIPPING_FLAGS: Level = Level(14);
 
 /// Writes have an author, facts have their own time, and items have that of their last count.
 pub const FACTS: Level = Level(15);
@@ -92,7 +90,7 @@ pub(crate) const SHELF_DEBTS: Level = Level(16);
 /// A parcel that has left is booked although its units were cancelled.
 pub(crate) const LATE_PARCELS: Level = Level(16);
 /// An item with shelves books an import, and a dated sale without a shipment, like any other.
-pub const EQUAL_BOOKS: Level = Level(16);
+pub(crate) const EQUAL_BOOKS: Level = Level(16);
 /// A dated line of a report, or a baseline, may name a removed location.
 pub(crate) const OLD_LINES: Level = Level(16);
 /// An item remembers its last SKUs, so that a late fact finds it.
@@ -113,7 +111,7 @@ pub(crate) const SUMMARIZED_KINDS: Level = Level(16);
 pub const STOCKROOM: Level = Level(16);
 /// The store remembers revoked tokens, the reports and refusals of each token, and the sales of
 /// unknown SKUs.
-pub const SENDERS: Level = Level(16);
+pub(crate) const SENDERS: Level = Level(16);
 /// A token can have the scope `shop`, and with it the orders whose references name its channel.
 pub const SHOPS: Level = Level(16);
 /// The back-orders of a hold take no units of other reservations when they are reported.

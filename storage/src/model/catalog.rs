@@ -177,7 +177,7 @@ impl Item {
     }
 
     /// The units in the pool that are not offered, although no customer waits because of them.
-    pub fn unoffered(&self) -> u64 {
+    pub(crate) fn unoffered(&self) -> u64 {
         self.kept().saturating_add(self.uncertain())
     }
 
@@ -473,17 +473,4 @@ impl SaleTerms {
     pub(crate) fn with_shipping(self, is_required: Option<bool>) -> Self {
         Self { commits: self.commits && is_required != Some(false), ..self }
     }
-}
-
-/// The optional fields that at least one item has.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct UsedItemFields {
-    /// [`Item::sku`].
-    pub sku: bool,
-    /// [`Item::metadata`].
-    pub metadata: bool,
-    /// [`Item::backorder_limit`], unless it is 0.
-    pub backorder_limit: bool,
-    /// [`Item::customer_limit`], unless it is 0.
-    pub customer_limit: bool,
 }

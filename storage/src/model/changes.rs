@@ -250,33 +250,21 @@ impl ChangeAction {
 
 /// A page of the change history.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ChangePage<T = Change> {
+pub struct ChangePage {
     /// The changes, in log order.
-    pub changes: Vec<T>,
+    pub changes: Vec<ChangeRow>,
     /// The next page starts after this index. All changes up to it have been returned.
     pub next_after: LogIndex,
 }
 
 /// The result of a request for changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Changes<T = Change> {
+pub enum Changes {
     /// A page of changes.
-    Page(ChangePage<T>),
+    Page(ChangePage),
     /// Some of the requested changes were pruned.
     Gone {
         /// The lowest index after which all changes are retained.
         oldest: LogIndex,
     },
-}
-
-impl Changes<ChangeRow> {
-    pub(crate) fn without_sources(self) -> Changes {
-        match self {
-            Self::Page(ChangePage { changes, next_after }) => Changes::Page(ChangePage {
-                changes: changes.iter().map(|row| row.change).collect(),
-                next_after,
-            }),
-            Self::Gone { oldest } => Changes::Gone { oldest },
-        }
-    }
 }

@@ -19,7 +19,7 @@ impl Item {
         self.expected.as_deref().map_or(&[], Vec::as_slice)
     }
 
-    pub fn expected_line(&self, reference: &str, location: &str) -> Option<&ExpectedLine> {
+    pub(crate) fn expected_line(&self, reference: &str, location: &str) -> Option<&ExpectedLine> {
         let mut lines = self.expected_lines().iter();
         lines.find(|line| (&*line.reference, &*line.location) == (reference, location))
     }

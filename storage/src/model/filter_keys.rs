@@ -12,7 +12,7 @@ pub fn item_key(item: ItemId) -> u64 {
 }
 
 /// The key of a customer in the filter of a chunk's summary.
-pub fn customer_key(customer: &str) -> u64 {
+pub(crate) fn customer_key(customer: &str) -> u64 {
     codec::hash64(2, customer.as_bytes())
 }
 

@@ -83,7 +83,7 @@ pub(crate) use self::{
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
     bound::Pickup,
-    catalog::{Item, UsedItemFields},
+    catalog::Item,
     changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},
     charges::{Charged, ChargedLine, Charges, LineCharge, OrderCharge},
     command::{
@@ -101,7 +101,7 @@ pub use self::{
     deductions::{Deduction, DeductionKind},
     discrepancies::{Discrepancies, Withholding},
     expected_line::ExpectedLine,
-    filter_keys::{customer_key, item_key, reference_key},
+    filter_keys::{item_key, reference_key},
     fulfillment::{Fulfillment, LineProgress, OpenLine, RETURNS_MAX, SHIPMENTS_MAX, Shipment},
     full_order::{FullOrder, Revision},
     growth::{Addition, Growth},
@@ -121,7 +121,7 @@ pub use self::{
     policy::{Policy, StockPolicy},
     prices::{LOWEST_WINDOW_MS, PriceHistory, PricePeriod, PriceSpan, Prices},
     refunds::{Sold, SoldLine},
-    registry::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
+    registry::{Registered, Registry, RegistryChange},
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
     reports::{GoneUnits, Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},

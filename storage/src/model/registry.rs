@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{LogIndex, Rejection};
 
 /// The most bytes of all names and values. Each checkpoint writes all of them.
-pub const REGISTRY_BYTES_MAX: usize = 512 << 10;
+pub(crate) const REGISTRY_BYTES_MAX: usize = 512 << 10;
 
 /// The value of a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

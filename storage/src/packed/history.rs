@@ -22,8 +22,8 @@ use crate::{
     Error, Result,
     disk::{Batch, Damage, Engine, Key, Level, Record, blob},
     model::{
-        Amendment, Cancellation, Change, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order,
-        OrderId, Pool, RefundRow,
+        Amendment, Cancellation, ChangeRow, ItemId, KeyRecord, LedgerRow, LogIndex, Order, OrderId,
+        Pool, RefundRow,
     },
 };
 
@@ -339,15 +339,6 @@ impl History {
         self.read(|engine| Chunk::read(engine, Key::Cancellations(number)))
     }
 
-    /// The changes of a chunk; `None` if it was deleted, which can happen to views that are not
-    /// pinned.
-    pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
-        let plain = |rows: Vec<ChangeRow>| rows.iter().map(|row| row.change).collect();
-        Ok(self
-            .change_rows(number)?
-            .map(|Chunk { first, rows }| Chunk { first, rows: plain(rows) }))
-    }
-
     pub(crate) fn change_rows(&self, number: u64) -> Result<Option<Chunk<ChangeRow>>> {
         self.read_retained(Key::Changes(number), |engine| super::change_chunk::read(engine, number))
     }
@@ -385,7 +376,7 @@ impl History {
     }
 
     /// The ledger rows of a chunk, for a scan.
-    pub fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
+    pub(crate) fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
         self.read(|engine| self.ledger.get(engine, Key::Ledger(number), Access::Sequential))
     }
 }

@@ -77,7 +77,7 @@ impl<T> Default for Sequence<T> {
 
 impl<T: Clone> Sequence<T> {
     /// A sequence with these rows in memory, the first of which has the number `base`.
-    pub fn with_rows(base: u64, rows: impl IntoIterator<Item = T>) -> Self {
+    pub(crate) fn with_rows(base: u64, rows: impl IntoIterator<Item = T>) -> Self {
         Self { base, rows: rows.into_iter().collect() }
     }
 
@@ -132,7 +132,7 @@ impl<T: Clone> Sequence<T> {
     }
 
     /// The chunks with the rows from a number on.
-    pub fn chunks_from(&self, number: u64) -> Range<u64> {
+    pub(crate) fn chunks_from(&self, number: u64) -> Range<u64> {
         number / CHUNK_ROWS..self.next().div_ceil(CHUNK_ROWS)
     }
 
@@ -167,7 +167,7 @@ impl<T: Clone> Sequence<T> {
     }
 
     /// Removes the rows below a number from memory.
-    pub fn drop_below(&mut self, number: u64) {
+    pub(crate) fn drop_below(&mut self, number: u64) {
         let target = number.min(self.next());
         if let Some(count) = target.checked_sub(self.base) {
             let count = usize::try_from(count).expect("bounded by a length in memory");

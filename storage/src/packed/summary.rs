@@ -229,7 +229,7 @@ impl Summary {
     }
 
     /// The summary of a chunk in a cluster of this feature level.
-    pub fn for_level<T: Indexed>(chunk: &Chunk<Arc<T>>, level: Level) -> Self {
+    pub(crate) fn for_level<T: Indexed>(chunk: &Chunk<Arc<T>>, level: Level) -> Self {
         Self::build(chunk, Detail::at::<T>(level))
     }
 

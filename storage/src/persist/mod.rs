@@ -12,4 +12,4 @@ pub mod store;
 pub mod verify;
 
 pub(crate) use self::pages::*;
-pub use self::{carry_over::CarryOver, correction::Correction, pages::page_of};
+pub use self::{carry_over::CarryOver, correction::Correction};

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The page of an item or a reservation.
-pub fn page_of(id: u64) -> u64 {
+pub(crate) fn page_of(id: u64) -> u64 {
     id / PAGE_IDS
 }
 

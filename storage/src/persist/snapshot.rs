@@ -310,12 +310,9 @@ pub fn verify_times(
 
 /// Copies a snapshot with other Raft data. The snapshot is checked while it is read: the copy is
 /// complete only if this returns `Ok`.
-pub fn rewrite(input: &mut dyn Read, out: &mut dyn Write, raft: &[u8]) -> Result<u64> {
-    rewrite_corrected(input, out, raft, None)
-}
-
-/// Like [`rewrite`], with the correction that [`verify_times`] computed for the same snapshot.
-pub fn rewrite_corrected(
+///
+/// `correction` is what [`verify_times`] has computed for the same snapshot.
+pub fn rewrite(
     input: &mut dyn Read,
     out: &mut dyn Write,
     raft: &[u8],

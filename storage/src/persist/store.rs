@@ -289,18 +289,9 @@ fn verify_file(
 
 /// Copies a snapshot into a volume with other Raft data, and returns the name of the file, to be
 /// [installed](StateStore::install). Calls `progress` after each mebibyte.
+///
+/// `correction` is what [`snapshot::verify_times`] has computed for the same snapshot.
 pub fn copy_snapshot(
-    volume: &dyn Volume,
-    from: &mut dyn Read,
-    raft: &[u8],
-    progress: &mut dyn FnMut(),
-) -> Result<&'static str> {
-    copy_corrected_snapshot(volume, from, raft, None, progress)
-}
-
-/// Like [`copy_snapshot`], with the correction that [`snapshot::verify_times`] computed for the
-/// same snapshot.
-pub fn copy_corrected_snapshot(
     volume: &dyn Volume,
     from: &mut dyn Read,
     raft: &[u8],
@@ -310,7 +301,7 @@ pub fn copy_corrected_snapshot(
     let mut file = volume.create_file(RESTORED)?;
     let out = Throttled::new(&mut *file, progress);
     let mut out = std::io::BufWriter::with_capacity(1 << 18, out);
-    snapshot::rewrite_corrected(from, &mut out, raft, correction)?;
+    snapshot::rewrite(from, &mut out, raft, correction)?;
     drop(out);
     file.commit()?;
     Ok(RESTORED)

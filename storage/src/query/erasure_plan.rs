@@ -43,11 +43,7 @@ impl View {
 
     /// The command that erases data from an order, its reservation and their idempotency records.
     /// It has a limited size: plan again after it, until it names no record.
-    pub fn try_plan_order_erasure(
-        &self,
-        order: &FullOrder,
-        fields: PersonalFields,
-    ) -> Result<Erase> {
+    pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Result<Erase> {
         self.plan_repeated(std::slice::from_ref(order), false, &BTreeSet::new(), fields)
     }
 
@@ -62,16 +58,6 @@ impl View {
     pub fn first_held(&self, erase: &Erase) -> Option<ReservationId> {
         let status = |id| self.state.holds.all().get(id).map(|row| row.status);
         erase.reservations.iter().find(|id| status(*id) == Some(ReservationStatus::Held)).copied()
-    }
-
-    /// Like [`try_plan_order_erasure`](Self::try_plan_order_erasure), for a caller that cannot
-    /// handle a damaged history.
-    ///
-    /// # Panics
-    ///
-    /// If an idempotency record cannot be read.
-    pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Erase {
-        self.try_plan_order_erasure(order, fields).expect("the history is readable")
     }
 
     /// Like [`plan_order_erasure`](Self::plan_order_erasure), for several orders and reservations.

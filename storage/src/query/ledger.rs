@@ -32,6 +32,13 @@ pub struct Movement {
     pub index: LogIndex,
     /// Log time of the change.
     pub at_ms: LogTimeMs,
+    /// Who has reported it, and where and when it happened.
+    pub source: Source,
+    /// The units that a count has found.
+    pub counted: Option<u64>,
+    /// The other end of a transfer.
+    pub other_location: Option<Arc<str>>,
+    pub note: Option<Arc<str>>,
 }
 
 /// The reason of a movement.
@@ -72,56 +79,30 @@ pub struct LedgerPage<T = Movement> {
     pub next: Option<LedgerCursor>,
 }
 
-/// Movements, each with its item.
-type Movements = Vec<(ItemId, Movement)>;
 type DeletedSkus = BTreeMap<(ItemId, LogIndex), Option<Arc<str>>>;
 
-/// A [`Movement`] with the fields that this closed type lacks.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MovementRow {
-    pub movement: Movement,
-    pub source: Source,
-    /// The units that a count has found.
-    pub counted: Option<u64>,
-    /// The other end of a transfer.
-    pub other_location: Option<Arc<str>>,
-    pub note: Option<Arc<str>>,
-}
-
 impl View {
-    /// The movements of an item's stock before a cursor, newest first. Deleted items have them as
-    /// well.
+    /// The movements of an item's stock from some sources before a cursor, newest first. Deleted
+    /// items have them as well.
     ///
     /// Reads a limited number of packed chunks: see
     /// [`CHUNKS_READ_MAX`](crate::packed::CHUNKS_READ_MAX).
     pub fn ledger(
         &self,
-        item: ItemId,
-        before: Option<LedgerCursor>,
-        limit: usize,
-    ) -> Result<LedgerPage> {
-        let LedgerPage { rows, next } =
-            self.ledger_rows((item, &SourceFilter::default()), before, limit)?;
-        Ok(LedgerPage { rows: rows.into_iter().map(|row| row.movement).collect(), next })
-    }
-
-    /// The same for some sources, and with them.
-    pub fn ledger_rows(
-        &self,
         (item, filter): (ItemId, &SourceFilter),
         before: Option<LedgerCursor>,
         limit: usize,
-    ) -> Result<LedgerPage<MovementRow>> {
+    ) -> Result<LedgerPage> {
         self.selected_rows((item, Selection::of(self, filter)), before, limit)
     }
 
     /// The same without sales and their shipments.
-    pub fn ledger_rows_without_sales(
+    pub fn ledger_without_sales(
         &self,
         (item, filter): (ItemId, &SourceFilter),
         before: Option<LedgerCursor>,
         limit: usize,
-    ) -> Result<LedgerPage<MovementRow>> {
+    ) -> Result<LedgerPage> {
         // No sale is below row 0 of the orders.
         let before = LedgerCursor { orders: 0, ledger: before.map_or(u64::MAX, |at| at.ledger) };
         let selection = Selection::of(self, filter).without_sales();
@@ -133,7 +114,7 @@ impl View {
         (item, selection): (ItemId, Selection<'_>),
         before: Option<LedgerCursor>,
         limit: usize,
-    ) -> Result<LedgerPage<MovementRow>> {
+    ) -> Result<LedgerPage> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
         let has_item = |summary: &Summary| summary.may_have_item(item);
         let criteria = Criteria {
@@ -193,19 +174,6 @@ impl View {
         selection.finish(LedgerPage { rows, next: more.then_some(next) })
     }
 
-    /// The movements of all items in a period, oldest first, from a cursor on, and the next cursor.
-    /// Returns about `limit` of them, and reads at most as many orders. May wait for the disk.
-    pub fn movements(
-        &self,
-        period_ms: Range<LogTimeMs>,
-        from: Option<LedgerCursor>,
-        limit: usize,
-    ) -> Result<(Movements, Option<LedgerCursor>)> {
-        let LedgerPage { rows, next } =
-            self.movement_rows((period_ms, &SourceFilter::default()), from, limit)?;
-        Ok((rows.into_iter().map(|(item, row)| (item, row.movement)).collect(), next))
-    }
-
     /// The SKUs of the items that were deleted since a time, by item and log index of the deletion.
     pub fn deleted_skus(&self, since_ms: LogTimeMs) -> Result<DeletedSkus> {
         let mut found = BTreeMap::new();
@@ -223,13 +191,14 @@ impl View {
         Ok(found)
     }
 
-    /// Like [`movements`](Self::movements), with their sources.
-    pub fn movement_rows(
+    /// The movements of all items in a period from some sources, oldest first, from a cursor on.
+    /// Returns about `limit` of them, and reads at most as many orders. May wait for the disk.
+    pub fn movements(
         &self,
         (period_ms, filter): (Range<LogTimeMs>, &SourceFilter),
         from: Option<LedgerCursor>,
         limit: usize,
-    ) -> Result<LedgerPage<(ItemId, MovementRow)>> {
+    ) -> Result<LedgerPage<(ItemId, Movement)>> {
         let LedgerCursor { orders, ledger } = from.unwrap_or(LedgerCursor { orders: 0, ledger: 0 });
         let mut sales = Rows::new(self, self.state.orders.sales(), Self::order_chunk, orders);
         let mut changes = Rows::new(
@@ -305,8 +274,8 @@ fn sold_units(order: &Order, item: ItemId) -> Option<u64> {
 }
 
 /// The sale of an item by an order.
-fn sale_of(order: &Order, units: u64) -> MovementRow {
-    let movement = Movement {
+fn sale_of(order: &Order, units: u64) -> Movement {
+    Movement {
         delta: i64::try_from(units).map_or(i64::MIN, |units| -units),
         reason: MovementReason::Sold,
         reference: order.reference.clone(),
@@ -314,9 +283,6 @@ fn sale_of(order: &Order, units: u64) -> MovementRow {
         reservation: order.reservation,
         index: order.index,
         at_ms: order.placed_ms,
-    };
-    MovementRow {
-        movement,
         source: order.source.clone(),
         counted: None,
         other_location: None,
@@ -324,8 +290,8 @@ fn sale_of(order: &Order, units: u64) -> MovementRow {
     }
 }
 
-fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<MovementRow> {
-    let movement = Movement {
+fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<Movement> {
+    Some(Movement {
         delta: selection.delta(row)?,
         reason: match row.reason {
             StockReason::Sold => MovementReason::Sold,
@@ -336,13 +302,9 @@ fn change_of(row: &LedgerRow, selection: &Selection<'_>) -> Option<MovementRow> 
         reservation: None,
         index: row.index,
         at_ms: row.at_ms,
-    };
-    let (source, other_location) = (row.source.clone(), row.other_location.clone());
-    Some(MovementRow {
-        movement,
-        source,
+        source: row.source.clone(),
         counted: row.counted,
-        other_location,
+        other_location: row.other_location.clone(),
         note: row.note.clone(),
     })
 }

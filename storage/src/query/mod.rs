@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 pub(crate) use self::orders::*;
 pub use self::{
-    ledger::{LedgerCursor, LedgerPage, Movement, MovementReason, MovementRow},
+    ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
     order_listing::{OrderFilter, OrderListing, OrderPage},
     past_orders::Searches,
     reservations::ReservationFilter,
@@ -32,6 +32,7 @@ pub use self::{
     shelf_moves::ShelfUnits,
     stocktake::{Counted, Stocktake},
 };
+pub use crate::state::OrderLocation;
 use crate::{
     Result,
     apply::catalog::codes,
@@ -43,7 +44,6 @@ use crate::{
     packed::{CHUNK_ROWS, History, Pin},
     state::State,
 };
-pub use crate::{model::UsedItemFields, state::OrderLocation};
 
 /// A state at one log index with its history. The state machine publishes views.
 #[derive(Debug, Clone)]
@@ -72,21 +72,6 @@ impl View {
     /// An item.
     pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
         self.state.item(id)
-    }
-
-    /// The optional fields of the items, for released programs. Reads all items, unless the first
-    /// ones have all fields.
-    pub fn item_fields(&self) -> UsedItemFields {
-        let mut used = UsedItemFields { sku: self.state.has_skus(), ..UsedItemFields::default() };
-        for item in self.state.catalog.items().values() {
-            used.metadata |= !item.metadata.is_empty();
-            used.backorder_limit |= item.backorder_limit.unwrap_or(0) > 0;
-            used.customer_limit |= item.customer_limit > 0;
-            if used.metadata && used.backorder_limit && used.customer_limit {
-                break;
-            }
-        }
-        used
     }
 
     /// The item with a SKU.
@@ -151,11 +136,6 @@ impl View {
     /// The changes after an index, about `limit` of them: those of one log index stay together.
     /// Reads the engine for rows that left memory.
     pub fn changes(&self, after: LogIndex, limit: usize) -> Result<Changes> {
-        self.change_rows(after, limit).map(Changes::without_sources)
-    }
-
-    /// The same with their sources.
-    pub fn change_rows(&self, after: LogIndex, limit: usize) -> Result<Changes<ChangeRow>> {
         let log = &self.state.changes;
         if after < log.complete_after() {
             return Ok(Changes::Gone { oldest: log.complete_after() });
@@ -184,16 +164,6 @@ impl View {
     /// At most `limit` changes after an index, without the first `skip` of them. Unlike a page of
     /// [`View::changes`], this may end within the changes of the index after `next_after`.
     pub fn change_slice(&self, after: LogIndex, skip: u64, limit: usize) -> Result<Changes> {
-        self.change_row_slice(after, skip, limit).map(Changes::without_sources)
-    }
-
-    /// The same with their sources.
-    pub fn change_row_slice(
-        &self,
-        after: LogIndex,
-        skip: u64,
-        limit: usize,
-    ) -> Result<Changes<ChangeRow>> {
         let log = &self.state.changes;
         if after < log.complete_after() {
             return Ok(Changes::Gone { oldest: log.complete_after() });
@@ -266,7 +236,7 @@ impl ChangePageBuilder {
     }
 
     /// The page, followed by another one.
-    fn partial(self) -> Changes<ChangeRow> {
+    fn partial(self) -> Changes {
         let next_after = self.changes.last().map_or(self.after, |last| last.index);
         Changes::Page(ChangePage { changes: self.changes, next_after })
     }

@@ -2,7 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{AmendmentReader, Page, View, orders::AmendedKeys, search::fold};
+use super::{AmendmentReader, View, orders::AmendedKeys, search::fold};
 use crate::{
     Result,
     model::{
@@ -45,7 +45,7 @@ pub struct OrderListing {
     /// Whether it begins with the highest number.
     pub newest_first: bool,
     /// Whether the customer of the sale matches, too, after a correction.
-    pub(crate) has_former: bool,
+    pub has_former: bool,
     /// Only those of an actor or a channel.
     pub source: SourceFilter,
     /// Open orders that are bound to this location.
@@ -67,13 +67,6 @@ pub struct OrderPage {
     pub rows: Vec<FullOrder>,
     /// The next page continues after this number; `None` on the last one.
     pub next_after: Option<OrderId>,
-}
-
-impl From<OrderPage> for Page<Order> {
-    fn from(page: OrderPage) -> Self {
-        let rows = page.rows.into_iter().map(|row| row.order).collect();
-        Self { rows, next_after: page.next_after }
-    }
 }
 
 impl OrderListing {
@@ -109,28 +102,6 @@ impl OrderListing {
 }
 
 impl View {
-    /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.
-    /// See [`View::list_orders`].
-    pub fn orders(
-        &self,
-        filter: &OrderFilter,
-        after: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Page<Order>> {
-        self.scan_orders(&filter.clone().into(), after, limit).map(Page::from)
-    }
-
-    /// Like [`View::orders`], but newest first: orders with numbers below `before`.
-    pub fn newest_orders(
-        &self,
-        filter: &OrderFilter,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Page<Order>> {
-        let listing = OrderListing { newest_first: true, ..filter.clone().into() };
-        self.scan_orders(&listing, before, limit).map(Page::from)
-    }
-
     /// The orders of a listing that follow the one with the number `after`.
     ///
     /// Reads a limited number of packed chunks: see

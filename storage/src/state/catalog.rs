@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The fewest ledger rows that stay in memory.
-pub const RECENT_LEDGER: u64 = 1024;
+pub(crate) const RECENT_LEDGER: u64 = 1024;
 
 /// Every item has the invariants of [`Item`], and every derived field equals what the items yield.
 #[derive(Debug, Clone, Default)]
@@ -161,11 +161,6 @@ impl State {
     /// Whether an item is sold out, so that a restock has an effect.
     pub fn has_sold_out(&self) -> bool {
         !self.catalog.sold_out.is_empty()
-    }
-
-    /// Whether an item has a SKU.
-    pub fn has_skus(&self) -> bool {
-        !self.catalog.skus.is_empty()
     }
 }
 

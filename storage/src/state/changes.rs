@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// The fewest changes that stay in memory.
-pub const RECENT_CHANGES: u64 = 4096;
+pub(crate) const RECENT_CHANGES: u64 = 4096;
 
 /// The retained changes. They are pruned in whole chunks, because rows that have left memory cannot
 /// be counted one by one, and the number pruned must not depend on which rows are in memory.

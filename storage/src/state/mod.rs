@@ -36,10 +36,9 @@ pub(crate) use self::{
     table::*, unknown_sales::*,
 };
 pub use self::{
-    catalog::{ItemPage, RECENT_LEDGER},
-    changes::RECENT_CHANGES,
+    catalog::ItemPage,
     check::Check,
-    orders::{OrderLocation, RECENT_CANCELLATIONS, RECENT_ORDERS},
+    orders::{OrderLocation, RECENT_ORDERS},
 };
 pub use crate::packed::Packed;
 use crate::{
@@ -54,9 +53,9 @@ use crate::{
 /// Log entries between two hashes in the [`State::hash_ring`].
 pub const HASH_RING_INTERVAL: u64 = 1024;
 /// Number of hashes in the ring.
-pub const HASH_RING_LENGTH: usize = 64;
+pub(crate) const HASH_RING_LENGTH: usize = 64;
 /// Item or reservation ids on one page of a checkpoint.
-pub const PAGE_IDS: u64 = 32;
+pub(crate) const PAGE_IDS: u64 = 32;
 
 /// The working state: a value. Changed only by [`crate::apply`], which keeps the invariants between
 /// the parts: for example, the reserved units of an item are the sum over the held reservations.

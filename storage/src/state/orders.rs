@@ -31,7 +31,7 @@ use crate::{
 /// The fewest orders that stay in memory after they are packed.
 pub const RECENT_ORDERS: u64 = 4096;
 /// The fewest cancellations, and the fewest returns of the journal, that stay in memory.
-pub const RECENT_CANCELLATIONS: u64 = 1024;
+pub(crate) const RECENT_CANCELLATIONS: u64 = 1024;
 
 /// Orders are numbered in log order. One that is in memory has its amendment there, too.
 #[derive(Debug, Clone, Default)]
@@ -178,7 +178,7 @@ impl State {
     }
 
     /// The status of an order at this log index.
-    pub fn status_of(&self, order: &Order) -> OrderStatus {
+    pub(crate) fn status_of(&self, order: &Order) -> OrderStatus {
         match self.orders.cancelled.contains_key(&order.id) {
             true => OrderStatus::Cancelled,
             false => OrderStatus::Placed,

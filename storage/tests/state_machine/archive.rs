@@ -122,7 +122,8 @@ fn erasure_includes_changes_after_its_plan() {
     let mut m = with_old_orders();
     m.run(give_back(1, "secret"));
     let fields = PersonalFields { customer: true, reasons: true, ..PersonalFields::default() };
-    let erase = m.view().plan_order_erasure(&m.view().full_order(1).unwrap().unwrap(), fields);
+    let erase =
+        m.view().plan_order_erasure(&m.view().full_order(1).unwrap().unwrap(), fields).unwrap();
     let late = [patch(1, None, Some("secret")), cancel(&m.view(), 1, Some("secret"))];
     let late = [0, 1].map(|n| keyed(&format!("late {n}"), 1000, late[n].clone()));
     late.iter().for_each(|proposal| drop(m.apply(proposal)));

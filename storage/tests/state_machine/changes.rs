@@ -2,10 +2,7 @@
 
 use pygmy_storage::{
     Error,
-    model::{
-        Change, ChangeAction, ChangeKind, ChangePage, Changes, Command, DeleteItem, Policy,
-        Precondition,
-    },
+    model::{Change, ChangeAction, ChangeKind, Changes, Command, DeleteItem, Policy, Precondition},
     persist::store,
 };
 
@@ -18,7 +15,7 @@ fn follow(m: &Machine, mut after: u64, limit: usize) -> Vec<Change> {
         let Changes::Page(page) = m.view().changes(after, limit).unwrap() else { panic!("gone") };
         let indexes: Vec<u64> = page.changes.iter().map(|change| change.index).collect();
         assert!(indexes.iter().all(|index| (after + 1..=page.next_after).contains(index)));
-        all.extend(page.changes);
+        all.extend(page.changes.iter().map(|row| row.change));
         if page.next_after == m.view().index() {
             return all;
         }
@@ -120,10 +117,13 @@ fn slices_divide_the_changes_of_an_index() {
     for after in 0..=view.index() {
         let later: Vec<_> = all.iter().filter(|change| change.index > after).copied().collect();
         for (skip, limit) in [(0, 1), (0, 4), (7, 256), (1001, 2), (1020, 3000), (9000, 1)] {
-            let slice = view.change_slice(after, skip as u64, limit).unwrap();
-            let changes = later.iter().skip(skip).take(limit).copied().collect();
+            let Changes::Page(slice) = view.change_slice(after, skip as u64, limit).unwrap() else {
+                panic!("gone")
+            };
+            let changes = later.iter().skip(skip).take(limit);
+            assert!(slice.changes.iter().map(|row| &row.change).eq(changes));
             let next_after = later.get(skip + limit).map_or(view.index(), |next| next.index - 1);
-            assert_eq!(slice, Changes::Page(ChangePage { changes, next_after }));
+            assert_eq!(slice.next_after, next_after);
         }
     }
 }
@@ -210,10 +210,9 @@ fn each_change_has_source_of_its_entry() {
             (1503, None, None),
         ] {
             let view = m.view();
-            for (found, at) in [
-                (view.change_row_slice(after, skip as u64, 1), 0),
-                (view.change_rows(after, 2000), skip),
-            ] {
+            for (found, at) in
+                [(view.change_slice(after, skip as u64, 1), 0), (view.changes(after, 2000), skip)]
+            {
                 let Changes::Page(page) = found.unwrap() else { panic!("it is retained") };
                 let source = page.changes[at].source.clone().unwrap_or_default();
                 assert_eq!((source.actor.as_deref(), source.channel.as_deref()), (actor, channel));

@@ -129,14 +129,14 @@ fn revision_outlives_erasure_age_and_restart() {
     let id = book(&mut m, report(7, 2, &shipped, false));
     let fields = PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
     let row = m.view().full_order(id).unwrap().unwrap();
-    m.run(Command::Erase(m.view().plan_order_erasure(&row, fields)));
+    m.run(Command::Erase(m.view().plan_order_erasure(&row, fields).unwrap()));
     m.run(stock_policy(false));
     m.age_orders();
     let mut m = m.restarted();
     assert!(m.state().amendment(id).is_none(), "it is cold");
     let filter = OrderFilter { item: Some(1), ..OrderFilter::default() };
-    let found = m.view().orders(&filter, None, 10).unwrap().rows;
-    assert_eq!(Vec::from_iter(found.iter().map(|order| order.id)), [1, id]);
+    let found = m.view().list_orders(&filter.clone().into(), None, 10).unwrap().rows;
+    assert_eq!(Vec::from_iter(found.iter().map(|row| row.order.id)), [1, id]);
 
     assert_eq!(book(&mut m, report(7, 1, &sold, false)), id);
     assert_eq!(stock(&m, 1), [8, 1, 6]);

@@ -7,7 +7,7 @@ use pygmy_storage::{
     disk::{Level, MemoryVolume},
     model::{
         CancelOrder, Cancellation, Command, Item, Order, Outcome, Policy, Reservation,
-        ReservationStatus,
+        ReservationStatus, SourceFilter,
     },
     persist::{snapshot, store},
     query::{OrderFilter, View},
@@ -83,8 +83,7 @@ fn corrected(m: &Machine) -> Machine {
     assert_eq!(header.log_time_ms, m.state().log_time_ms());
     let (mut restored, _) = Machine::open(Arc::new(MemoryVolume::new()));
     let (volume, from) = (&*restored.volume, &mut &backup[..]);
-    let copied =
-        store::copy_corrected_snapshot(volume, from, b"raft", correction.as_ref(), &mut || ());
+    let copied = store::copy_snapshot(volume, from, b"raft", correction.as_ref(), &mut || ());
     let View { state, history } = restored.store.install(copied.unwrap(), &mut || ()).unwrap();
     (restored.apply_state, restored.history) = (ApplyState::new(state), history);
     restored
@@ -95,8 +94,8 @@ fn orders(view: &View, from_ms: Option<u64>, to_ms: Option<u64>) -> Vec<Arc<Orde
     let filter = OrderFilter { from_ms, to_ms, ..OrderFilter::default() };
     let (mut after, mut orders) = (None, Vec::new());
     loop {
-        let page = view.orders(&filter, after, 1000).unwrap();
-        orders.extend(page.rows);
+        let page = view.list_orders(&filter.clone().into(), after, 1000).unwrap();
+        orders.extend(page.rows.into_iter().map(|row| row.order));
         match page.next_after {
             Some(next) => after = Some(next),
             None => return orders,
@@ -134,7 +133,8 @@ fn correction_sets_later_times_to_now() {
             let expected = Item { created_ms, updated_ms, ..Item::clone(&before) };
             assert_eq!(**view.item(before.id).unwrap(), expected);
         }
-        let movements = |view: &View| view.ledger(99, None, 100).unwrap().rows;
+        let movements =
+            |view: &View| view.ledger((99, &SourceFilter::default()), None, 100).unwrap().rows;
         assert_eq!(movements(&jumped)[0].at_ms, NOW + ahead_ms + 1);
         assert_eq!(movements(&view)[0].at_ms, NOW);
 
@@ -225,7 +225,7 @@ fn snapshot_without_later_times_is_copied_unchanged() {
     assert_eq!(correction, None);
     let mut copy = Vec::new();
     let raft = m.state().raft();
-    snapshot::rewrite_corrected(&mut &backup[..], &mut copy, raft, None).unwrap();
+    snapshot::rewrite(&mut &backup[..], &mut copy, raft, None).unwrap();
     assert!(copy == backup);
     let (_, correction) = snapshot::verify_times(&mut &backup[..], NOW - 1).unwrap();
     assert!(correction.is_some());
@@ -238,6 +238,6 @@ fn correction_of_another_snapshot_is_refused() {
     let (_, correction) = snapshot::verify_times(&mut &backup(&m)[..], NOW).unwrap();
     m.apply(&at(NOW + HOUR, order(&[(1, 1)])));
     let (other, mut copy) = (backup(&m), Vec::new());
-    let copied = snapshot::rewrite_corrected(&mut &other[..], &mut copy, b"", correction.as_ref());
+    let copied = snapshot::rewrite(&mut &other[..], &mut copy, b"", correction.as_ref());
     assert!(copied.unwrap_err().is_damage());
 }

@@ -190,7 +190,8 @@ fn erasure_removes_counts_of_its_customer() {
     let fields = PersonalFields { customer: true, ..PersonalFields::default() };
     let (by_customer, _) = m.view().plan_erasure("ada", fields, None).unwrap();
     assert_eq!(counted_after(m, Command::Erase(by_customer)), [0, 1]);
-    let by_order = m.view().plan_order_erasure(&m.view().full_order(2).unwrap().unwrap(), fields);
+    let by_order =
+        m.view().plan_order_erasure(&m.view().full_order(2).unwrap().unwrap(), fields).unwrap();
     assert_eq!(counted_after(m, Command::Erase(by_order)), [0, 0]);
     machine.restarted().assert_consistent();
 }

@@ -56,7 +56,7 @@ fn each_kind_of_read_marks_damage() {
     let (_, intact) = with_packed_orders();
     let reads: [fn(&Machine) -> Result<()>; 4] = [
         |m| m.view().order(1).map(drop),
-        |m| m.view().orders(&Default::default(), None, 10).map(drop),
+        |m| m.view().list_orders(&Default::default(), None, 10).map(drop),
         |m| store::build_snapshot(&*m.volume, &m.view(), &mut || ()).map(drop),
         |m| packed_chunks(m.state()).try_for_each(|key| m.history.check_chunk(key)),
     ];

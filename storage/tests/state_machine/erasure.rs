@@ -44,7 +44,7 @@ fn erase(m: &mut Machine, customer: &str, fields: PersonalFields) -> (u64, u64) 
 
 fn orders_of(m: &Machine, customer: &str) -> usize {
     let filter = OrderFilter { customer: Some(customer.to_owned()), ..OrderFilter::default() };
-    m.view().orders(&filter, None, 10_000).unwrap().rows.len()
+    m.view().list_orders(&filter.clone().into(), None, 10_000).unwrap().rows.len()
 }
 
 /// Whether the first packed chunk has an order of Ada.

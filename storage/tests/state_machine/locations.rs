@@ -12,8 +12,7 @@ use super::{CHUNK_ROWS, Machine, channel_orders, order, plain_order, put, stock_
 pub(super) const NAMES: [&str; 3] = ["main", "town", "van"];
 
 pub(super) fn set(name: &str, is_pooled: bool) -> Command {
-    let mut location = Location::default();
-    location.is_pooled = is_pooled;
+    let location = Location { is_pooled, ..Location::default() };
     Command::SetLocation { name: name.to_owned(), location: Some(location) }
 }
 
@@ -60,8 +59,8 @@ pub(super) fn shelf(m: &Machine, id: u64, name: &str) -> i128 {
     let (mut filter, mut next, mut sum) = (SourceFilter::default(), None, 0);
     filter.location = Some(name.into());
     loop {
-        let page = view.ledger_rows((id, &filter), next, 1000).unwrap();
-        sum += page.rows.iter().map(|row| i128::from(row.movement.delta)).sum::<i128>();
+        let page = view.ledger((id, &filter), next, 1000).unwrap();
+        sum += page.rows.iter().map(|row| i128::from(row.delta)).sum::<i128>();
         next = page.next;
         if next.is_none() {
             break;

@@ -5,7 +5,7 @@ use pygmy_storage::{
     model::{
         BookStock, DeleteItem, OrderStatus, SourceFilter, StockChange, StockFact, StockReason,
     },
-    query::{OrderFilter, SalesQuery},
+    query::{OrderFilter, OrderListing, SalesQuery},
 };
 
 use super::{
@@ -49,13 +49,22 @@ fn short_answers_read_no_other_chunks() {
     assert!(view.order(2000).is_err());
 
     let cancelled = OrderFilter { status: Some(OrderStatus::Cancelled), ..OrderFilter::default() };
-    for page in [view.orders(&cancelled, None, 9), view.newest_orders(&cancelled, None, 9)] {
-        assert!(page.unwrap().rows.iter().map(|order| order.id).eq([ORDERS + 1]));
+    for page in [
+        view.list_orders(&cancelled.clone().into(), None, 9),
+        view.list_orders(&OrderListing { newest_first: true, ..cancelled.clone().into() }, None, 9),
+    ] {
+        assert!(page.unwrap().rows.iter().map(|row| row.order.id).eq([ORDERS + 1]));
     }
     assert_eq!([journal(&view, 0).len(), journal(&view, late_ms).len()], [2, 2]);
-    assert_eq!(view.movements(late_ms..late_ms + 5, None, 99).unwrap().0.len(), 5);
-    let no_sales = view.ledger_rows_without_sales((1, &SourceFilter::default()), None, 9);
-    assert!(no_sales.unwrap().rows.iter().map(|row| row.movement.delta).eq([1, 99_999]));
+    assert_eq!(
+        view.movements((late_ms..late_ms + 5, &SourceFilter::default()), None, 99)
+            .unwrap()
+            .rows
+            .len(),
+        5
+    );
+    let no_sales = view.ledger_without_sales((1, &SourceFilter::default()), None, 9);
+    assert!(no_sales.unwrap().rows.iter().map(|row| row.delta).eq([1, 99_999]));
     assert_eq!(view.deleted_skus(0).unwrap().len(), 1);
 
     let (mut query, mut sold) = (SalesQuery::default(), 0);
@@ -70,8 +79,8 @@ fn new_item_reads_no_old_chunk() {
     let view = store_without_its_middle().view();
     for item in 3..5000 {
         let filter = OrderFilter { item: Some(item), ..OrderFilter::default() };
-        assert!(view.ledger(item, None, 9).unwrap().rows.is_empty());
-        assert!(view.orders(&filter, None, 9).unwrap().rows.is_empty());
+        assert!(view.ledger((item, &SourceFilter::default()), None, 9).unwrap().rows.is_empty());
+        assert!(view.list_orders(&filter.clone().into(), None, 9).unwrap().rows.is_empty());
     }
 }
 

@@ -170,7 +170,7 @@ impl Machine {
     /// The changes after an index.
     fn changes(&self, after: u64) -> Vec<Change> {
         match self.view().changes(after, 1000).unwrap() {
-            Changes::Page(page) => page.changes,
+            Changes::Page(page) => page.changes.iter().map(|row| row.change).collect(),
             gone @ Changes::Gone { .. } => panic!("{gone:?}"),
         }
     }
@@ -243,8 +243,7 @@ fn cancel(view: &View, id: u64, reason: Option<&str>) -> Command {
 }
 
 fn stock_policy(commits: bool) -> Command {
-    let mut policy = StockPolicy::default();
-    policy.commits = commits;
+    let policy = StockPolicy { commits, ..StockPolicy::default() };
     Command::SetStockPolicy(policy)
 }
 

@@ -218,7 +218,8 @@ fn late_erasure_finds_changes_that_have_left_memory() {
     let mut m = shop(1 << 20, u64::MAX);
     m.run(order(&[(1, 1)]));
     let all = PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
-    let planned = m.view().plan_order_erasure(&m.view().full_order(1).unwrap().unwrap(), all);
+    let planned =
+        m.view().plan_order_erasure(&m.view().full_order(1).unwrap().unwrap(), all).unwrap();
     let cancel = keyed("cancel", 1000, cancel(&m.view(), 1, Some("personal")));
     m.apply(&cancel);
     fill(&mut m, EVICTING + CHUNK_ROWS);

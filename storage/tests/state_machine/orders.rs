@@ -3,11 +3,11 @@
 use pygmy_storage::{
     disk::Level,
     model::{
-        CancelOrder, ChangeStock, Command, OrderStatus, Outcome, PlaceOrder, PlaceOrderLine,
-        Precondition, PutItem, RefusedLine, Rejection, StockChange, StockReason, WrongState,
+        CancelOrder, ChangeStock, Command, FullOrder, OrderStatus, Outcome, PlaceOrder,
+        PlaceOrderLine, Precondition, PutItem, RefusedLine, Rejection, StockChange, StockReason,
+        WrongState,
     },
     persist::store,
-    query::OrderFilter,
 };
 
 use super::{Machine, cancel, keyed, order, plain_order, put};
@@ -101,10 +101,8 @@ fn page_of_orders_has_packed_cancellations() {
     let check = |m: &Machine| {
         let (view, mut after, mut seen) = (m.view(), None, 0);
         loop {
-            let page = view.orders(&OrderFilter::default(), after, 700).unwrap();
-            let found = view.cancellations_of(&page.rows).unwrap();
-            assert_eq!(found.len(), page.rows.len());
-            for (order, found) in page.rows.iter().zip(&found) {
+            let page = view.list_orders(&Default::default(), after, 700).unwrap();
+            for FullOrder { order, cancellation: found, .. } in &page.rows {
                 let actual = found.as_ref().map(|it| (it.order, it.reason.clone().unwrap()));
                 let is_cancelled = cancelled.contains(&order.id);
                 let expected =
@@ -250,8 +248,8 @@ fn page_of_orders_spans_engine_and_memory() {
     let mut after = None;
     let mut seen = Vec::new();
     loop {
-        let page = view.orders(&OrderFilter::default(), after, 1000).unwrap();
-        seen.extend(page.rows.iter().map(|order| order.id));
+        let page = view.list_orders(&Default::default(), after, 1000).unwrap();
+        seen.extend(page.rows.iter().map(|row| row.order.id));
         match page.next_after {
             Some(next) => after = Some(next),
             None => break,
@@ -260,7 +258,7 @@ fn page_of_orders_spans_engine_and_memory() {
     assert!(seen.into_iter().eq(1..=9000));
     assert_eq!(view.order(0).unwrap(), None);
     assert_eq!(view.order(9001).unwrap(), None);
-    assert_eq!(view.orders(&OrderFilter::default(), Some(u64::MAX), 10).unwrap().rows, []);
+    assert_eq!(view.list_orders(&Default::default(), Some(u64::MAX), 10).unwrap().rows, []);
 }
 
 #[test]

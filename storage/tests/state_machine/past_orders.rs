@@ -5,6 +5,7 @@ use pygmy_storage::{
     model::{
         ChangeAction, ChangeOrder, EntryKind, Event, LineName, OrderChange, OrdersImported,
         PastChange, PastLine, PastOrder, PastRefusal, PersonalFields, RefundAmounts, Rejection,
+        SourceFilter,
     },
     packed::{Chunk, Summary},
     query::OrderFilter,
@@ -86,7 +87,10 @@ fn import_moves_no_stock_and_is_no_sale() {
     assert_eq!(changes, [(ChangeAction::Changed, Some(Event::Imported))]);
     assert_eq!(m.view().item(1), Some(&item));
     assert_eq!(
-        (m.view().ledger(1, None, 9).unwrap().rows.len(), m.state().open_order_count()),
+        (
+            m.view().ledger((1, &SourceFilter::default()), None, 9).unwrap().rows.len(),
+            m.state().open_order_count()
+        ),
         (1, 0)
     );
     m.restarted().assert_consistent();
@@ -243,9 +247,9 @@ fn listings_and_journal_use_own_dates() {
         let (from_ms, to_ms) = (Some(period_ms.start), Some(period_ms.end));
         let filter = OrderFilter { from_ms, to_ms, ..OrderFilter::default() };
         let sales = wanted().filter(|row| row.2 == EntryKind::Sale).map(|row| row.1);
-        let listed = view.orders(&filter, None, 20_000).unwrap().rows;
+        let listed = view.list_orders(&filter.clone().into(), None, 20_000).unwrap().rows;
         let sales: std::collections::BTreeSet<_> = sales.collect();
-        assert!(listed.iter().map(|order| order.id).eq(sales), "{days:?}");
+        assert!(listed.iter().map(|row| row.order.id).eq(sales), "{days:?}");
     }
     assert_eq!(counts(&import(&mut m, &all)), [0, 8710, 0]);
     m.assert_consistent();

@@ -315,7 +315,7 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
             let Some(row) = m.view().full_order(order).unwrap() else { return Command::Tick };
             let fields =
                 PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
-            return Command::Erase(m.view().plan_order_erasure(&row, fields));
+            return Command::Erase(m.view().plan_order_erasure(&row, fields).unwrap());
         }
         40 | 41 => {
             let lines = plain_order(&[(item, units), (other % 5 + 1, 1)]).lines;
@@ -719,13 +719,9 @@ fn assert_same_answers(one: &Machine, other: &Machine) {
     }
     for label in ["label 0", "label 1"] {
         let filter = OrderFilter { label: Some(label.to_owned()), ..OrderFilter::default() };
-        let orders = one.orders(&filter, None, 1000).unwrap();
-        assert_eq!(orders, other.orders(&filter, None, 1000).unwrap());
-        let labelled = |order: &Arc<Order>| {
-            let amendment = one.state.amendment(order.id).unwrap();
-            amendment.label.as_deref() == Some(label)
-        };
-        assert!(orders.rows.iter().all(labelled));
+        let orders = one.list_orders(&filter.clone().into(), None, 1000).unwrap();
+        assert_eq!(orders, other.list_orders(&filter.clone().into(), None, 1000).unwrap());
+        assert!(orders.rows.iter().all(|row| row.label() == Some(label)));
     }
     for id in 1..=one.state.reservation_count() {
         assert_eq!(one.reservation(id), other.reservation(id));

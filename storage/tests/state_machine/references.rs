@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pygmy_storage::{
     disk::{Batch, Key, Record, blob},
     model::{ChangeOrder, OrderChange, PersonalFields, Rejection},
-    query::OrderFilter,
+    query::{OrderFilter, OrderListing},
 };
 use rand::{Rng, SeedableRng, seq::IteratorRandom};
 
@@ -47,9 +47,14 @@ fn erase(m: &mut Machine, customer: &str) {
 
 fn listed(view: &View, reference: &str) -> Vec<u64> {
     let filter = OrderFilter { reference: Some(reference.to_owned()), ..OrderFilter::default() };
-    let rows = view.orders(&filter, None, 1000).unwrap().rows;
-    assert!(rows.iter().rev().eq(&view.newest_orders(&filter, None, 1000).unwrap().rows));
-    rows.iter().map(|order| order.id).collect()
+    let rows = view.list_orders(&filter.clone().into(), None, 1000).unwrap().rows;
+    assert!(
+        rows.iter().rev().eq(&view
+            .list_orders(&OrderListing { newest_first: true, ..filter.clone().into() }, None, 1000)
+            .unwrap()
+            .rows)
+    );
+    rows.iter().map(|row| row.order.id).collect()
 }
 
 fn needs_search(m: &Machine, command: &Command) -> bool {

@@ -3,10 +3,10 @@
 use pygmy_storage::{
     model::{
         AmendOrder, Charges, Command, DeleteItem, LineCharge, Metadata, MetadataPatch, OrderCharge,
-        Outcome, PlaceOrder, Precondition, RETURNS_MAX, Rejection, ReturnUnits, Sold, StockReason,
-        WrongState,
+        Outcome, PlaceOrder, Precondition, RETURNS_MAX, Rejection, ReturnUnits, Sold, SourceFilter,
+        StockReason, WrongState,
     },
-    query::{MovementReason, OrderFilter},
+    query::{MovementReason, OrderFilter, OrderListing},
 };
 
 use super::{Machine, cancel, order, plain_order, put};
@@ -48,7 +48,7 @@ fn returned_units_are_restocked_or_written_off() {
     m.run(Command::ReturnUnits(request));
     assert_eq!(counts(&m), [8, 1, 1]);
     assert_eq!(refunds(&m, 1), [500, 500]);
-    let movements = m.view().ledger(1, None, 10).unwrap().rows;
+    let movements = m.view().ledger((1, &SourceFilter::default()), None, 10).unwrap().rows;
     let movements: Vec<_> =
         movements.iter().map(|row| (row.delta, row.reason, row.order)).collect();
     let stock = MovementReason::Stock;
@@ -174,10 +174,13 @@ fn orders_are_found_by_label() {
     m.run(label(2500, None));
     let found = |m: &Machine, label: &str| -> Vec<u64> {
         let filter = OrderFilter { label: Some(label.to_owned()), ..OrderFilter::default() };
-        let oldest = m.view().orders(&filter, None, 10).unwrap();
-        let newest = m.view().newest_orders(&filter, None, 10).unwrap();
+        let oldest = m.view().list_orders(&filter.clone().into(), None, 10).unwrap();
+        let newest = m
+            .view()
+            .list_orders(&OrderListing { newest_first: true, ..filter.clone().into() }, None, 10)
+            .unwrap();
         assert!(newest.rows.iter().rev().eq(&oldest.rows));
-        oldest.rows.iter().map(|order| order.id).collect()
+        oldest.rows.iter().map(|row| row.order.id).collect()
     };
     for _ in 0..2 {
         assert_eq!(found(&m, "shipped"), [3, 6199]);

@@ -15,10 +15,10 @@ use pygmy_storage::{
     model::{
         Applied, ChangeStock, Charges, Command, ConfirmCharged, EntryKind, Fulfillment, FullOrder,
         ImportStock, LineCharge, OrderCharge, Outcome, PatchItem, PlaceOrder, Precondition,
-        Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReplaceLines, Reserve, StockChange,
-        StockReason,
+        Proposal, PutItem, PutItems, PutItemsRow, RecordedSale, ReplaceLines, Reserve,
+        SourceFilter, StockChange, StockReason,
     },
-    query::{OrderListing, journal::Entry},
+    query::{LedgerPage, OrderListing, journal::Entry},
 };
 use rand::{Rng, SeedableRng, seq::IteratorRandom};
 use rand_chacha::ChaCha8Rng;
@@ -343,8 +343,7 @@ impl Run {
             open.entry(state.as_str()).or_default().push(*id);
         }
         for state in [Fulfillment::Waiting, Fulfillment::Ready] {
-            let mut listing = OrderListing::default();
-            listing.fulfillment = Some(state);
+            let listing = OrderListing { fulfillment: Some(state), ..OrderListing::default() };
             let rows = view.list_orders(&listing, None, 1000).unwrap().rows;
             let ids: Vec<u64> = rows.iter().map(|row| row.order.id).collect();
             assert_eq!(ids, open.remove(state.as_str()).unwrap_or_default());
@@ -370,7 +369,8 @@ impl Run {
         assert!(journal(&view, 0) == self.journal, "earlier rows of the journal have changed");
         let (mut sums, mut from) = (BTreeMap::<u64, i128>::new(), None);
         loop {
-            let (rows, next) = view.movements(0..u64::MAX, from, 100).unwrap();
+            let LedgerPage { rows, next } =
+                view.movements((0..u64::MAX, &SourceFilter::default()), from, 100).unwrap();
             assert!(rows.is_sorted_by_key(|(_, row)| row.index));
             for (item, row) in rows {
                 *sums.entry(item).or_default() += i128::from(row.delta);

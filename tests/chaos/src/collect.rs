@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use pygmy_client::api::{ItemDetails, ReservationDetailsPage, policy_range};
 use rand::{SeedableRng, seq::index};
 use rand_chacha::ChaCha8Rng;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 pub use self::replicas::read_replicas;

@@ -49,7 +49,7 @@ fn restored(file: Vec<u8>) -> Option<View> {
     let file: Arc<[u8]> = file.into();
     let mut open =
         || -> pygmy_storage::Result<Box<dyn Read>> { Ok(Box::new(Cursor::new(file.clone()))) };
-    restore::<Tokio>(&volume, (1, Member::default()), &mut open, &mut |_| ()).ok()?;
+    restore::<Tokio>(&volume, (1, Member::default()), u64::MAX, &mut open, &mut |_| ()).ok()?;
     let (_, view, origin) = StateStore::open(volume).expect("a restored volume can be opened");
     assert_eq!(origin, Origin::Checkpoint);
     Some(view)

@@ -77,7 +77,10 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     });
     seeds.push(seed(6, &Chunk { first: 0, rows: keys.collect() }));
     if let Ok(Changes::Page(page)) = view.changes(0, 100) {
-        seeds.push(seed(7, &Chunk { first: 0, rows: page.changes }));
+        seeds.push(seed(
+            7,
+            &Chunk { first: 0, rows: page.changes.iter().map(|row| row.change).collect() },
+        ));
     }
     let reservations: Vec<_> = (1..=3).filter_map(|id| view.reservation(id).cloned()).collect();
     seeds.push(seed(8, &reservations));

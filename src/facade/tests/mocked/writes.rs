@@ -256,7 +256,8 @@ async fn buying_by_get_can_be_disabled() {
 async fn legacy_refusal_of_buy_is_understood() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let cluster = serde_json::json!({ "cluster_id": "c", "leader": "n", "term": 1, "members": [{
+    let cluster = serde_json::json!({ "cluster_id": "c", "leader": "n", "term": 1,
+        "level": 17, "available_level": 17, "members": [{
         "name": "n", "id": 1, "roles": ["order"], "kind": "voter", "api": address, "peer": "p:1",
         "up": true, "last_heard_ms": 0, "applied_index": 1, "lag": 0, "version": null }] });
     // The legacy reply has neither a code nor an outcome.

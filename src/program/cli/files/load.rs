@@ -197,7 +197,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
     let mut check = Check::default();
     let notes =
         pygmy_table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
-    let Check { numbers, problems, has_more_problems, lacks_columns, late } = check;
+    let Check { numbers, problems, has_more_problems, lacks_columns } = check;
     if lacks_columns {
         return Err(CommandError::usage(format!(
             "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; pygmy \

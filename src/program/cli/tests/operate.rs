@@ -15,7 +15,8 @@ fn members(up: bool, leader: Option<&str>, apis: &[&str]) -> Value {
             })
         })
         .collect();
-    json!({"cluster_id": "c-1", "leader": leader, "term": 3, "members": rows})
+    json!({"cluster_id": "c-1", "leader": leader, "term": 3,
+        "level": 17, "available_level": 17, "members": rows})
 }
 
 #[tokio::test]
@@ -24,7 +25,7 @@ async fn status_without_leader_exits_with_3() {
         Mock::start(|_| MockReply::json(200, members(true, Some("node2"), &["h:1", "h:2"]))).await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert_eq!(ran.exit, Exit::Ok);
-    let end = "cluster c-1, term 3, feature level 1";
+    let end = "cluster c-1, term 3, feature level 17";
     assert!(ran.out.contains("leader") && ran.out.ends_with(end), "{}", ran.out);
 
     let mock =
@@ -41,6 +42,20 @@ async fn status_without_leader_exits_with_3() {
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert_eq!(ran.exit, Exit::Unavailable);
     assert!(ran.error.contains("A majority of the members is up"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn restart_refuses_cluster_below_level_16() {
+    let mock = Mock::start(|_| {
+        let mut cluster = members(true, Some("node1"), &["h:1", "h:2", "h:3"]);
+        cluster["level"] = json!(15);
+        MockReply::json(200, cluster)
+    })
+    .await;
+    let ran = pygmy(&mock.url, &["cluster", "restart"]).await;
+    assert_eq!(ran.exit, Exit::No);
+    assert!(ran.error.contains("upgrade all members to 0.7.0 first"), "{}", ran.error);
+    assert!(mock.seen().iter().all(|request| !request.line.starts_with("POST")));
 }
 
 #[tokio::test]
@@ -76,11 +91,11 @@ async fn raise_level_finishes_upgrade() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
         "GET /v1/cluster" => {
             let mut cluster = members(true, Some("node1"), &["h:1"]);
-            cluster["available_level"] = json!(2);
+            cluster["level"] = json!(16);
             MockReply::json(200, cluster)
         }
         "POST /v1/cluster/level" if seen.body == json!({}) => {
-            MockReply::json(200, json!({"level": 2}))
+            MockReply::json(200, json!({"level": 17}))
         }
         "POST /v1/cluster/level" => {
             MockReply::problem(409, "wrong_state", Some("not_applied"), false)
@@ -90,13 +105,13 @@ async fn raise_level_finishes_upgrade() {
     .await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert!(
-        ran.out.contains("feature level 1\nAll members support feature level 2"),
+        ran.out.contains("feature level 16\nAll members support feature level 17"),
         "{}",
         ran.out
     );
     let ran = pygmy(&mock.url, &["cluster", "raise-level"]).await;
-    assert_eq!((ran.exit, ran.out.as_str()), (Exit::Ok, "The cluster has feature level 2."));
-    let ran = pygmy(&mock.url, &["cluster", "raise-level", "--to", "3"]).await;
+    assert_eq!((ran.exit, ran.out.as_str()), (Exit::Ok, "The cluster has feature level 17."));
+    let ran = pygmy(&mock.url, &["cluster", "raise-level", "--to", "18"]).await;
     assert_eq!(
         (ran.exit, ran.error.contains("this is wrong_state")),
         (Exit::No, true),
@@ -231,7 +246,7 @@ async fn policy_set_changes_named_settings_of_version() {
     let mock = Mock::start(move |seen| match seen.line.as_str() {
         "GET /v1/policy" => MockReply::json(200, shown.clone()).with("etag", "W/\"41-gzip\""),
         "PUT /v1/policy" => MockReply::json(200, seen.body.clone()).with("etag", "\"42\""),
-        "PUT /v1/policy/currency" => MockReply::json(200, seen.body.clone()),
+        "PUT /v1/policy/money" => MockReply::json(200, seen.body.clone()),
         "POST /v1/cluster/maintenance" => MockReply::json(200, seen.body.clone()),
         other => panic!("{other}"),
     })
@@ -262,7 +277,8 @@ async fn policy_set_changes_named_settings_of_version() {
 
 #[tokio::test]
 async fn bench_fails_without_reachable_nodes() {
-    let empty = json!({"cluster_id": "", "leader": null, "term": 0, "members": []});
+    let empty = json!({"cluster_id": "", "leader": null, "term": 0,
+        "level": 17, "available_level": 17, "members": []});
     let mock = Mock::start(move |_| MockReply::json(200, empty.clone())).await;
     let ran = pygmy(&mock.url, &["bench", "--direct", "--seconds", "1"]).await;
     assert_eq!(ran.exit, Exit::Unavailable);

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 use jiff::tz::TimeZone;
 use pygmy_storage::{
     model::{ItemId, LogIndex, LogTimeMs, SourceFilter},
-    query::{LedgerCursor, LedgerPage, MovementRow, View},
+    query::{LedgerCursor, LedgerPage, View},
 };
 use serde::Serialize;
 
@@ -79,10 +79,9 @@ impl Source for Ledger {
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
         let LedgerPage { rows, next } =
-            view.movement_rows((self.period_ms.clone(), &self.source), self.next, CHUNK_ROWS)?;
-        for (item, MovementRow { movement: row, source, counted, other_location, note, .. }) in rows
-        {
-            let values = render::source(&source);
+            view.movements((self.period_ms.clone(), &self.source), self.next, CHUNK_ROWS)?;
+        for (item, row) in rows {
+            let values = render::source(&row.source);
             // An empty cell keeps its column.
             let mut cells = source_cells(view, values)
                 .map(|text| Some(text).filter(|text| out.is_csv() || !text.is_empty()));
@@ -116,9 +115,9 @@ impl Source for Ledger {
                 channel,
                 happened_at,
                 location,
-                counted: counted.filter(|_| !out.is_csv()),
-                other_location: other_location.as_deref().filter(|_| !out.is_csv()),
-                note: note.as_deref().filter(|_| !out.is_csv()),
+                counted: row.counted.filter(|_| !out.is_csv()),
+                other_location: row.other_location.as_deref().filter(|_| !out.is_csv()),
+                note: row.note.as_deref().filter(|_| !out.is_csv()),
                 first_stock: !out.is_csv()
                     && current.is_some_and(|it| it.created_index == row.index),
             });

@@ -161,12 +161,14 @@ fn replaced_count(before: &View, reference: &str, results: &[Shelved]) -> Result
         it.line.difference < 0 && counted_ms > Some(since_ms)
     };
     for first in results.iter().filter(is_replaced).take(NAMED_ROWS_MAX) {
-        let mut filter = SourceFilter::default();
-        filter.location = first.line.location.as_deref().map(Arc::from);
-        let rows = before.ledger_rows_without_sales((first.item.id, &filter), None, LEDGER_ROWS)?;
+        let filter = SourceFilter {
+            location: first.line.location.as_deref().map(Arc::from),
+            ..SourceFilter::default()
+        };
+        let rows = before.ledger_without_sales((first.item.id, &filter), None, LEDGER_ROWS)?;
         let last = rows.rows.iter().find(|row| row.counted.is_some());
         if let Some(other) =
-            last.and_then(|row| row.movement.reference.as_deref()).filter(|it| *it != reference)
+            last.and_then(|row| row.reference.as_deref()).filter(|it| *it != reference)
         {
             return Ok(Some(format!(
                 "This count replaces the recent count {other:?} of {}, and does not add to it. If \

@@ -141,11 +141,11 @@ fn last_count(view: &View, shelf: &ShelfKey) -> Result<Option<LastCount>> {
     let (of_item, mut cursor) = ((shelf.0, &SourceFilter::default()), None);
     let counted_ms = view.item(shelf.0).and_then(|item| item.counted_at(&shelf.1)).unwrap_or(0);
     loop {
-        let page = view.ledger_rows_without_sales(of_item, cursor, PAGE_ROWS)?;
+        let page = view.ledger_without_sales(of_item, cursor, PAGE_ROWS)?;
         for row in page.rows {
             let location = row.source.location.as_ref().unwrap_or(&MAIN);
             if let Some(units) = row.counted.filter(|_| *location == shelf.1) {
-                let reference = row.movement.reference;
+                let reference = row.reference;
                 return Ok(reference.map(|reference| LastCount { reference, units, counted_ms }));
             }
         }

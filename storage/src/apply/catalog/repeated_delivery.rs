@@ -36,7 +36,7 @@ impl<'a> Paper<'a> {
 impl State {
     /// Whether a delivery at a location is compared with the earlier ones. A reference that need
     /// not be unique, such as `ERP`, says nothing, so it is compared only on request.
-    pub fn compares_delivery(&self, location: &str, fact: &StockFact) -> bool {
+    pub(crate) fn compares_delivery(&self, location: &str, fact: &StockFact) -> bool {
         let is_telling =
             fact.is_unique || fact.new_goods.is_some() || self.level() < RECENT_DELIVERIES;
         is_telling && self.locations().doubts_delivery(location, fact.new_goods)

@@ -48,7 +48,7 @@ pub fn hash128(tag: u8, bytes: &[u8]) -> u128 {
 
 /// A 64-bit hash of a tagged value, for the filters of the history. Equal in all builds and on all
 /// machines.
-pub fn hash64(tag: u8, bytes: &[u8]) -> u64 {
+pub(crate) fn hash64(tag: u8, bytes: &[u8]) -> u64 {
     xxh3_64_with_seed(bytes, u64::from(tag))
 }
 

@@ -99,7 +99,7 @@ impl MemoryEngine {
     }
 
     /// A new engine with the durable content of this one.
-    pub fn durable_copy(&self) -> Self {
+    pub(crate) fn durable_copy(&self) -> Self {
         let durable = self.lock().durable.clone();
         let inner = Inner { current: durable.clone(), durable, ..Inner::default() };
         Self { inner: Mutex::new(inner), ..Self::default() }

@@ -1,4 +1,4 @@
-//! Listings that also find an item by its SKU, or have only the items that are for sale.
+//! Listings that also find an item by its SKU, or have a further condition.
 
 use std::sync::Arc;
 
@@ -10,19 +10,7 @@ const STEP_ITEMS: usize = 1024;
 
 impl View {
     /// Like [`View::listing`]. The item with the SKU or code `text` counts as having the words.
-    /// With `is_active`, it lists only the items that are for sale, or only the others.
-    pub fn narrowed_listing(
-        &self,
-        index: Option<&Index>,
-        (listing, text, is_active): (&Listing, Option<&str>, Option<bool>),
-        after: Option<&Position>,
-        limit: usize,
-    ) -> ListingPage {
-        let is_wanted = |item: &Item| is_active != Some(item.is_inactive);
-        self.listing_where(index, (listing, text), is_active.map(|_| &is_wanted as _), after, limit)
-    }
-
-    /// The same with any further condition.
+    /// It lists only the items that meet `condition`.
     pub fn listing_where(
         &self,
         index: Option<&Index>,

@@ -45,7 +45,6 @@ impl Plot {
             .chain(commits.then_some(Self::Locations))
             .chain(commits.then_some(Self::ChannelOrder))
     }
-
 }
 
 /// The replies in one scene.

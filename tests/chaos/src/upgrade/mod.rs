@@ -16,7 +16,15 @@ use anyhow::{Context, Result};
 use tokio::task::LocalSet;
 
 use self::fleet::Fleet;
-use crate::{check::{Check, carts, check, interface, scenes}, cluster::{Cluster, ClusterSpec, Facade, Storage}, collect, gaps, history::{Clock, History}, load::{Load, LoadSpec}, protocol::Kind, run::{confirmed_writes, finish, from_list, missing_outcomes}};
+use crate::{
+    check::{Check, carts, check, interface, scenes},
+    cluster::{Cluster, ClusterSpec, Facade, Storage},
+    collect, gaps,
+    history::{Clock, History},
+    load::{Load, LoadSpec},
+    protocol::Kind,
+    run::{confirmed_writes, finish, from_list, missing_outcomes},
+};
 
 /// Items that are sold.
 const ITEMS: u32 = 16;

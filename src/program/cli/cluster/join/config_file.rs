@@ -7,7 +7,6 @@ use std::{
     path::{self, Path},
 };
 
-use pygmy_http::tls;
 use pygmy_raft::{
     member::{Member, NodeId},
     network::wire::LeaderStatus,
