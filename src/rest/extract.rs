@@ -8,9 +8,7 @@ use axum::extract::{FromRequest, FromRequestParts, Path, Request};
 use http::{HeaderMap, HeaderName, header::CONTENT_TYPE, request::Parts};
 use jiff::tz::TimeZone;
 use percent_encoding::percent_decode_str;
-use pygmy_client::api::{
-    Consistency, FieldError, Object, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, header,
-};
+use pygmy_client::api::{Consistency, FieldError, Object, PAGE_LIMIT_DEFAULT, header};
 use pygmy_http::{
     is_tracking, is_write,
     problem::{ApiError, Code},
@@ -23,7 +21,14 @@ use pygmy_storage::{
 use pygmy_table::locate_error;
 use serde::de::DeserializeOwned;
 
-use crate::{body, errors::not_applied, node_api::Api, timestamp};
+use crate::{
+    body,
+    errors::not_applied,
+    node_api::Api,
+    openapi::{CONSISTENCY, Location, MAX_STALENESS_MS, MIN_INDEX, Page, Period, Source},
+    query::{Kind, Parameter, Text},
+    timestamp,
+};
 
 /// Parses and validates a write. The errors say that nothing was applied.
 pub(super) fn parse_write<T>(parse: impl FnOnce() -> Result<T, ApiError>) -> Result<T, ApiError> {
@@ -200,8 +205,8 @@ fn not_utf8(parts: &Parts) -> ApiError {
     }
 }
 
-/// The query parameters. Each is taken by its name; [`Params::finish`] refuses the remaining ones.
-/// Tracking parameters ([`is_tracking`]) are ignored.
+/// The query parameters. Each is taken through its [`Parameter`]; [`Params::finish`] refuses the
+/// remaining ones. Tracking parameters ([`is_tracking`]) are ignored.
 pub(super) struct Params {
     remaining: BTreeMap<String, String>,
     errors: Vec<FieldError>,
@@ -218,7 +223,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Params {
         let all = form_urlencoded::parse(parts.uri.query().unwrap_or("").as_bytes());
         for (name, value) in all.filter(|(name, _)| !is_tracking(name)) {
             if params.remaining.insert(name.clone().into_owned(), value.into_owned()).is_some() {
-                params.refuse(&name, "is given more than once");
+                params.refuse_name(&name, "is given more than once");
             }
         }
         Ok(params)
@@ -226,121 +231,83 @@ impl<S: Send + Sync> FromRequestParts<S> for Params {
 }
 
 impl Params {
+    /// Takes a parameter. Returns its default if it is not given, or if it is invalid, which
+    /// [`Params::finish`] then reports.
+    pub(super) fn get<K: Kind>(&mut self, parameter: &Parameter<K>) -> Option<K::Value> {
+        let text = self.remaining.remove(parameter.name).filter(|text| parameter.is_given(text));
+        text.and_then(|text| self.parse(parameter, &text)).or_else(|| parameter.kind.default())
+    }
+
+    /// The text of a parameter, without taking it.
+    pub(super) fn peek(&self, parameter: &Parameter<Text>) -> Option<&str> {
+        let text = self.remaining.get(parameter.name)?;
+        parameter.is_given(text).then_some(text)
+    }
+
+    fn parse<K: Kind>(&mut self, parameter: &Parameter<K>, text: &str) -> Option<K::Value> {
+        parameter.kind.parse(text).map_err(|detail| self.refuse(parameter, detail)).ok()
+    }
+
     /// Records an error of a parameter.
-    pub(super) fn refuse(&mut self, name: &str, detail: impl Into<String>) {
+    pub(super) fn refuse<K>(&mut self, parameter: &Parameter<K>, detail: impl Into<String>) {
+        self.refuse_name(parameter.name, detail);
+    }
+
+    /// Records an error of a header, or of a name that may be no parameter.
+    pub(super) fn refuse_name(&mut self, name: &str, detail: impl Into<String>) {
         self.errors.push(FieldError { pointer: name.to_owned(), detail: detail.into() });
-    }
-
-    /// A parameter as text.
-    pub(super) fn text(&mut self, name: &str) -> Option<String> {
-        self.remaining.remove(name)
-    }
-
-    /// A parameter of a search form as text. Forms also send their empty fields, which count as not
-    /// given. Not for parameters whose empty value is probably a mistake of a program: without
-    /// `customer`, a listing shows the orders of all customers.
-    pub(super) fn form_field(&mut self, name: &str) -> Option<String> {
-        self.text(name).filter(|text| !text.trim().is_empty())
-    }
-
-    /// [`Params::form_field`] without taking it.
-    pub(super) fn peek(&self, name: &str) -> Option<&str> {
-        self.remaining.get(name).map(String::as_str).filter(|text| !text.trim().is_empty())
-    }
-
-    /// A parameter as a number within a range.
-    pub(super) fn number(
-        &mut self,
-        name: &str,
-        range: std::ops::RangeInclusive<u64>,
-    ) -> Option<u64> {
-        let text = self.text(name)?;
-        self.parse_number(name, &text, range)
-    }
-
-    /// [`Params::number`] for a [field of a search form](Params::form_field).
-    pub(super) fn form_number(
-        &mut self,
-        name: &str,
-        range: std::ops::RangeInclusive<u64>,
-    ) -> Option<u64> {
-        let text = self.form_field(name)?;
-        self.parse_number(name, &text, range)
-    }
-
-    fn parse_number(
-        &mut self,
-        name: &str,
-        text: &str,
-        range: std::ops::RangeInclusive<u64>,
-    ) -> Option<u64> {
-        let number = text.parse().ok().filter(|number| range.contains(number));
-        if number.is_none() {
-            self.refuse(
-                name,
-                format!("{text:?} is not a number from {} to {}", range.start(), range.end()),
-            );
-        }
-        number
     }
 
     /// `limit`: the number of rows of a page.
     pub(super) fn limit(&mut self) -> usize {
-        let limit = self.form_number("limit", 1..=PAGE_LIMIT_MAX as u64);
+        let limit = self.get(&Page::LIMIT);
         limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(PAGE_LIMIT_DEFAULT)
     }
 
-    /// `cursor`: the number after which the page begins, from a text made by [`cursor`]. Many
-    /// programs begin with an empty one.
-    pub(super) fn cursor(&mut self, kind: char) -> Option<u64> {
-        let text = self.form_field("cursor")?;
-        let number = parse_cursor(kind, &text);
-        if number.is_none() {
-            self.refuse("cursor", "is not a cursor of this listing");
-        }
-        number
-    }
-
-    /// `cursor` of an item's ledger, from a text made by [`ledger_cursor`].
-    pub(super) fn ledger_cursor(&mut self) -> Option<LedgerCursor> {
-        let text = self.form_field("cursor")?;
-        let read = |text: &str| {
-            let (orders, ledger) = text.strip_prefix('l')?.split_once('-')?;
-            let number = |hex| u64::from_str_radix(hex, 16).ok();
-            Some(LedgerCursor { orders: number(orders)?, ledger: number(ledger)? })
-        };
-        let cursor = read(&text).filter(|cursor| ledger_cursor(*cursor) == text);
+    /// `cursor`, in the form that `parse` reads. Many programs begin with an empty one.
+    pub(super) fn cursor_with<T>(&mut self, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+        let cursor = parse(&self.get(&Page::CURSOR.form_field())?);
         if cursor.is_none() {
-            self.refuse("cursor", "is not a cursor of this listing");
+            self.refuse(&Page::CURSOR, "is not a cursor of this listing");
         }
         cursor
     }
 
+    /// `cursor`: the number after which the page begins, from a text made by [`cursor`].
+    pub(super) fn cursor(&mut self, kind: char) -> Option<u64> {
+        self.cursor_with(|text| parse_cursor(kind, text))
+    }
+
+    /// `cursor` of an item's ledger, from a text made by [`ledger_cursor`].
+    pub(super) fn ledger_cursor(&mut self) -> Option<LedgerCursor> {
+        self.cursor_with(|text| {
+            let (orders, ledger) = text.strip_prefix('l')?.split_once('-')?;
+            let number = |hex| u64::from_str_radix(hex, 16).ok();
+            let cursor = LedgerCursor { orders: number(orders)?, ledger: number(ledger)? };
+            (ledger_cursor(cursor) == text).then_some(cursor)
+        })
+    }
+
     /// `time_zone`: the name of the zone in which dates begin.
     pub(super) fn time_zone(&mut self) -> TimeZone {
-        let Some(name) = self.form_field("time_zone") else { return self.store_zone.clone() };
+        let Some(name) = self.get(&Period::TIME_ZONE) else { return self.store_zone.clone() };
         TimeZone::get(&name).unwrap_or_else(|_| {
-            self.refuse("time_zone", format!("{name:?} is not a time zone like Europe/Berlin"));
+            let detail = format!("{name:?} is not a time zone like Europe/Berlin");
+            self.refuse(&Period::TIME_ZONE, detail);
             TimeZone::UTC
         })
     }
 
-    /// A parameter that is `true` or `false`.
-    pub(super) fn form_flag(&mut self, name: &str) -> Option<bool> {
-        let text = self.form_field(name)?;
-        let flag = text.parse().ok();
-        if flag.is_none() {
-            self.refuse(name, format!("{text:?} is not true or false"));
-        }
-        flag
-    }
-
     /// A time, rounded up to milliseconds. A date means its first moment in this zone.
-    pub(super) fn time_in(&mut self, name: &str, zone: &TimeZone) -> Option<LogTimeMs> {
-        let text = self.form_field(name)?;
+    pub(super) fn time_in(
+        &mut self,
+        parameter: &Parameter<Text>,
+        zone: &TimeZone,
+    ) -> Option<LogTimeMs> {
+        let text = self.get(parameter)?;
         let Some(time) = timestamp::parse_in(&text, zone) else {
             let detail = format!("{text:?} is not a time like 2025-01-31T09:30:00Z or 2025-01-31");
-            self.refuse(name, detail);
+            self.refuse(parameter, detail);
             return None;
         };
         let millis = u64::try_from(time.as_millisecond()).unwrap_or(0);
@@ -349,88 +316,33 @@ impl Params {
 
     /// The required freshness of a read, from the parameters or the headers of the same meaning.
     pub(super) fn freshness(&mut self, headers: &HeaderMap, default: Consistency) -> Freshness {
-        let level = |text: &str| match text {
-            "linearizable" => Some(Consistency::Linearizable),
-            "session" => Some(Consistency::Session),
-            "stale" => Some(Consistency::Stale),
-            _ => None,
-        };
-        let wrong = "is not one of linearizable, session, stale";
-        let given = self.param_or_header(headers, "consistency", header::CONSISTENCY, level, wrong);
-        let min_index = self.number_or_header(headers, "min_index", header::MIN_INDEX);
-        let bound = self.number_or_header(headers, "max_staleness_ms", header::MAX_STALENESS_MS);
-        let consistency = given.unwrap_or(default);
-        match consistency {
-            Consistency::Linearizable => Freshness::Linearizable,
+        let given = self.get_or_header(&CONSISTENCY, headers, header::CONSISTENCY);
+        let min_index = self.get_or_header(&MIN_INDEX, headers, header::MIN_INDEX);
+        let bound = self.get_or_header(&MAX_STALENESS_MS, headers, header::MAX_STALENESS_MS);
+        match given.unwrap_or(default.as_str()) {
             // A session begins without an index: any state is new enough.
-            Consistency::Session => Freshness::AtIndex(min_index.unwrap_or(0)),
-            Consistency::Stale => Freshness::Stale(bound.map(Duration::from_millis)),
+            "session" => Freshness::AtIndex(min_index.unwrap_or(0)),
+            "stale" => Freshness::Stale(bound.map(Duration::from_millis)),
+            _ => Freshness::Linearizable,
         }
     }
 
     /// A query parameter, or else the header of the same meaning. Both must be valid.
-    fn param_or_header<T>(
+    fn get_or_header<K: Kind>(
         &mut self,
+        parameter: &Parameter<K>,
         headers: &HeaderMap,
-        name: &str,
         header: HeaderName,
-        read: impl Fn(&str) -> Option<T>,
-        wrong: &str,
-    ) -> Option<T> {
-        let parameter = self.text(name);
-        let from_header =
-            headers.get(header).map(|value| String::from_utf8_lossy(value.as_bytes()));
-        let mut read = |place: &str, text: &str| {
-            let value = read(text);
-            if value.is_none() {
-                self.refuse(place, format!("{text:?} {wrong}"));
-            }
-            value
-        };
-        let from_header = from_header.map(|text| read(name, &text));
-        let parameter = parameter.map(|text| read(name, &text));
-        parameter.or(from_header).flatten()
-    }
-
-    fn number_or_header(
-        &mut self,
-        headers: &HeaderMap,
-        name: &str,
-        header: HeaderName,
-    ) -> Option<u64> {
-        self.param_or_header(headers, name, header, |text| text.parse().ok(), "is not a number")
-    }
-
-    /// A parameter with a fixed set of values. The first is the default.
-    pub(super) fn choice(&mut self, name: &str, values: &[&'static str]) -> &'static str {
-        let text = self.text(name);
-        self.choose(name, text, values)
-    }
-
-    /// [`Params::choice`] for a [field of a search form](Params::form_field).
-    pub(super) fn form_choice(&mut self, name: &str, values: &[&'static str]) -> &'static str {
-        let text = self.form_field(name);
-        self.choose(name, text, values)
-    }
-
-    fn choose(
-        &mut self,
-        name: &str,
-        text: Option<String>,
-        values: &[&'static str],
-    ) -> &'static str {
-        let default = values.first().copied().unwrap_or_default();
-        let Some(text) = text else { return default };
-        values.iter().copied().find(|value| *value == text).unwrap_or_else(|| {
-            self.refuse(name, format!("{text:?} is not one of {}", values.join(", ")));
-            default
-        })
+    ) -> Option<K::Value> {
+        let text = headers.get(header).map(|value| String::from_utf8_lossy(value.as_bytes()));
+        let from_header = text.and_then(|text| self.parse(parameter, &text));
+        self.get(parameter).or(from_header)
     }
 
     /// Returns an error that lists all invalid and unknown parameters, if there are any.
     pub(super) fn finish(mut self) -> Result<(), ApiError> {
         for name in std::mem::take(&mut self.remaining).into_keys() {
-            self.refuse(&name, "is not a parameter of this request");
+            self.refuse_name(&name, "is not a parameter of this request");
         }
         match self.errors.first() {
             None => Ok(()),
@@ -443,24 +355,25 @@ impl Params {
 
     /// The parameters `actor` and `channel`.
     pub(super) fn source(&mut self) -> SourceFilter {
-        let mut filter = SourceFilter::default();
-        [filter.actor, filter.channel] =
-            ["actor", "channel"].map(|name| self.form_field(name).map(Into::into));
-        filter
+        SourceFilter {
+            actor: self.get(&Source::ACTOR).map(Into::into),
+            channel: self.get(&Source::CHANNEL).map(Into::into),
+            ..SourceFilter::default()
+        }
     }
 
     /// The same with `location`.
     pub(super) fn located_source(&mut self) -> SourceFilter {
         let mut filter = self.source();
-        filter.location = self.form_field("location").map(Into::into);
+        filter.location = self.get(&Location::LOCATION).map(Into::into);
         filter
     }
 
     /// The parameters `from` and `to`, with their `time_zone`.
     pub(super) fn period(&mut self) -> (std::ops::Range<LogTimeMs>, TimeZone) {
         let zone = self.time_zone();
-        let from_ms = self.time_in("from", &zone).unwrap_or(0);
-        (from_ms..self.time_in("to", &zone).unwrap_or(LogTimeMs::MAX), zone)
+        let from_ms = self.time_in(&Period::FROM, &zone).unwrap_or(0);
+        (from_ms..self.time_in(&Period::TO, &zone).unwrap_or(LogTimeMs::MAX), zone)
     }
 }
 

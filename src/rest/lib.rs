@@ -31,6 +31,7 @@ pub mod machines;
 mod node_api;
 mod openapi;
 mod pause;
+mod query;
 mod refusal_log;
 pub mod registry;
 mod render;

@@ -3,9 +3,73 @@
 use std::fmt::Write;
 
 use pygmy_client::api::{AMOUNT_MAX, LINES_MAX};
-use pygmy_storage::query::search::{Listing, Position, Sort, SortKey, Words};
+use pygmy_storage::query::search::{Listing, Position, QUERY_BYTES_MAX, Sort, SortKey, Words};
+use utoipa::openapi::schema::ObjectBuilder;
 
-use crate::extract::{self, Params};
+use crate::{
+    extract::{self, Params},
+    openapi::Location,
+    query::{Custom, Flag, Number, Text, custom, flag, number, query_parameters, schema, text},
+};
+
+query_parameters! {
+    /// The filters and the order of a list of items.
+    pub(crate) ItemQuery {
+        /// Only items with exactly this topic.
+        TOPIC: Text = text("topic").form_field();
+        /// Only the item with exactly this SKU.
+        SKU: Text = text("sku");
+        /// The items with these numbers, separated by commas, in this order: up to 1,000 on one
+        /// page. Unknown ones are left out. Allows no other filter.
+        IDS: Text = text("ids").with_schema(|| schema::text().pattern(Some("^[0-9]+(,[0-9]+)*$")));
+        /// Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`.
+        SKUS: Text = text("skus");
+        /// The item with this SKU, or else with this code. Like `ids`.
+        CODE: Text = text("code");
+        /// Only items that are for sale, or only the others.
+        ACTIVE: Flag = flag("active");
+        /// Only items whose title, topic or SKU has words that begin with these, in any order.
+        /// Case and accents are ignored. Also the item with exactly this code.
+        SEARCH: Custom<(Words, String)> = custom("q", parse_search, search_schema).form_field();
+        /// Only items at or below their reorder point, or only the others.
+        REORDER: Flag = flag("reorder");
+        /// Only items with a shelf below zero or with withheld units, or only the others.
+        BELOW_ZERO: Flag = flag("below_zero");
+        /// Only items with units or a safety stock at this location. With `in_stock`,
+        /// `available_below` or `reorder`, these judge the units that are available there.
+        LOCATION: Text = Location::LOCATION;
+        /// With `location`: only items that are sold out or low there, and that this location
+        /// can send; `*` for any. Their `locations` have the units as `refill`.
+        REFILL_FROM: Text = text("refill_from").form_field();
+        /// Only items that have available units, or only those without.
+        IN_STOCK: Flag = flag("in_stock");
+        /// Only items with fewer available units: those to be ordered again.
+        AVAILABLE_BELOW: Number = number("available_below", 1..=AMOUNT_MAX).form_field();
+        /// The sort key. A leading `-` sorts in descending order.
+        SORT: Custom<Sort> = custom("sort", parse_sort, sort_schema).form_field();
+    }
+}
+
+/// The words of a search, and its whole text, which may be the code of an item.
+fn parse_search(text: &str) -> Result<(Words, String), String> {
+    let words = Words::parse(text).map_err(|error| error.to_string())?;
+    Ok((words, text.to_owned()))
+}
+
+fn search_schema() -> ObjectBuilder {
+    schema::text().min_length(Some(1)).max_length(Some(QUERY_BYTES_MAX))
+}
+
+fn parse_sort(name: &str) -> Result<Sort, String> {
+    Sort::parse(name).ok_or_else(|| {
+        format!("{name:?} is not one of {}, each also with a leading -", Sort::NAMES.join(", "))
+    })
+}
+
+fn sort_schema() -> ObjectBuilder {
+    let names = Sort::NAMES.into_iter().flat_map(|name| [name.to_owned(), format!("-{name}")]);
+    schema::text().enum_values(Some(names)).default(Some("id".into()))
+}
 
 /// The items of a cart.
 pub(super) enum Cart {
@@ -17,60 +81,40 @@ pub(super) enum Cart {
 
 /// Takes `ids`, `skus` or `code`. They leave no other parameter of a listing.
 pub(super) fn cart(params: &mut Params) -> Option<Cart> {
-    if let Some(code) = params.text("code") {
+    if let Some(code) = params.get(&ItemQuery::CODE) {
         // A client that iterates over pages sends it with each listing.
         params.limit();
         return Some(Cart::Code(code));
     }
-    let (name, text) =
-        ["ids", "skus"].into_iter().find_map(|name| Some((name, params.text(name)?)))?;
+    let lists = [&ItemQuery::IDS, &ItemQuery::SKUS];
+    let (list, text) = lists.into_iter().find_map(|list| Some((list, params.get(list)?)))?;
     let names = text.split(',').take(LINES_MAX + 1);
     if names.clone().count() > LINES_MAX {
-        params.refuse(name, format!("names more than {LINES_MAX} items"));
+        params.refuse(list, format!("names more than {LINES_MAX} items"));
     }
-    if name == "skus" {
+    if list.name == ItemQuery::SKUS.name {
         let decoded = |sku: &str| sku.replace("%2C", ",").replace("%25", "%");
         return Some(Cart::Skus(names.map(decoded).collect()));
     }
     let ids = names.map(extract::number).collect::<Option<_>>();
     if ids.is_none() {
-        params.refuse(name, "is not a list of item numbers with commas between them");
+        params.refuse(list, "is not a list of item numbers with commas between them");
     }
     Some(Cart::Ids(ids.unwrap_or_default()))
 }
 
 /// Takes the parameters that select, sort and continue a listing. Also returns the text of `q`.
 pub(super) fn from_params(params: &mut Params) -> (Listing, Option<String>, Option<Position>) {
-    let (topic, sku) = (params.form_field("topic"), params.text("sku"));
-    let mut listing = Listing { topic, sku, ..Listing::default() };
-    let query = params.form_field("q");
-    if let Some(text) = &query {
-        match Words::parse(text) {
-            Ok(words) => listing.words = Some(words),
-            Err(error) => params.refuse("q", error.to_string()),
-        }
-    }
-    listing.in_stock = params.form_flag("in_stock");
-    listing.available_below = params.form_number("available_below", 1..=AMOUNT_MAX);
-    if let Some(name) = params.form_field("sort") {
-        match Sort::parse(&name) {
-            Some(sort) => listing.sort = sort,
-            None => {
-                let names = Sort::NAMES.join(", ");
-                params.refuse(
-                    "sort",
-                    format!("{name:?} is not one of {names}, each also with a leading -"),
-                );
-            }
-        }
-    }
-    let after = params.form_field("cursor").and_then(|text| {
-        let position = position(&listing, &text);
-        if position.is_none() {
-            params.refuse("cursor", "is not a cursor of this listing");
-        }
-        position
-    });
+    let (words, query) = params.get(&ItemQuery::SEARCH).unzip();
+    let listing = Listing {
+        topic: params.get(&ItemQuery::TOPIC),
+        sku: params.get(&ItemQuery::SKU),
+        words,
+        in_stock: params.get(&ItemQuery::IN_STOCK),
+        available_below: params.get(&ItemQuery::AVAILABLE_BELOW),
+        sort: params.get(&ItemQuery::SORT).unwrap_or_default(),
+    };
+    let after = params.cursor_with(|text| position(&listing, text));
     (listing, query, after)
 }
 

@@ -3,10 +3,10 @@
 //! Alone, `location` lists what lies there. With a filter for available units, that filter judges
 //! the location's shelf, and also finds the items of which it has none.
 
-use pygmy_client::api::{AMOUNT_MAX, ItemDetails};
+use pygmy_client::api::ItemDetails;
 use pygmy_storage::model::{Item, Shelf};
 
-use crate::{extract::Params, item_fields};
+use crate::{extract::Params, item_fields, listing::ItemQuery};
 
 /// The value of `refill_from` for all other locations.
 pub(super) const ANY_LOCATION: &str = "*";
@@ -23,15 +23,16 @@ pub(super) struct ShelfFilter {
 impl ShelfFilter {
     /// Takes its parameters, so that they do not judge the pool. `None` without a location.
     pub(super) fn take(params: &mut Params) -> Option<Self> {
-        let refill_from = params.form_field("refill_from");
-        let Some(location) = params.form_field("location") else {
+        let refill_from = params.get(&ItemQuery::REFILL_FROM);
+        let Some(location) = params.get(&ItemQuery::LOCATION) else {
             if refill_from.is_some() {
-                params.refuse("refill_from", "needs the `location` that gets the goods");
+                params.refuse(&ItemQuery::REFILL_FROM, "needs the `location` that gets the goods");
             }
             return None;
         };
-        let [in_stock, reorder] = ["in_stock", "reorder"].map(|name| params.form_flag(name));
-        let available_below = params.form_number("available_below", 1..=AMOUNT_MAX);
+        let in_stock = params.get(&ItemQuery::IN_STOCK);
+        let reorder = params.get(&ItemQuery::REORDER);
+        let available_below = params.get(&ItemQuery::AVAILABLE_BELOW);
         Some(Self { location, in_stock, available_below, reorder, refill_from })
     }
 

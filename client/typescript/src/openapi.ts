@@ -4859,6 +4859,8 @@ export interface operations {
                 actor?: string;
                 /** @description Only what belongs to this sales channel. */
                 channel?: string;
+                /** @description Only what is at this location; in a ledger, its movements. */
+                location?: string;
             };
             header?: never;
             path?: never;

@@ -25,21 +25,44 @@ use crate::{
     handlers::locations::Located,
     node_api::Api,
     openapi,
+    query::{Choice, Number, Text, choice, number, query_parameters, schema, text},
     render::json_reply,
 };
 
 /// How long a replica waits for an index that it has not applied. Shorter than a facade's timeout
 /// for one replica, so that the facade still gets the error and can try the next one.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(750);
+/// The maximum time that a request for a page of changes can wait for one.
+const WAIT_MS_MAX: u64 = 10_000;
+
+query_parameters! {
+    /// A page of changes, or a live feed.
+    ChangeQuery {
+        /// The log index after which to begin. Default: the newest index of the replica.
+        AFTER: Number = number("after", 0..=u64::MAX);
+        /// Only changes of these kinds, separated by commas.
+        KINDS: Text = text("kinds")
+            .with_schema(|| schema::list_of(&ChangeKind::ALL.map(ChangeKind::as_str)));
+        /// The maximum number of rows on the page.
+        LIMIT: Number = openapi::Page::LIMIT;
+        /// For a live feed. With `cluster`, the id of an event also names the cluster, so that
+        /// a restored store refuses to resume the feed.
+        IDS: Choice = choice("ids", &["index", "cluster"]);
+        /// If there is no change yet: the time to wait for one, in milliseconds.
+        WAIT_MS: Number = number("wait_ms", 0..=WAIT_MS_MAX);
+    }
+}
 
 /// The kinds that the request asks for; all of them by default.
 fn requested_kinds(params: &mut Params) -> Kinds {
-    let Some(names) = params.text("kinds") else { return ChangeKind::ALL.into_iter().collect() };
+    let Some(names) = params.get(&ChangeQuery::KINDS) else {
+        return ChangeKind::ALL.into_iter().collect();
+    };
     let kinds = names.split(',').filter_map(|name| {
         let kind = ChangeKind::ALL.into_iter().find(|kind| kind.as_str() == name);
         if kind.is_none() {
             let all = ChangeKind::ALL.map(ChangeKind::as_str).join(", ");
-            params.refuse("kinds", format!("{name:?} is not one of {all}"));
+            params.refuse(&ChangeQuery::KINDS, format!("{name:?} is not one of {all}"));
         }
         kind
     });
@@ -57,7 +80,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
         The `id` of an event is a log index, its data the list of changes at this index. \
         `Last-Event-ID` resumes a feed without gaps or duplicates. A feed does not accept `limit` \
         and `wait_ms`. A token without the scope `read` must send `kinds=item`.",
-    params(openapi::Changes, openapi::Source),
+    params(ChangeQuery, openapi::Source, openapi::Location),
     responses(
         (status = 200, description = "A page. It may be empty although later pages are not.",
             content((api::ChangeDetailsPage = "application/json"), (String = "text/event-stream"))),
@@ -70,7 +93,7 @@ pub(super) async fn changes(
     headers: HeaderMap,
     Located(mut params): Located,
 ) -> Result<Response, ApiError> {
-    let after = params.number("after", 0..=u64::MAX);
+    let after = params.get(&ChangeQuery::AFTER);
     let wanted = Selection {
         kinds: requested_kinds(&mut params),
         source: params.located_source(),
@@ -94,7 +117,7 @@ async fn page(
     after: Option<LogIndex>,
     wanted: Selection,
 ) -> Result<Response, ApiError> {
-    let wait_ms = params.number("wait_ms", 0..=openapi::WAIT_MS_MAX).unwrap_or(0);
+    let wait_ms = params.get(&ChangeQuery::WAIT_MS).unwrap_or(0);
     let limit = params.limit();
     params.finish()?;
     let after = match start_index(api, after).await {
@@ -152,7 +175,7 @@ async fn feed(
     mut wanted: Selection,
 ) -> Result<Response, ApiError> {
     let cluster = api.node.cluster().map(|id| id.to_string());
-    if params.choice("ids", &["index", "cluster"]) == "cluster" {
+    if params.get(&ChangeQuery::IDS) == Some("cluster") {
         let cluster = cluster.as_ref().ok_or_else(|| {
             ApiError::new(Code::NoLeader, "This node belongs to no cluster yet. Retry.")
         })?;
@@ -168,7 +191,7 @@ async fn feed(
                 return Ok(error_reply(api, ApiError::new(Code::HistoryGone, detail)));
             }
             if index.is_none() {
-                params.refuse("Last-Event-ID", "is not a log index");
+                params.refuse_name("Last-Event-ID", "is not a log index");
             }
             index
         }

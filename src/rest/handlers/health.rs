@@ -13,11 +13,26 @@ use pygmy_raft::node::Freshness;
 use serde_json::{Map, Value, json};
 
 use crate::{
-    errors::check_divergence, extract::Params, node_api::Api, openapi, render::json_reply,
+    errors::check_divergence,
+    extract::Params,
+    node_api::Api,
+    openapi,
+    query::{Text, query_parameters, text},
+    render::json_reply,
 };
 
 /// The timeout of `/clusterz`. Probes often have a timeout of 1 s.
 const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
+
+query_parameters! {
+    /// The parameters of a health check.
+    Probe {
+        /// If present, also without a value: list each check.
+        VERBOSE: Text = text("verbose");
+        /// Checks to ignore, separated by commas.
+        EXCLUDE: Text = text("exclude");
+    }
+}
 
 /// `GET /livez`: the process is alive.
 #[utoipa::path(
@@ -44,7 +59,7 @@ pub(super) async fn livez(State(api): State<Api>) -> Response {
     summary = "Checks that this node or facade can answer requests",
     description = "After its start, a node is ready once it has caught up with a leader. It then \
         stays ready without one, for stale reads.",
-    params(openapi::Probe),
+    params(Probe),
     responses(
         (status = 200, description = "Ready", body = openapi::Health),
         openapi::ReadErrors,
@@ -54,9 +69,9 @@ pub(super) async fn readyz(
     State(api): State<Api>,
     mut params: Params,
 ) -> Result<Response, ApiError> {
-    let verbose = params.text("verbose").is_some();
+    let verbose = params.get(&Probe::VERBOSE).is_some();
     let excluded: Vec<String> = params
-        .text("exclude")
+        .get(&Probe::EXCLUDE)
         .map(|names| names.split(',').map(str::to_owned).collect())
         .unwrap_or_default();
     // Unknown parameters are ignored, as by a facade: an error would report a healthy process as

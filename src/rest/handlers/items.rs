@@ -24,7 +24,7 @@ use crate::{
     extract::{Id, Json, MergePatch, Params, PathText, parse_write},
     handlers::locations::Located,
     item_fields,
-    listing::{self, Cart},
+    listing::{self, Cart, ItemQuery},
     node_api::Api,
     openapi,
     render::{self, versioned_reply, with_location, with_write_headers},
@@ -38,7 +38,7 @@ use crate::{
     operation_id = "list_items",
     tag = "items",
     summary = "Lists items: all, those of a topic, or the matches of a search",
-    params(openapi::Items, openapi::Page, openapi::Read),
+    params(ItemQuery, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::ItemDetailsPage),
         openapi::ReadErrors,
@@ -56,8 +56,9 @@ pub(crate) async fn list(
     }
     let shelf = ShelfFilter::take(&mut params);
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
-    let [is_active, is_low, is_below_zero] =
-        ["active", "reorder", "below_zero"].map(|name| params.form_flag(name));
+    let is_active = params.get(&ItemQuery::ACTIVE);
+    let is_low = params.get(&ItemQuery::REORDER);
+    let is_below_zero = params.get(&ItemQuery::BELOW_ZERO);
     let is_narrowed = is_active.or(is_low).or(is_below_zero).is_some() || shelf.is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.

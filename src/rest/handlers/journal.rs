@@ -45,14 +45,7 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     let freshness = params.freshness(headers, Consistency::Linearizable);
     let ((period_ms, zone), limit, source) =
         (params.period(), params.limit(), params.located_source());
-    let position = params.form_field("cursor").and_then(|text| {
-        let position = Cursor::parse(&text);
-        if position.is_none() {
-            params.refuse("cursor", "is not a cursor of this listing");
-        }
-        position
-    });
-    let position = position.unwrap_or_default();
+    let position = params.cursor_with(Cursor::parse).unwrap_or_default();
     params.finish()?;
     let reply = api.read(freshness).await?;
     let (view, query) =

@@ -19,6 +19,7 @@ use crate::{
     errors::{self, not_applied},
     extract::{Json, Params, PathText, parse_write},
     facts::is_name,
+    listing::ItemQuery,
     node_api::{Api, remaining},
     openapi,
     render::{json_reply, with_write_headers},
@@ -160,9 +161,13 @@ impl FromRequestParts<Api> for Located {
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, ApiError> {
         let mut params = Params::from_request_parts(parts, api).await?;
         params.store_zone = crate::time_zone::of_store(&api.node.read_views().registry());
-        for field in ["location", "pickup_location", "refill_from"] {
-            let is_name = |name: &&str| (field, *name) != ("refill_from", ANY_LOCATION);
-            let Some(name) = params.peek(field).filter(is_name) else { continue };
+        let places =
+            [openapi::Location::LOCATION, openapi::PICKUP_LOCATION, ItemQuery::REFILL_FROM];
+        for place in places {
+            let Some(name) = params.peek(&place) else { continue };
+            if place.name == ItemQuery::REFILL_FROM.name && name == ANY_LOCATION {
+                continue;
+            }
             let is_known =
                 |state: &pygmy_storage::state::State| state.locations().may_have_had(name);
             // Only the leader can say that it was not added a moment ago.
@@ -173,7 +178,7 @@ impl FromRequestParts<Api> for Located {
                     "No location is named {name:?}. `pygmy location list` shows the names."
                 );
                 let error = ApiError::new(Code::Malformed, detail);
-                return Err(error.error(field, "is not the name of a location"));
+                return Err(error.error(place.name, "is not the name of a location"));
             }
         }
         Ok(Self(params))

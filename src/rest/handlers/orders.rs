@@ -30,6 +30,7 @@ use crate::{
     handlers::locations::Located,
     node_api::{Api, ReadReply},
     openapi,
+    query::{Choice, Custom, Number, Text, choice, custom, number, query_parameters, schema, text},
     render::{self, versioned_reply, with_location},
     validation::Validator,
 };
@@ -307,6 +308,44 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no order {id}."))
 }
 
+query_parameters! {
+    /// The filters and the order of a list of orders.
+    OrderQuery {
+        /// Only orders with a line of this item.
+        ITEM: Number = number("item", 0..=u64::MAX);
+        /// In place of `item`: the item that has this SKU now.
+        SKU: Text = text("sku");
+        /// Only orders that are ready, or only those that wait for stock. Without
+        /// `pickup_location`, the ready ones are those that are to be packed.
+        FULFILLMENT: Choice = choice("fulfillment", &["ready", "waiting"]).form_field();
+        /// Only open orders that are bound to this location.
+        PICKUP_LOCATION: Text = openapi::PICKUP_LOCATION;
+        /// Only channel orders whose sales wait for an item with this SKU; `*` for any.
+        UNKNOWN_SKU: Text = text("unknown_sku");
+        /// Only orders with exactly this customer.
+        CUSTOMER: Text = text("customer");
+        /// Only orders whose customer contains each word of this text. Case and accents are
+        /// ignored. A request searches about 65,000 orders, so a page can be empty and still
+        /// have a `next_cursor`.
+        CUSTOMER_CONTAINS: Custom<String> =
+            custom("customer_contains", parse_name_part, || schema::text().min_length(Some(1)));
+        /// Only orders with exactly this reference.
+        REFERENCE: Text = text("reference");
+        /// Only orders with this status.
+        STATUS: Choice = choice("status", &OrderStatus::NAMES).form_field();
+        /// Only orders with exactly this label.
+        LABEL: Text = text("label");
+        /// Only orders placed at this time or later. A date means its first moment.
+        FROM: Text = openapi::Period::FROM;
+        /// Only orders placed before this time. A date means its first moment.
+        TO: Text = openapi::Period::TO;
+        /// The time zone of dates, such as `Europe/Berlin`. Default: that of the store.
+        TIME_ZONE: Text = openapi::Period::TIME_ZONE;
+        /// `id`: the oldest orders first; `-id`: the newest first.
+        SORT: Choice = choice("sort", &["id", "-id"]).or("id").form_field();
+    }
+}
+
 /// `GET /v1/orders`
 #[utoipa::path(
     get,
@@ -314,7 +353,7 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
     operation_id = "list_orders",
     tag = "orders",
     summary = "Lists orders by number",
-    params(openapi::Orders, openapi::Source, openapi::Location, openapi::Page, openapi::Read),
+    params(OrderQuery, openapi::Source, openapi::Location, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::OrderDetailsPage),
         openapi::ReadErrors,
@@ -326,19 +365,20 @@ pub(super) async fn list(
     Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let newest_first = params.form_choice("sort", &["id", "-id"]) == "-id";
+    let newest_first = params.get(&OrderQuery::SORT) == Some("-id");
     let kind = if newest_first { 'n' } else { 'o' };
     let (limit, after) = (params.limit(), params.cursor(kind));
     let mut listing = OrderListing::from(order_filter(&mut params));
     (listing.newest_first, listing.source) = (newest_first, params.located_source());
     listing.fulfillment = fulfillment(&mut params);
-    listing.pickup_location = params.form_field("pickup_location").map(Into::into);
-    listing.unknown_sku = params.text("unknown_sku").map(|sku| (sku != "*").then_some(sku));
-    listing.customer_contains = customer_contains(&mut params);
+    listing.pickup_location = params.get(&OrderQuery::PICKUP_LOCATION).map(Into::into);
+    listing.unknown_sku =
+        params.get(&OrderQuery::UNKNOWN_SKU).map(|sku| (sku != "*").then_some(sku));
+    listing.customer_contains = params.get(&OrderQuery::CUSTOMER_CONTAINS);
     let is_scan = listing.customer_contains.is_some();
-    let sku = params.text("sku");
+    let sku = params.get(&OrderQuery::SKU);
     if sku.is_some() && listing.filter.item.is_some() {
-        params.refuse("sku", "cannot be combined with item");
+        params.refuse(&OrderQuery::SKU, "cannot be combined with item");
     }
     params.finish()?;
     let reply = api.read(freshness).await?;
@@ -374,41 +414,28 @@ pub(super) async fn list(
 }
 
 /// A blank text is refused, because it would find the orders of all customers.
-fn customer_contains(params: &mut Params) -> Option<String> {
-    let text = params.text("customer_contains")?;
-    if text.len() > REFERENCE_BYTES_MAX || fold(&text).trim().is_empty() {
-        let detail = format!("must be a part of a name, of 1 to {REFERENCE_BYTES_MAX} bytes");
-        params.refuse("customer_contains", detail);
+fn parse_name_part(text: &str) -> Result<String, String> {
+    if text.len() > REFERENCE_BYTES_MAX || fold(text).trim().is_empty() {
+        return Err(format!("must be a part of a name, of 1 to {REFERENCE_BYTES_MAX} bytes"));
     }
-    Some(text)
+    Ok(text.to_owned())
 }
 
 fn fulfillment(params: &mut Params) -> Option<Fulfillment> {
-    let name = params.form_field("fulfillment")?;
-    let found = [Fulfillment::Ready, Fulfillment::Waiting].into_iter().find(|f| f.as_str() == name);
-    if found.is_none() {
-        params.refuse("fulfillment", format!("{name:?} is not one of ready, waiting"));
-    }
-    found
+    let name = params.get(&OrderQuery::FULFILLMENT)?;
+    [Fulfillment::Ready, Fulfillment::Waiting].into_iter().find(|f| f.as_str() == name)
 }
 
 fn order_filter(params: &mut Params) -> OrderFilter {
-    let status = params.form_field("status").and_then(|name| {
-        let status = OrderStatus::parse(&name);
-        if status.is_none() {
-            let names = OrderStatus::NAMES.join(", ");
-            params.refuse("status", format!("{name:?} is not one of {names}"));
-        }
-        status
-    });
+    let status = params.get(&OrderQuery::STATUS).and_then(OrderStatus::parse);
     let zone = params.time_zone();
     OrderFilter {
-        item: params.number("item", 0..=u64::MAX),
-        customer: params.text("customer"),
-        reference: params.text("reference"),
+        item: params.get(&OrderQuery::ITEM),
+        customer: params.get(&OrderQuery::CUSTOMER),
+        reference: params.get(&OrderQuery::REFERENCE),
         status,
-        label: params.text("label"),
-        from_ms: params.time_in("from", &zone),
-        to_ms: params.time_in("to", &zone),
+        label: params.get(&OrderQuery::LABEL),
+        from_ms: params.time_in(&OrderQuery::FROM, &zone),
+        to_ms: params.time_in(&OrderQuery::TO, &zone),
     }
 }

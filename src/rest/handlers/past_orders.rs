@@ -64,7 +64,7 @@ pub(super) async fn import(
     mut params: Params,
     body: Result<Json<api::PastOrders>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let dry_run = params.choice("dry_run", &["false", "true"]) == "true";
+    let dry_run = params.get(&openapi::DryRun::DRY_RUN) == Some(true);
     let (orders, checked) = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;

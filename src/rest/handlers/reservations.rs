@@ -29,6 +29,7 @@ use crate::{
     facts::confine_filter,
     node_api::Api,
     openapi,
+    query::{Choice, Flag, Text, choice, flag, query_parameters, text},
     render::{self, json_reply, versioned_reply, with_location},
     validation::Validator,
 };
@@ -411,6 +412,22 @@ pub(super) async fn get(
     })
 }
 
+query_parameters! {
+    /// The filters of a list of reservations.
+    ReservationQuery {
+        /// Only reservations of exactly this customer.
+        CUSTOMER: Text = text("customer");
+        /// Only reservations with exactly this reference.
+        REFERENCE: Text = text("reference");
+        /// Only held reservations that are bound to this location.
+        PICKUP_LOCATION: Text = openapi::PICKUP_LOCATION;
+        /// Only reservations that have lost units, or only the others.
+        SHORT: Flag = flag("short");
+        /// Only reservations with this status.
+        STATUS: Choice = choice("status", &ReservationStatus::NAMES).form_field();
+    }
+}
+
 /// `GET /v1/reservations`
 #[utoipa::path(
     get,
@@ -418,7 +435,7 @@ pub(super) async fn get(
     operation_id = "list_reservations",
     tag = "reservations",
     summary = "Lists reservations by number",
-    params(openapi::Reservations, openapi::Source, openapi::Page, openapi::Read),
+    params(ReservationQuery, openapi::Source, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::ReservationDetailsPage),
         openapi::ReadErrors,
@@ -431,17 +448,14 @@ pub(super) async fn list(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, after) = (params.limit(), params.cursor('r'));
-    let mut filter = ReservationFilter::default();
-    filter.source = params.source();
-    filter.pickup_location = params.form_field("pickup_location").map(Into::into);
-    (filter.status, filter.customer) = (params.form_field("status"), params.text("customer"));
-    (filter.reference, filter.is_short) = (params.text("reference"), params.form_flag("short"));
-    if let Some(name) = &filter.status
-        && !ReservationStatus::NAMES.contains(&name.as_str())
-    {
-        let names = ReservationStatus::NAMES.join(", ");
-        params.refuse("status", format!("{name:?} is not one of {names}"));
-    }
+    let mut filter = ReservationFilter {
+        source: params.source(),
+        pickup_location: params.get(&ReservationQuery::PICKUP_LOCATION).map(Into::into),
+        customer: params.get(&ReservationQuery::CUSTOMER),
+        reference: params.get(&ReservationQuery::REFERENCE),
+        is_short: params.get(&ReservationQuery::SHORT),
+        status: params.get(&ReservationQuery::STATUS).map(str::to_owned),
+    };
     params.finish()?;
     let reply = api.read(freshness).await?;
     let wanted = (filter.pickup_location.as_ref(), filter.reference.as_deref());

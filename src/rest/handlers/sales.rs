@@ -21,12 +21,22 @@ use crate::{
     extract::{self, Params},
     handlers::locations::Located,
     node_api::Api,
-    openapi, render,
+    openapi,
+    query::{Text, query_parameters, schema, text},
+    render,
 };
 
 /// The most rows of a report. They are sorted in memory.
 const GROUPS_MAX: usize = 250_000;
 const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
+
+query_parameters! {
+    /// The rows of a report of sales.
+    pub(super) Groups {
+        /// What sales are grouped by, separated by commas. Default: `item`.
+        BY: Text = text("by").with_schema(|| schema::list_of(&GROUPINGS)).form_field();
+    }
+}
 
 /// `GET /v1/sales`
 #[utoipa::path(
@@ -42,7 +52,7 @@ const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
         openapi::Period,
         openapi::Source,
         openapi::Location,
-        openapi::Groups,
+        Groups,
         openapi::Page,
         openapi::Read,
     ),
@@ -103,9 +113,9 @@ impl SalesRequest {
     pub(super) fn of(params: &mut Params) -> Self {
         let (mut query, (period_ms, zone)) = (SalesQuery::default(), params.period());
         (query.period_ms, query.source) = (period_ms, params.located_source());
-        let names = params.form_field("by").unwrap_or_else(|| "item".to_owned());
+        let names = params.get(&Groups::BY).unwrap_or_else(|| "item".to_owned());
         if let Some(name) = names.split(',').find(|name| !GROUPINGS.contains(name)) {
-            params.refuse("by", format!("{name:?} is not one of {}", GROUPINGS.join(", ")));
+            params.refuse(&Groups::BY, format!("{name:?} is not one of {}", GROUPINGS.join(", ")));
         }
         Self { query, zone, by: GROUPINGS.map(|known| names.split(',').any(|name| name == known)) }
     }

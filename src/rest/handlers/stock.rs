@@ -29,6 +29,7 @@ use crate::{
     item_fields,
     node_api::Api,
     openapi,
+    query::{Switch, Text, query_parameters, schema, switch, text, time},
     render::{self, json_reply, versioned_reply, with_write_headers},
     validation::Validator,
 };
@@ -230,6 +231,18 @@ fn check_change(
     Ok((kind, reason.unwrap_or(StockReason::Correction), fact))
 }
 
+query_parameters! {
+    /// One of the counts that withhold units of an item.
+    WhichCount {
+        /// The `location` of the count, as in `withheld_by`.
+        LOCATION: Text = text("location")
+            .with_schema(|| schema::text().pattern(Some("^[A-Za-z0-9_-]{1,64}$")))
+            .form_field();
+        /// Its `happened_at`.
+        HAPPENED_AT: Text = time("happened_at");
+    }
+}
+
 /// `DELETE /v1/items/{id}/withheld`
 #[utoipa::path(
     delete,
@@ -242,7 +255,7 @@ fn check_change(
         `withheld_by` has several counts, the parameters must select one.",
     params(
         ("id" = u64, Path, description = "The item number"),
-        openapi::WhichCount,
+        WhichCount,
         openapi::Write,
     ),
     responses(
@@ -260,15 +273,23 @@ pub(super) async fn dismiss_withheld(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let mut which = Dismissal::from(id);
-    which.location = params.form_field("location");
-    which.counted_ms = params.time_in("happened_at", &TimeZone::UTC);
+    which.location = params.get(&WhichCount::LOCATION);
+    which.counted_ms = params.time_in(&WhichCount::HAPPENED_AT, &TimeZone::UTC);
     if which.location.as_deref().is_some_and(|name| !is_name(name)) {
-        params.refuse("location", "is not the name of a location");
+        params.refuse(&WhichCount::LOCATION, "is not the name of a location");
     }
     let own = parse_write(|| params.finish().and_then(|()| api.author(&headers)))?.location;
     which.location = which.location.or(own.as_deref().map(str::to_owned));
     let reply = api.write(&headers, Command::DismissWithheld(which)).await?;
     Ok(changed_reply(&headers, &reply))
+}
+
+query_parameters! {
+    /// The rows of an item's ledger.
+    LedgerQuery {
+        /// `false`: leave out the rows of sales.
+        SALES: Switch = switch("sales", true);
+    }
 }
 
 /// `GET /v1/items/{id}/ledger`
@@ -280,7 +301,7 @@ pub(super) async fn dismiss_withheld(
     summary = "Lists the stock movements of an item, newest first; also of a deleted item",
     params(
         ("id" = u64, Path, description = "The item number"),
-        openapi::Ledger, openapi::Source, openapi::Location, openapi::Page, openapi::Read,
+        LedgerQuery, openapi::Source, openapi::Location, openapi::Page, openapi::Read,
     ),
     responses(
         (status = 200, description = "A page", body = api::LedgerDetailsPage),
@@ -296,7 +317,7 @@ pub(super) async fn ledger(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, before, source) = (params.limit(), params.ledger_cursor(), params.located_source());
-    let has_sales = params.choice("sales", &["true", "false"]) == "true";
+    let has_sales = params.get(&LedgerQuery::SALES) == Some(true);
     params.finish()?;
     let read = if has_sales { View::ledger } else { View::ledger_without_sales };
     let reply = api.read(freshness).await?;

@@ -6,10 +6,8 @@ mod shapes;
 
 pub(super) use self::{
     parameters::{
-        Changes, Count, DryRun, EXPORTS, Expected, Export, Groups, IfAbsent, IfMatch, IfMatchRead,
-        IfNoneMatch, Import, Items, Ledger, Location, NewGoods, Orders, Page, Papers, Period,
-        Probe, Read, ReadStale, Replace, Reservations, Sheet, SheetLocation, Source, Transfer,
-        WAIT_MS_MAX, WhichCount, Write,
+        CONSISTENCY, DryRun, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Location,
+        MAX_STALENESS_MS, MIN_INDEX, PICKUP_LOCATION, Page, Period, Read, ReadStale, Source, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,

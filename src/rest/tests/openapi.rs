@@ -61,6 +61,66 @@ async fn table_router_and_document_agree() {
     assert_eq!(routed, documented());
 }
 
+/// The names of the query parameters that the document gives an operation.
+fn documented_parameters(operation: &str) -> BTreeSet<&'static str> {
+    let (method, path) = operation.split_once(' ').unwrap();
+    let parameters = DOCUMENT["paths"][path][method.to_lowercase()]["parameters"].as_array();
+    let in_query = parameters.unwrap().iter().map(resolved).filter(|it| it["in"] == "query");
+    in_query.map(|parameter| parameter["name"].as_str().unwrap()).collect()
+}
+
+/// Those of the `names` that the handler of an operation reads. An unknown parameter keeps each
+/// request from having an effect. `None` if the handler does not refuse it.
+async fn read_parameters(
+    store: &Store,
+    operation: &str,
+    names: &BTreeSet<&'static str>,
+) -> Option<BTreeSet<&'static str>> {
+    let (method, path) = operation.split_once(' ').unwrap();
+    // Some parameters are read only for one collection, or only for a live feed.
+    let json = "application/json";
+    let modes: &[_] = match operation {
+        "GET /v1/export" => &[("what=sales", json), ("what=differences", json)],
+        "GET /v1/changes" => &[("", json), ("", "text/event-stream")],
+        _ => &[("", json)],
+    };
+    let mut read = BTreeSet::new();
+    for (query, accept) in modes {
+        for name in names {
+            let url = format!("{}?unknown=&{name}=&{query}", filled(path));
+            let reply =
+                store.send(request(method, &url).header("accept", *accept).json("{}")).await;
+            let problem: Value = serde_json::from_slice(&reply.body).ok()?;
+            let errors = problem["errors"].as_array()?;
+            let detail = "is not a parameter of this request";
+            if !errors.contains(&json!({ "pointer": name, "detail": detail })) {
+                read.insert(*name);
+            }
+        }
+    }
+    Some(read)
+}
+
+#[tokio::test]
+async fn handlers_read_the_documented_parameters() {
+    let store = Store::start().await;
+    let operations = documented();
+    let names = operations.iter().flat_map(|operation| documented_parameters(operation)).collect();
+    for operation in &operations {
+        let mut expected = documented_parameters(operation);
+        // A sheet refuses the fields of other kinds of sheets later, with a reason.
+        if operation.starts_with("POST") && expected.contains("reference") {
+            expected.extend(["replace", "expected", "order", "new_goods"]);
+            expected.extend(["saved_at", "part", "full", "cursor"]);
+        }
+        match read_parameters(&store, operation, &names).await {
+            Some(read) => assert_eq!(read, expected, "{operation}"),
+            // A health check ignores unknown parameters.
+            None => assert!(expected.is_empty() || operation == "GET /readyz", "{operation}"),
+        }
+    }
+}
+
 #[test]
 fn document_has_the_checked_limits() {
     let field = |shape: &str, field: &str, limit: &str| {

@@ -1550,6 +1550,7 @@ class ListChangesParametersQuery(TypedDict):
     wait_ms: NotRequired[int]
     actor: NotRequired[str]
     channel: NotRequired[str]
+    location: NotRequired[str]
 
 
 class GetChannelOrderParametersQuery(TypedDict):

@@ -45,10 +45,42 @@ use self::{
     orders::Orders,
     row_writer::{Format, RowWriter},
 };
-use super::sales::SalesRequest;
+use super::sales::{Groups, SalesRequest};
 use crate::{
-    blocking::read_blocking, extract::Params, handlers::locations::Located, node_api::Api, openapi,
+    blocking::read_blocking,
+    extract::Params,
+    handlers::locations::Located,
+    node_api::Api,
+    openapi,
+    query::{Choice, Text, choice, query_parameters, text},
 };
+
+/// What can be exported.
+const COLLECTIONS: [&str; 7] =
+    ["items", "orders", "journal", "ledger", "sales", "stock", "differences"];
+
+query_parameters! {
+    /// The options of an export.
+    ExportQuery {
+        /// The file format.
+        FORMAT: Choice = choice("format", &["csv", "ndjson"]).or("csv");
+        /// The exported collection.
+        WHAT: Choice = choice("what", &COLLECTIONS).or("items");
+        /// Only orders, or rows of journal or ledger, from this time on.
+        FROM: Text = openapi::Period::FROM;
+        /// Only orders, or rows of journal or ledger, before this time; the stock at this time.
+        TO: Text = openapi::Period::TO;
+        /// For `differences`: the reference of the count.
+        REFERENCE: Text = text("reference").form_field();
+        /// The time zone of dates, such as `Europe/Berlin`. Default: that of the store.
+        TIME_ZONE: Text = openapi::Period::TIME_ZONE;
+        /// `exchange`: exact, to be imported again. `spreadsheet`: CSV with a byte order mark,
+        /// amounts in place of cents, and `'` before texts that a spreadsheet would change.
+        FOR: Choice = choice("for", &["exchange", "spreadsheet"]).or("exchange");
+        /// For spreadsheets: the mark before decimals. With `comma`, semicolons separate the cells.
+        DECIMAL: Choice = choice("decimal", &DecimalMark::NAMES).or("point");
+    }
+}
 
 /// The rows of an exported collection. Its functions may wait for the disk.
 trait Source: Send {
@@ -62,23 +94,25 @@ trait Source: Send {
 /// Takes the parameters that select the rows of the collection with this name.
 fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
     if what == "stock" {
-        let (location, zone) = (params.form_field("location").map(Arc::from), params.time_zone());
-        return match params.time_in("to", &zone) {
+        let location = params.get(&openapi::Location::LOCATION).map(Arc::from);
+        let zone = params.time_zone();
+        return match params.time_in(&ExportQuery::TO, &zone) {
             Some(ms) => Box::new(stock_at::StockAt::new(ms, location)),
             None => Box::new(stock::Stock::new(location)),
         };
     }
     if what == "differences" {
-        let (reference, location) = (params.form_field("reference"), params.form_field("location"));
+        let reference = params.get(&ExportQuery::REFERENCE);
+        let location = params.get(&openapi::Location::LOCATION);
         if reference.is_none() {
-            params.refuse("reference", "is needed, and names the count");
+            params.refuse(&ExportQuery::REFERENCE, "is needed, and names the count");
         }
         return Box::new(differences::Differences::new(reference.unwrap_or_default(), location));
     }
     if what == "items" {
-        for name in ["from", "to", "time_zone"] {
-            if params.form_field(name).is_some() {
-                params.refuse(name, "selects orders or the journal; add what=orders");
+        for parameter in [ExportQuery::FROM, ExportQuery::TO, ExportQuery::TIME_ZONE] {
+            if params.get(&parameter).is_some() {
+                params.refuse(&parameter, "selects orders or the journal; add what=orders");
             }
         }
         return Box::new(Items::default());
@@ -105,7 +139,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
         imported. `for=spreadsheet` returns a table for reading, in which each amount of an order \
         stands on its first line only, and a cancelled order has only its refund. The journal has \
         each payment and refund with its sign, and its `date` in `time_zone`.",
-    params(openapi::Export, openapi::Source, openapi::Location, openapi::Groups, openapi::Read),
+    params(ExportQuery, openapi::Source, openapi::Location, Groups, openapi::Read),
     responses(
         (status = 200, description = "The file", content(
             (String = "text/csv"), (String = "application/x-ndjson"),
@@ -121,21 +155,21 @@ pub(super) async fn export(
     Located(mut params): Located,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let format = match params.choice("format", &["csv", "ndjson"]) {
-        "ndjson" => Format::Ndjson,
+    let format = match params.get(&ExportQuery::FORMAT) {
+        Some("ndjson") => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = params.choice("what", &openapi::EXPORTS);
+    let what = params.get(&ExportQuery::WHAT).unwrap_or_default();
     let report = (what == "sales").then(|| SalesRequest::of(&mut params));
-    let counted = params.peek("reference").map(str::to_owned);
+    let counted = params.peek(&ExportQuery::REFERENCE).map(str::to_owned);
     let mut source = source(what, &mut params);
-    let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
-    let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
+    let decimal = params.get(&ExportQuery::DECIMAL).and_then(DecimalMark::parse);
+    let is_for_spreadsheet = params.get(&ExportQuery::FOR) == Some("spreadsheet");
     if is_for_spreadsheet && format == Format::Ndjson {
-        params.refuse("for", "is spreadsheet, which needs format=csv");
+        params.refuse(&ExportQuery::FOR, "is spreadsheet, which needs format=csv");
     }
     if !is_for_spreadsheet && decimal == Some(DecimalMark::Comma) {
-        params.refuse("decimal", "is comma, which needs for=spreadsheet");
+        params.refuse(&ExportQuery::DECIMAL, "is comma, which needs for=spreadsheet");
     }
     params.finish()?;
     let mut table = match decimal.filter(|_| is_for_spreadsheet) {

@@ -46,7 +46,7 @@ pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 pub(super) use self::{
-    parameters::{TABLES, decimal, encoding},
+    parameters::{ImportQuery, TABLES, map_schema, parse_map},
     read::refused,
 };
 use crate::{
@@ -154,7 +154,7 @@ impl Problems {
         with the same `Idempotency-Key`: no row is stored twice. A dry run compares each row \
         with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
         ItemColumns::without(&[]).names().collect::<Vec<_>>().join(",")),
-    params(openapi::Import, openapi::Write),
+    params(ImportQuery, openapi::Write),
     request_body(content((String = "text/csv"), (String = "application/x-ndjson"))),
     responses(
         (status = 200, description = "The result of the rows", body = api::ImportReport),

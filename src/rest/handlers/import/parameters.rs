@@ -1,5 +1,6 @@
 //! The parameters of an import, and the media types of its files.
 
+use encoding_rs::Encoding;
 use http::{
     HeaderMap,
     header::{CONTENT_LENGTH, CONTENT_TYPE},
@@ -11,8 +12,16 @@ use pygmy_http::{
 };
 use pygmy_storage::model::{ImportStock, LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
+use utoipa::openapi::schema::ObjectBuilder;
 
-use crate::{extract::Params, node_api::Api};
+use crate::{
+    extract::Params,
+    node_api::Api,
+    openapi::DryRun,
+    query::{
+        Choice, Custom, Number, Switch, choice, custom, number, query_parameters, schema, switch,
+    },
+};
 
 /// The media type of NDJSON.
 const NDJSON: &str = "application/x-ndjson";
@@ -27,6 +36,32 @@ pub(in crate::handlers) const TABLES: [&str; 7] = [
     "application/vnd.ms-excel",
     "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
 ];
+
+query_parameters! {
+    /// The parameters of an import.
+    pub(in crate::handlers) ImportQuery {
+        /// `true`: report the effect of the file, but change nothing.
+        DRY_RUN: Switch = DryRun::DRY_RUN;
+        /// `new`: use the stock in the file for new items only; `set`: for every item.
+        STOCK: Choice = choice("stock", &["new", "set"]).or("new");
+        /// `true`: the file is no supplier's delivery. Without it, a table such as
+        /// `SKU,Name,Price,Qty` is refused if it changes a title or a price.
+        OWN_CATALOG: Switch = switch("own_catalog", false);
+        /// With `stock=set`: the `Pygmy-Index` of a dry run. An item that was sold or changed
+        /// after it keeps its stock, and counts in `stock_kept`.
+        UNCHANGED_SINCE: Number = number("unchanged_since", 0..=u64::MAX);
+        /// The fields of columns with names of their own, as `COLUMN=FIELD`, separated by
+        /// commas. An empty field leaves the column out. Fields are `id`, `title`, `topic`,
+        /// `price_cents`, `price`, `stock` and `sku`.
+        MAP: Custom<ColumnMap> =
+            custom("map", |text| parse_map(text, ColumnMap::parse), map_schema);
+        /// The encoding of the text, such as `windows-1252`. Default: by its byte order mark or
+        /// its content.
+        ENCODING: Custom<&'static Encoding> = custom("encoding", parse_encoding, schema::text);
+        /// The mark before decimals. Default: as the numbers of the file show.
+        DECIMAL: Choice = choice("decimal", &DecimalMark::NAMES);
+    }
+}
 
 /// The options of an import.
 pub(super) struct Options {
@@ -44,17 +79,20 @@ pub(super) fn options(
     headers: &HeaderMap,
     mut params: Params,
 ) -> Result<Options, ApiError> {
-    let dry_run = params.choice("dry_run", &["false", "true"]) == "true";
-    let stock = match params.choice("stock", &["new", "set"]) {
-        "set" => ImportStock::Set,
+    let dry_run = params.get(&ImportQuery::DRY_RUN) == Some(true);
+    let stock = match params.get(&ImportQuery::STOCK) {
+        Some("set") => ImportStock::Set,
         _ => ImportStock::OnlyNew,
     };
-    let unchanged_since = params.number("unchanged_since", 0..=u64::MAX);
+    let unchanged_since = params.get(&ImportQuery::UNCHANGED_SINCE);
     if unchanged_since.is_some() && (dry_run || stock != ImportStock::Set) {
-        params.refuse("unchanged_since", "needs stock=set, and cannot be combined with dry_run");
+        let detail = "needs stock=set, and cannot be combined with dry_run";
+        params.refuse(&ImportQuery::UNCHANGED_SINCE, detail);
     }
-    let is_own_catalog = params.choice("own_catalog", &["false", "true"]) == "true";
-    let (map, encoding, decimal) = (map(&mut params), encoding(&mut params), decimal(&mut params));
+    let is_own_catalog = params.get(&ImportQuery::OWN_CATALOG) == Some(true);
+    let map = params.get(&ImportQuery::MAP).unwrap_or_default();
+    let encoding = params.get(&ImportQuery::ENCODING);
+    let decimal = params.get(&ImportQuery::DECIMAL).and_then(DecimalMark::parse);
     params.finish()?;
     let given = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let essence = given.split(';').next().unwrap_or_default().trim();
@@ -77,38 +115,24 @@ pub(super) fn options(
     Ok(Options { table, stock, dry_run, unchanged_since, is_own_catalog })
 }
 
-/// `map`: the fields of columns with other names.
-fn map(params: &mut Params) -> ColumnMap {
-    let Some(text) = params.text("map") else { return ColumnMap::default() };
+/// Checks the length of a `map` of columns, and parses it with `parse`.
+pub(in crate::handlers) fn parse_map<T>(
+    text: &str,
+    parse: fn(&str) -> Result<T, String>,
+) -> Result<T, String> {
     if text.len() > IMPORT_MAP_BYTES_MAX {
-        params.refuse("map", format!("is longer than {IMPORT_MAP_BYTES_MAX} bytes"));
-        return ColumnMap::default();
+        return Err(format!("is longer than {IMPORT_MAP_BYTES_MAX} bytes"));
     }
-    ColumnMap::parse(&text).unwrap_or_else(|detail| {
-        params.refuse("map", format!("is invalid: {detail}"));
-        ColumnMap::default()
-    })
+    parse(text).map_err(|detail| format!("is invalid: {detail}"))
 }
 
-/// `encoding`: that of the text.
-pub(in crate::handlers) fn encoding(params: &mut Params) -> Option<&'static encoding_rs::Encoding> {
-    let name = params.text("encoding")?;
-    let encoding = pygmy_table::encoding(&name);
-    if encoding.is_none() {
-        params.refuse("encoding", format!("{name:?} is not an encoding like windows-1252"));
-    }
-    encoding
+pub(in crate::handlers) fn map_schema() -> ObjectBuilder {
+    schema::text().max_length(Some(IMPORT_MAP_BYTES_MAX))
 }
 
-/// `decimal`: the mark before the decimals of a number.
-pub(in crate::handlers) fn decimal(params: &mut Params) -> Option<DecimalMark> {
-    let name = params.text("decimal")?;
-    let mark = DecimalMark::parse(&name);
-    if mark.is_none() {
-        let names = DecimalMark::NAMES.join(", ");
-        params.refuse("decimal", format!("{name:?} is not one of {names}"));
-    }
-    mark
+fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
+    pygmy_table::encoding(name)
+        .ok_or_else(|| format!("{name:?} is not an encoding like windows-1252"))
 }
 
 pub(super) fn too_large(bytes_max: u64) -> ApiError {

@@ -18,10 +18,23 @@ use crate::{
     handlers::locations::Located,
     node_api::Api,
     openapi,
+    query::{Flag, Text, flag, query_parameters, text},
 };
 
 /// The letter of a cursor, which has a row of the ledger.
 const BOOKED: char = 'p';
+
+query_parameters! {
+    /// The filters of a list of deliveries, transfers or counts.
+    PaperQuery {
+        /// Only the one with this reference, whatever its status.
+        REFERENCE: Text = text("reference").form_field();
+        /// Only what has happened at this location.
+        LOCATION: Text = openapi::Location::LOCATION;
+        /// `true`: the expected deliveries, or the open counts.
+        OPEN: Flag = flag("open");
+    }
+}
 
 /// `GET /v1/deliveries`
 #[utoipa::path(
@@ -30,7 +43,7 @@ const BOOKED: char = 'p';
     operation_id = "list_deliveries",
     tag = "items",
     summary = "Lists deliveries by reference, those with the newest change first",
-    params(openapi::Papers, openapi::Page, openapi::Read),
+    params(PaperQuery, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::StockPaperPage),
         openapi::ReadErrors,
@@ -51,7 +64,7 @@ pub(super) async fn deliveries(
     operation_id = "list_counts",
     tag = "items",
     summary = "Lists counts by reference, those with the newest change first",
-    params(openapi::Papers, openapi::Page, openapi::Read),
+    params(PaperQuery, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::StockPaperPage),
         openapi::ReadErrors,
@@ -72,7 +85,7 @@ pub(super) async fn counts(
     operation_id = "list_transfers",
     tag = "items",
     summary = "Lists transfers by reference, those with the newest change first",
-    params(openapi::Papers, openapi::Page, openapi::Read),
+    params(PaperQuery, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::StockPaperPage),
         openapi::ReadErrors,
@@ -93,10 +106,11 @@ async fn list(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(headers, Consistency::Linearizable);
-    let [reference, location] = ["reference", "location"].map(|name| params.form_field(name));
-    let (is_open, limit) = (params.form_flag("open") == Some(true), params.limit());
+    let reference = params.get(&PaperQuery::REFERENCE);
+    let location = params.get(&PaperQuery::LOCATION);
+    let (is_open, limit) = (params.get(&PaperQuery::OPEN) == Some(true), params.limit());
     // The cursor of the open ones is the last reference.
-    let after = is_open.then(|| params.text("cursor").unwrap_or_default());
+    let after = is_open.then(|| params.get(&openapi::Page::CURSOR).unwrap_or_default());
     let below = params.cursor(BOOKED).unwrap_or(u64::MAX);
     params.finish()?;
     let author = api.author(headers)?;

@@ -2,6 +2,7 @@
 
 mod count;
 mod notes;
+mod parameters;
 mod read;
 mod report;
 mod resolve;
@@ -24,7 +25,12 @@ use pygmy_storage::{
 };
 use pygmy_table::stock::Purpose;
 
-use self::{read::Sheet, report::report, resolved::Resolved};
+use self::{
+    parameters::{Correction, Count, Delivery, File, Goods, Place, Route},
+    read::Sheet,
+    report::report,
+    resolved::Resolved,
+};
 use crate::{
     blocking::{compute, read_blocking},
     errors::{self, not_applied},
@@ -46,10 +52,7 @@ use crate::{
         reference, so the request can be repeated at any time. No sale refuses it. `replace` \
         and `undo` correct it at its own time. `expected` enters goods that are on order, and \
         `order` names the order that a delivery fulfils.",
-    params(
-        openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Replace,
-        openapi::Expected, openapi::NewGoods, openapi::Write,
-    ),
+    params(openapi::DryRun, File, Place, Correction, Delivery, Goods, openapi::Write),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -78,10 +81,7 @@ pub(super) async fn receive(
         the stock of the items that the count does not name, unless it is `full`. A `part` waits \
         until a request has `finish`. With `full` or `finish`, one request books 10,000 items, and \
         its reply has a `next_cursor` for the others.",
-    params(
-        openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Count, openapi::NewGoods,
-        openapi::Write,
-    ),
+    params(openapi::DryRun, File, Place, Count, Goods, openapi::Write),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -108,7 +108,7 @@ pub(super) async fn count(
     summary = "Moves units from one location to another: all lines or none",
     description = "Like `POST /v1/deliveries`. Unless the goods have moved, it is refused if \
         `from` lacks them, or if a reservation or an order would newly wait.",
-    params(openapi::DryRun, openapi::Sheet, openapi::Transfer, openapi::Replace, openapi::Write),
+    params(openapi::DryRun, File, Route, Correction, openapi::Write),
     request_body(content((api::Transfer = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -134,7 +134,7 @@ pub(super) async fn transfer(
     tag = "items",
     summary = "Sets the units that a location keeps out of `available`: all lines or none",
     description = "Like `POST /v1/counts`, without a reference or a time. 0 removes one.",
-    params(openapi::DryRun, openapi::Sheet, openapi::SheetLocation, openapi::Write),
+    params(openapi::DryRun, File, Place, openapi::Write),
     request_body(content((api::StockSheet = "application/json"), (String = "text/csv"))),
     responses(
         (status = 200, description = "The result for each item", body = api::StockReport),
@@ -159,7 +159,7 @@ async fn book(
     request: Request,
 ) -> Result<Response, ApiError> {
     let (parts, body) = request.into_parts();
-    let dry_run = params.choice("dry_run", &["false", "true"]) == "true";
+    let dry_run = params.get(&openapi::DryRun::DRY_RUN) == Some(true);
     let sheet =
         Sheet::read(api, (purpose, dry_run), params, &parts, body).await.map_err(not_applied)?;
     let deadline = Instant::now() + api.timeout(&parts.headers).map_err(not_applied)?;

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::body::{Body, Bytes};
 use http::request::Parts;
 use pygmy_client::api::{
-    IMPORT_MAP_BYTES_MAX, IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
-    StockReport, StockSheet, StockSheetLine, Transfer,
+    IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, StockReport,
+    StockSheet, StockSheetLine, Transfer,
 };
 use pygmy_http::{
     endpoints,
@@ -17,14 +17,19 @@ use pygmy_storage::{
     disk::{Level, level::NAMED_ORDERS},
     model::{Booking, Locations, LogTimeMs},
 };
-use pygmy_table::stock::{self, Purpose, ROWS_MAX, StockColumnMap, StockOptions, StockRow};
+use pygmy_table::{
+    DecimalMark,
+    stock::{self, Purpose, ROWS_MAX, StockOptions, StockRow},
+};
 
+use super::parameters::{Correction, Count, Delivery, File, Goods, Place, Route};
 use crate::{
     blocking::compute,
     body,
     extract::{Params, check_content_type, parse_json},
-    handlers::import::{TABLES, decimal, encoding, refused},
+    handlers::import::{TABLES, refused},
     node_api::Api,
+    query::{Parameter, Text},
     render::wall_clock_ms,
     validation::Validator,
 };
@@ -55,26 +60,29 @@ impl Sheet {
         }
         let booking = match purpose {
             Purpose::Transfer => Booking::Transfer {
-                to: params.form_field("to").unwrap_or_default(),
-                has_moved: params.form_flag("already_moved") == Some(true),
+                to: params.get(&Route::TO).unwrap_or_default(),
+                has_moved: params.get(&Route::ALREADY_MOVED) == Some(true),
             },
             Purpose::Safety => Booking::SafetyStock,
             _ => Booking::Units,
         };
-        let location = params.form_field(location_field(purpose));
+        let location = params.get(&location_field(purpose));
         let mut sheet =
             Self { purpose, booking, body: StockSheet::default(), report: StockReport::default() };
         sheet.report.dry_run = dry_run;
-        let (reference, mut options) = (params.form_field("reference"), options(&mut params));
+        let (reference, mut options) = (params.get(&File::REFERENCE), options(&mut params));
         // An unescaped `+` arrives as a space.
-        let happened_at = params.form_field("happened_at").map(|text| text.replace(' ', "+"));
-        let saved_at = params.form_field("saved_at").map(|text| text.replace(' ', "+"));
+        let happened_at = params.get(&File::HAPPENED_AT).map(|text| text.replace(' ', "+"));
+        let saved_at = params.get(&Count::SAVED_AT).map(|text| text.replace(' ', "+"));
         let mut steps = StockSheet::default();
-        [steps.replace, steps.expected, steps.full] =
-            ["replace", "expected", "full"].map(|name| params.form_flag(name) == Some(true));
-        [steps.part, steps.cursor] = ["part", "cursor"].map(|name| params.form_field(name));
-        steps.order = params.form_field("order");
-        steps.new_goods = params.form_flag("new_goods");
+        // Each route reads all of these, so that `check_steps` can say why one does not fit.
+        steps.replace = params.get(&Correction::REPLACE) == Some(true);
+        steps.expected = params.get(&Delivery::EXPECTED) == Some(true);
+        steps.full = params.get(&Count::FULL) == Some(true);
+        steps.part = params.get(&Count::PART);
+        steps.cursor = params.get(&Count::CURSOR);
+        steps.order = params.get(&Delivery::ORDER);
+        steps.new_goods = params.get(&Goods::NEW_GOODS);
         params.finish()?;
         let endpoint = endpoints::find(&parts.method, parts.uri.path()).endpoint;
         let bytes =
@@ -267,7 +275,7 @@ impl Sheet {
         validator.check(saved_ms.is_none() || is_unique_count, "/saved_at", detail);
         // The file may come from a machine whose clock is ahead.
         let happened_ms = happened_ms.or(saved_ms.map(|ms| ms.min(wall_clock_ms())));
-        validator.check_name(location.as_deref(), "", location_field(self.purpose));
+        validator.check_name(location.as_deref(), "", location_field(self.purpose).name);
         if let Booking::Transfer { to, .. } = &self.booking {
             validator.check(location.is_some() || self.body.undo, "/from", "is needed");
             validator.check_name(
@@ -315,23 +323,17 @@ impl Sheet {
     }
 }
 
-fn location_field(purpose: Purpose) -> &'static str {
-    if purpose == Purpose::Transfer { "from" } else { "location" }
+fn location_field(purpose: Purpose) -> Parameter<Text> {
+    if purpose == Purpose::Transfer { Route::FROM } else { Place::LOCATION }
 }
 
 fn options(params: &mut Params) -> StockOptions {
-    let mut options = StockOptions::default();
-    (options.encoding, options.decimal) = (encoding(params), decimal(params));
-    match params.form_field("map").as_deref() {
-        Some(text) if text.len() > IMPORT_MAP_BYTES_MAX => {
-            params.refuse("map", format!("is longer than {IMPORT_MAP_BYTES_MAX} bytes"))
-        }
-        text => match text.map(StockColumnMap::parse).transpose() {
-            Ok(map) => options.map = map.unwrap_or_default(),
-            Err(detail) => params.refuse("map", format!("is invalid: {detail}")),
-        },
+    StockOptions {
+        encoding: params.get(&File::ENCODING),
+        decimal: params.get(&File::DECIMAL).and_then(DecimalMark::parse),
+        map: params.get(&File::MAP).unwrap_or_default(),
+        ..StockOptions::default()
     }
-    options
 }
 
 pub(super) fn name(line: &StockSheetLine) -> String {
