@@ -1,6 +1,6 @@
 //! Internal to Pygmy: reads and writes the files that people bring, tables and JSON in any form.
 //!
-//! A table is text with any usual separator, quotes, line breaks and encoding, or a workbook. JSON
+//! A table is text with any usual separator, quotes and line breaks, or a workbook. JSON
 //! has an object on each line, or an array. Both can be packed with gzip. What is certain is read.
 //! What can be read in two ways is refused, with the line, the cause and the remedy.
 //!
@@ -48,13 +48,14 @@ mod write;
 mod xlsx;
 
 use bytes::Bytes;
-use encoding_rs::Encoding;
+pub use encoding_rs::Encoding;
 use pygmy_client::api::{Advice, ImportColumn};
 
 pub use self::{
     amount::DecimalMark,
     columns::{ColumnMap, DELIVERY_WARNING, STOCK_COMMANDS, advice_of_note},
     currency::decimals as usual_decimals,
+    encoding::decode,
     fields::{
         HasOptionalFields, Inferred, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT,
         check_code, parse_switch,

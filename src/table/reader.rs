@@ -8,7 +8,7 @@ use crate::{
     Content, Fault, HeaderReport, ItemValues, Options, Refusal, Row, cells,
     chooser::FirstRows,
     columns::Columns,
-    encoding::{self, TextDecoder},
+    encoding::TextDecoder,
     header,
     input::Input,
     json::{self, Layout},
@@ -67,14 +67,7 @@ impl Reader {
         options: &Options,
     ) -> Result<Self, Refusal> {
         let is_ended = rest.is_empty() && input.is_finished();
-        // The sample may end within a character, but not directly after a line break.
-        let is_break = |byte: &u8| matches!(byte, b'\n' | b'\r');
-        let last_break = bytes.iter().rposition(is_break).filter(|_| !is_ended);
-        let lines = last_break.map_or(bytes, |at| &bytes[..=at]);
-        let detected = encoding::detect(lines, options.encoding);
-        let mut decoder = TextDecoder::new(detected);
-        let text = decoder.decode(&bytes[detected.mark_bytes..], is_ended);
-        let text = text.map_err(Refusal::malformed)?;
+        let (decoder, text) = TextDecoder::open(bytes, is_ended, options.encoding)?;
         let mut reader = Self {
             source: Source::of_json(Layout::Lines, options.row_bytes_max),
             rows: None,
@@ -89,10 +82,6 @@ impl Reader {
             work: 0,
             notes: Vec::new(),
         };
-        if detected.is_assumed {
-            let name = detected.encoding.name();
-            reader.notes.push(format!("The file is not UTF-8 and was read as {name}."));
-        }
         match json::layout(&text, options.is_json) {
             Some(layout) => reader.survey_json(layout, &text, options)?,
             None => reader.find_columns(&text, options)?,
@@ -281,7 +270,7 @@ impl Reader {
         }
         self.is_ended = self.input.is_finished();
         self.work += bytes.len();
-        let text = self.decoder.decode(&bytes, self.is_ended).map_err(Refusal::malformed)?;
+        let text = self.decoder.decode(&bytes, self.is_ended)?;
         self.source.push(&text);
         Ok(true)
     }

@@ -7,7 +7,7 @@ use encoding_rs::Encoding;
 use crate::{
     Refusal,
     cells::{self, Cell},
-    encoding::{self, TextDecoder},
+    encoding::TextDecoder,
     header::{self, Known},
     input::Input,
     lines::LineSplitter,
@@ -54,7 +54,7 @@ impl<R: Read> Unpacked<R> {
 }
 
 /// Calls `take` with each record from the header on, and with its line. `known` counts the known
-/// names in a row. Returns a note on how the file was read.
+/// names in a row. Returns a note if sheets of a workbook were left out.
 pub(super) fn read(
     file: impl Read,
     unpacked_max: u64,
@@ -69,13 +69,7 @@ pub(super) fn read(
         return read_workbook(&bytes, known, take);
     }
     xlsx::refuse_old(&bytes)?;
-    // The sample may end within a character, but not directly after a line break.
-    let last_break = bytes.iter().rposition(|byte| *byte == b'\n');
-    let end = last_break.filter(|_| !file.input.is_finished()).map_or(bytes.len(), |at| at + 1);
-    let detected = encoding::detect(&bytes[..end], given);
-    let mut decoder = TextDecoder::new(detected);
-    let text = decoder.decode(&bytes[detected.mark_bytes..], file.input.is_finished());
-    let text = text.map_err(Refusal::malformed)?;
+    let (mut decoder, text) = TextDecoder::open(&bytes, file.input.is_finished(), given)?;
     let (separator, mut skipped) = match text.trim_ascii_start().first() {
         Some(b'{') => (None, 0),
         _ => header::locate(&text, known, RECORD_BYTES_MAX)?
@@ -104,12 +98,10 @@ pub(super) fn read(
         }
         let mut bytes = Vec::new();
         file.fill(&mut bytes, CHUNK_BYTES)?;
-        splitter
-            .push(&decoder.decode(&bytes, file.input.is_finished()).map_err(Refusal::malformed)?);
+        splitter.push(&decoder.decode(&bytes, file.input.is_finished())?);
     }
     splitter.last().map_or(Ok(()), take)?;
-    let name = detected.encoding.name();
-    Ok(detected.is_assumed.then(|| format!("The file is not UTF-8 and was read as {name}.")))
+    Ok(None)
 }
 
 fn read_workbook(

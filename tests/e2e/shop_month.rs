@@ -131,7 +131,7 @@ impl Shop {
 async fn import_goods(shop: &mut Shop) {
     shop.run(&["policy", "set", "currency=EUR", "commit_until_shipped=false"]).await;
     for (file, more, created) in [
-        ("sortiment.csv", &[][..], 4),
+        ("sortiment.csv", &["--encoding", "windows-1252"][..], 4),
         ("neuheiten.xlsx", &[], 2),
         ("woocommerce.csv", &["--map", "ID="], 3),
     ] {

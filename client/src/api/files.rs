@@ -86,8 +86,8 @@ pub struct ImportReport {
     /// The numbers or SKUs of the first `repeated` rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeated_items: Vec<String>,
-    /// How the file was read, as far as that was no matter of course: its encoding, and the
-    /// columns, lines and sheets that were left out.
+    /// How the file was read, as far as that was no matter of course: the columns, lines and sheets
+    /// that were left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
     /// Those of the `notes` that say what to do.

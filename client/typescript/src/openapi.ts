@@ -1539,18 +1539,18 @@ export interface components {
              * Format: int32
              * @description The highest level that every member supports, as far as the leader knows. Above `level` until the leader raises it.
              */
-            available_level?: number;
+            available_level: number;
             /** @description The cluster's id, generated at bootstrap. */
             cluster_id: string;
-            /** @description The measurements of each member. Empty in the reply of an earlier version. */
+            /** @description The measurements of each member. */
             health?: components["schemas"]["MemberHealth"][];
             /** @description Name of the leader, if one is known. */
             leader?: string | null;
             /**
              * Format: int32
-             * @description The feature level in force: the features that members may use. 1 in a cluster of the first release.
+             * @description The feature level in force: the features that members may use.
              */
-            level?: number;
+            level: number;
             /** @description Whether maintenance is on, as far as the answering member has applied the log. */
             maintenance?: boolean;
             /** @description All members. */
@@ -1988,7 +1988,7 @@ export interface components {
             dry_run: boolean;
             /** @description The fields that no column of a table feeds, named as `map` takes them. */
             fields_without_column?: string[];
-            /** @description How the file was read, as far as that was no matter of course: its encoding, and the columns, lines and sheets that were left out. */
+            /** @description How the file was read, as far as that was no matter of course: the columns, lines and sheets that were left out. */
             notes?: string[];
             /** @description In a dry run: the first valid rows, as they would be stored. */
             preview?: components["schemas"]["PreviewRow"][];
@@ -2122,7 +2122,7 @@ export interface components {
             metadata?: components["schemas"]["Metadata"];
             /**
              * Format: int64
-             * @description The same as `stock`. Like `committed`, missing below feature level 8.
+             * @description The same as `stock`.
              */
             on_hand?: number | null;
             /**
@@ -2187,7 +2187,7 @@ export interface components {
         ItemLocation: {
             /**
              * Format: int64
-             * @description Units that a reservation or an order with this `pickup_location` can have now. Missing from an earlier version.
+             * @description Units that a reservation or an order with this `pickup_location` can have now.
              */
             available?: number | null;
             /**
@@ -3040,7 +3040,7 @@ export interface components {
             unknown_skus?: string[];
             /**
              * Format: int64
-             * @description Log index of the last change; the order's ETag. Missing from an earlier version.
+             * @description Log index of the last change; the order's ETag.
              */
             version?: number;
         };
@@ -3512,7 +3512,7 @@ export interface components {
              * @description Refused orders.
              */
             refused: number;
-            /** @description What the new orders add to the journal, by currency. Missing below feature level 13. */
+            /** @description What the new orders add to the journal, by currency. */
             sums?: components["schemas"]["PastOrderSums"][] | null;
         };
         /** @description A return, a refund without goods, or the cancellation of a `PastOrder`. */
@@ -3760,7 +3760,7 @@ export interface components {
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];
@@ -4046,7 +4046,7 @@ export interface components {
             total_cents: number;
             /**
              * Format: int64
-             * @description Log index of the last change; the reservation's ETag. Missing from an earlier version.
+             * @description Log index of the last change; the reservation's ETag.
              */
             version?: number;
         };
@@ -4617,7 +4617,7 @@ export interface components {
         Verification: {
             /** @description The checks. */
             checks: components["schemas"]["Check"][];
-            /** @description The id of its cluster. Empty in the reply of an earlier version. */
+            /** @description The id of its cluster. */
             cluster_id?: string;
             /** @description State hashes at fixed earlier indexes, newest last. They compare replicas at different indexes. */
             hash_ring: components["schemas"]["HashAt"][];
@@ -5568,7 +5568,7 @@ export interface operations {
                 unchanged_since?: number;
                 /** @description The fields of columns with names of their own, as `COLUMN=FIELD`, separated by commas. An empty field leaves the column out. Fields are `id`, `title`, `topic`, `price_cents`, `price`, `stock` and `sku`. */
                 map?: string;
-                /** @description The encoding of the text, such as `windows-1252`. Default: by its byte order mark or its content. */
+                /** @description The encoding of the text, such as `windows-1252`. Default: UTF-8. A byte order mark has precedence. */
                 encoding?: string;
                 /** @description The mark before decimals. Default: as the numbers of the file show. */
                 decimal?: "point" | "comma";

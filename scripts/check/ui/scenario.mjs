@@ -1,5 +1,5 @@
-// Runs the steps of scripts/check/ui-check.sh. They share one store, so their order matters. Lines of
-// the output that begin with `@` are commands for that script.
+// Runs the steps of scripts/check/ui-check.sh. They share one store, so their order matters.
+// Lines of the output that begin with `@` are commands for that script.
 
 import assert from "node:assert/strict";
 import { browser, faults, isFirefox, page, phone, work } from "./browser.mjs";
@@ -88,6 +88,7 @@ const STEPS = [
   sheets.saleBetweenScansIsNamed,
   sheets.ignoredScansShareOneNote,
   sheets.timeOfCountHasSeconds,
+  sheets.fileIsReadInGivenEncoding,
   sheets.secondTabLeavesDetailsOfFile,
   sheets.skippedPalletIsNamed,
   sheets.otherQuantityIsExplained,

@@ -135,7 +135,7 @@ export function importer(signal) {
     { onchange: () => check(), onsubmit: () => false },
     select("Stock in the file", "stock", { new: "For new items", set: "For all items" }),
     select("Decimal mark", "decimal", { "": "Detect", point: "Point", comma: "Comma" }),
-    field("Encoding", "encoding", { placeholder: "Detect" }),
+    field("Encoding", "encoding", { placeholder: "UTF-8" }),
   );
   const columns = columnChooser(FIELDS, check);
   const settings = h("div.stack", columns.element, options);

@@ -148,11 +148,17 @@ export function page({ id, query, signal }) {
   const columns = columnChooser(fields, check);
   const typed = card("Scan or type", entryForm(add, signal), draft.list);
   const fileName = h("strong");
+  const fileForm = h(
+    "form.filters",
+    { onchange: check, onsubmit: () => false },
+    field("Encoding", "encoding", { placeholder: "UTF-8" }),
+  );
   const dropped = card(
     "From a file",
     dropZone("CSV or Excel", choose, signal),
     fileName,
     columns.element,
+    fileForm,
   );
   const inputs = h(
     "div.stack",
@@ -186,7 +192,7 @@ export function page({ id, query, signal }) {
   function invalidate() {
     edits++;
     [typed.hidden, dropped.hidden] = [Boolean(file), !file && hasInput()];
-    fileName.hidden = !file;
+    fileName.hidden = fileForm.hidden = !file;
     showDraft("", [], null, hasInput() ? ["Preview", check] : []);
   }
 
@@ -245,6 +251,7 @@ export function page({ id, query, signal }) {
     moved = null;
     draft.detach();
     patch(fileName, file.name);
+    fileForm.reset();
     columns.reset();
     check();
   }
@@ -263,7 +270,8 @@ export function page({ id, query, signal }) {
     const terms = { reference, ...steps, ...place.fields, ...answers };
     if (file) {
       const times = { happened_at: timeOf(), saved_at: kind.isCount ? stamp(fileTime) : undefined };
-      const parameters = { ...terms, ...times, dry_run, map: columns.map() };
+      const form = { ...valuesOf(fileForm), map: columns.map() };
+      const parameters = { ...terms, ...times, ...form, dry_run };
       // A release sends the file after the page has dropped it.
       const sent = file;
       return [paged((cursor) => prepareFile(kind.path, sent, { ...parameters, cursor }))];

@@ -142,9 +142,10 @@ async fn import_skips_and_reports_invalid_rows() {
     assert_eq!(store.item(11).await["title"], "Good");
     assert_eq!(store.item(17).await["stock"], 0);
 
-    let mut wrong = b"id,title,topic,price_cents\n20,\xff,T,1\n21,Good,T,1\n".to_vec();
+    // The byte order mark shows that the other rows are UTF-8.
+    let mut wrong = b"\xef\xbb\xbfid,title,topic,price_cents\n20,\xff,T,1\n21,Good,T,1\n".to_vec();
     assert_eq!(counts(&store.send(csv(wrong.clone())).await), [2, 1, 0, 0, 1]);
-    wrong = b"{\"id\":22,\"title\":\"\xff\",\"topic\":\"T\",\"price_cents\":1}\n\
+    wrong = b"\xef\xbb\xbf{\"id\":22,\"title\":\"\xff\",\"topic\":\"T\",\"price_cents\":1}\n\
         {\"id\":23,\"title\":\"a\",\"topic\":\"T\",\"price_cents\":1,\"color\":1}\n\
         {\"id\":24,\"title\":\"a\",\"topic\":\"T\",\"price_cents\":\"1\"}\n\
         [25]\n{\"id\":26,\"title\":\"a\",\"topic\":\"T\",\"price_cents\":1}"

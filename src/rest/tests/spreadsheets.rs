@@ -63,12 +63,14 @@ async fn spreadsheet_is_imported_as_it_is_saved() {
                 Artikelnummer;Name;Kategorie;Preis;Bestand;Notiz\r\n\
                 T-1;Tee für Äpfel;Kochen;1.012,50 €;40;x\r\n;;;;;\r\n";
     let (bytes, _, _) = encoding_rs::WINDOWS_1252.encode(file);
-    let reply = report(&store.send(import("", bytes.into_owned())).await);
+    let refused = store.send(import("", bytes.to_vec())).await;
+    let problem = refused.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
+    assert!(problem.detail.contains("set encoding=windows-1252."), "{problem:?}");
+    let reply = report(&store.send(import("?encoding=windows-1252", bytes.into_owned())).await);
     assert_eq!((&reply["rows"], &reply["created"]), (&json!(1), &json!(1)), "{reply}");
     assert_eq!(
         reply["notes"],
         json!([
-            "The file is not UTF-8 and was read as windows-1252.",
             "The names of the columns are on line 3. The lines above were left out.",
             "These columns were left out: Notiz.",
         ])

@@ -65,9 +65,14 @@ fn lines_of_an_order_may_be_apart() {
     let latin = encoding_rs::WINDOWS_1252.encode(file).0.into_owned();
     let wide: Vec<u8> =
         format!("\u{feff}{file}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    for bytes in [file.into(), gzip(file.as_bytes()), latin, wide] {
+    assert!(read_all(&latin, options("")).unwrap_err().starts_with("Line 3 is not UTF-8."));
+    let western = Some(encoding_rs::WINDOWS_1252);
+    for (bytes, encoding) in
+        [(file.into(), None), (gzip(file.as_bytes()), None), (latin, western), (wide, None)]
+    {
         let time_zone = TimeZone::get("Europe/Berlin").unwrap();
-        let (orders, notes) = read_all(&bytes, OrderOptions { time_zone, ..options("") }).unwrap();
+        let (orders, notes) =
+            read_all(&bytes, OrderOptions { time_zone, encoding, ..options("") }).unwrap();
         assert_eq!(
             (&orders[0], &orders[1]["lines"][0]["unit_price_cents"]),
             (&expected, &json!(120_000))

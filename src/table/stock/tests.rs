@@ -114,10 +114,13 @@ fn forms_of_catalogs_are_read() {
     let cell = |text| format!("<c t=\"str\"><v>{text}</v></c>");
     let [sku, units, door] = ["SKU", "Qty", "Tür"].map(cell);
     let sheet = format!("<row>{sku}{units}</row><row>{door}<c><v>12</v></c></row>");
-    let latin = encoding_rs::WINDOWS_1252.encode(text).0.into_owned();
-    for file in [gzip(text.as_bytes()), latin, workbook(&[("Note", &sheet)], ">")] {
+    for file in [gzip(text.as_bytes()), workbook(&[("Note", &sheet)], ">")] {
         assert_eq!(rows(file, Delivery, ""), "2:Tür=12");
     }
+    let (latin, _, _) = encoding_rs::WINDOWS_1252.encode(text);
+    assert!(rows(&latin, Delivery, "").contains("Line 2 is not UTF-8."));
+    let options = StockOptions { encoding: Some(encoding_rs::WINDOWS_1252), ..Default::default() };
+    assert_eq!(read(&latin, Delivery, &options).unwrap().rows[0].sku, "Tür");
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn numbers_after_sample_decide_like_those_in_it() {
 
 #[test]
 fn result_does_not_depend_on_chunks() {
-    // What decides the first price, or the encoding, follows after the sample.
+    // What decides the first price, and a row that is not UTF-8, follow after the sample.
     let rows = "2;a;b;5\n".repeat(6000);
     let late_mark = format!("id;title;topic;price\n1;a;b;1.234\n{rows}3;a;b;9,90\n");
     let (western, _, _) = encoding_rs::WINDOWS_1252.encode("4;Crème brûlée à la carte;b;5\n");

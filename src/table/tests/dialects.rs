@@ -39,6 +39,11 @@ impl Dialect {
         }
     }
 
+    /// Only a code page must be named.
+    fn given_encoding(&self) -> Option<&'static Encoding> {
+        (self.encoding == 3).then_some(encoding_rs::WINDOWS_1252)
+    }
+
     fn amount(&self, cents: u64) -> String {
         let (mut whole, part) = ((cents / 100).to_string(), cents % 100);
         if whole.len() > 3 {
@@ -99,7 +104,8 @@ fn table_reads_back_in_every_dialect() {
         }
         let file = dialect.write(&rows);
         let size = random.random_range(1..=file.len());
-        let (found, _) = read_chunks(&file, options(), size)
+        let options = Options { encoding: dialect.given_encoding(), ..options() };
+        let (found, _) = read_chunks(&file, options, size)
             .unwrap_or_else(|refusal| panic!("seed {seed}, {dialect:?}: {refusal:?}"));
         let found: Vec<_> = shown(&found)
             .iter()

@@ -22,7 +22,6 @@ fn files_of_spreadsheets_are_read() {
     let read_german = ["2 101|Café für Anfänger|Kochen|101250|1040|-"];
     expect_rows(german.as_bytes(), &read_german);
     expect_rows(format!("\u{feff}{german}").as_bytes(), &read_german);
-    expect_rows(&encoding_rs::WINDOWS_1252.encode(german).0, &read_german);
     expect_rows(&utf_16(&german.replace(';', "\t")), &read_german);
     expect_rows(&gzip(german.as_bytes()), &read_german);
     expect_rows(
@@ -114,8 +113,9 @@ fn unclear_rows_are_refused_with_cause() {
         b"id;title;topic;price;;\n1;a;b;2;;\n2;a;b;2;;x\n",
         &["2 1|a|b|200|-|-", "3 : has \"x\" in column 6, which has no name..."],
     );
+    // The mark shows that the file is UTF-8, so only the damaged row is refused.
     expect_rows(
-        b"id,title,topic,price\n1,a,b,2\n2,\xcf\xf0\xe8\xe2\xe5\xf2,b,2\n",
+        b"\xef\xbb\xbfid,title,topic,price\n1,a,b,2\n2,\xcf\xf0\xe8\xe2\xe5\xf2,b,2\n",
         &["2 1|a|b|200|-|-", "3 : is not UTF-8; save the file as \"CSV UTF-8\"..."],
     );
 }

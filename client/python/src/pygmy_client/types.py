@@ -390,7 +390,7 @@ class ItemLocation(TypedDict):
     """The units of an item at a location."""
 
     available: NotRequired[int | None]
-    """Units that a reservation or an order with this `pickup_location` can have now. Missing from an earlier version."""
+    """Units that a reservation or an order with this `pickup_location` can have now."""
     bound: NotRequired[int]
     """Reserved and unshipped units that are bound to it. Missing if there are none."""
     location: str
@@ -926,7 +926,7 @@ class PastOrdersReport(TypedDict):
     refused: int
     """Refused orders."""
     sums: NotRequired[list[PastOrderSums] | None]
-    """What the new orders add to the journal, by currency. Missing below feature level 13."""
+    """What the new orders add to the journal, by currency."""
 
 
 class PastReturnLine(TypedDict):
@@ -1195,7 +1195,7 @@ class Reservation(TypedDict):
     total_cents: int
     """Sum of the lines, in cents."""
     version: NotRequired[int]
-    """Log index of the last change; the reservation's ETag. Missing from an earlier version."""
+    """Log index of the last change; the reservation's ETag."""
 
 
 class ReservationLines(TypedDict):
@@ -1506,7 +1506,7 @@ class Verification(TypedDict):
     checks: list[Check]
     """The checks."""
     cluster_id: NotRequired[str]
-    """The id of its cluster. Empty in the reply of an earlier version."""
+    """The id of its cluster."""
     hash_ring: list[HashAt]
     """State hashes at fixed earlier indexes, newest last. They compare replicas at different indexes."""
     index: int
@@ -2071,16 +2071,16 @@ class Cluster(TypedDict):
 
     archive: NotRequired[ArchiveStatus]
     """The archive of the log. Missing without one."""
-    available_level: NotRequired[int]
+    available_level: int
     """The highest level that every member supports, as far as the leader knows. Above `level` until the leader raises it."""
     cluster_id: str
     """The cluster's id, generated at bootstrap."""
     health: NotRequired[list[MemberHealth]]
-    """The measurements of each member. Empty in the reply of an earlier version."""
+    """The measurements of each member."""
     leader: NotRequired[str | None]
     """Name of the leader, if one is known."""
-    level: NotRequired[int]
-    """The feature level in force: the features that members may use. 1 in a cluster of the first release."""
+    level: int
+    """The feature level in force: the features that members may use."""
     maintenance: NotRequired[bool]
     """Whether maintenance is on, as far as the answering member has applied the log."""
     members: list[Member]
@@ -2237,7 +2237,7 @@ class Import(TypedDict):
     fields_without_column: NotRequired[list[str]]
     """The fields that no column of a table feeds, named as `map` takes them."""
     notes: NotRequired[list[str]]
-    """How the file was read, as far as that was no matter of course: its encoding, and the columns, lines and sheets that were left out."""
+    """How the file was read, as far as that was no matter of course: the columns, lines and sheets that were left out."""
     preview: NotRequired[list[PreviewRow]]
     """In a dry run: the first valid rows, as they would be stored."""
     problems: list[RowProblem]
@@ -2292,7 +2292,7 @@ class Item(TypedDict):
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the item has none."""
     on_hand: NotRequired[int | None]
-    """The same as `stock`. Like `committed`, missing below feature level 8."""
+    """The same as `stock`."""
     price_cents: int
     """Price in cents."""
     reorder_point: NotRequired[int | None]
@@ -2871,7 +2871,7 @@ class Order(TypedDict):
     unknown_skus: NotRequired[list[str]]
     """For a channel order: the reported SKUs that no item has. Nothing is booked for them. Missing if there are none."""
     version: NotRequired[int]
-    """Log index of the last change; the order's ETag. Missing from an earlier version."""
+    """Log index of the last change; the order's ETag."""
 
 
 class OrderPage(TypedDict):
@@ -2949,7 +2949,7 @@ class Problem(TypedDict):
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]

@@ -247,6 +247,16 @@ export async function timeOfCountHasSeconds() {
   assert.equal(Date.parse((await lastRow(410)).happened_at), Date.parse(`${at}Z`));
 }
 
+export async function fileIsReadInGivenEncoding() {
+  await begin("/count", "aisle-5");
+  await drop(page, "count.csv", Buffer.from("SKU,Counted,Name\nTEA-311,90,Thé vert\n", "latin1"));
+  await settle(page, "Line 2 is not UTF-8");
+  await fill(page, { Encoding: "windows-1252" });
+  await page.keyboard.press("Tab");
+  await settle(page, "This is a preview");
+  await press(page, "Discard");
+}
+
 export async function secondTabLeavesDetailsOfFile() {
   await begin("/count", "aisle-6");
   const at = earlier();

@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use clap::{Args, builder::BoolishValueParser, value_parser};
 use pygmy_storage::query::search::Sort;
-use pygmy_table::{DecimalMark, OptionalFields};
+use pygmy_table::{DecimalMark, Encoding, OptionalFields};
 
 use super::{
     Page, Reading, Remote, Writing,
     facts::{Fact, Source},
     item_name::{ITEM_HELP, ItemName},
-    values::{GROUPINGS, parse_entry, parse_entry_change, parse_local_time},
+    values::{GROUPINGS, parse_encoding, parse_entry, parse_entry_change, parse_local_time},
 };
 use crate::{
     api::{AMOUNT_MAX, PatchItemBody},
@@ -392,9 +392,9 @@ pub(in crate::cli) struct FileForm {
     /// Field of a column, for example Artikel=title; Notes= leaves a column out
     #[arg(long, value_name = "COLUMN=FIELD")]
     pub(in crate::cli) map: Vec<String>,
-    /// Encoding of the text, for example windows-1252 [default: by its content]
-    #[arg(long, value_name = "NAME")]
-    pub(in crate::cli) encoding: Option<String>,
+    /// Encoding of the text, for example windows-1252 [default: UTF-8]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub(in crate::cli) encoding: Option<&'static Encoding>,
     /// Mark before decimals [default: as the numbers of the file show]
     #[arg(long, value_parser = DecimalMark::NAMES)]
     pub(in crate::cli) decimal: Option<String>,

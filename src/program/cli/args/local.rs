@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use pygmy_table::Encoding;
 
-use super::operate::Restore;
+use super::{operate::Restore, values::parse_encoding};
 
 /// The directories below `config/` that describe a cluster.
 pub(in crate::cli) const PROFILES: [&str; 2] = ["cluster", "seed"];
@@ -33,6 +34,9 @@ pub(in crate::cli) struct Up {
     /// Load this catalog; existing items stay unchanged
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) catalog: Option<PathBuf>,
+    /// Encoding of the catalog, for example windows-1252 [default: UTF-8]
+    #[arg(long, value_name = "NAME", requires = "catalog", value_parser = parse_encoding)]
+    pub(in crate::cli) encoding: Option<&'static Encoding>,
     /// Start with the data of this backup or archive; the cluster must have no data
     #[arg(long, value_name = "FILE", conflicts_with_all = ["example", "catalog"])]
     pub(in crate::cli) restore: Option<PathBuf>,

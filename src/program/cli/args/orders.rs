@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use clap::{Args, value_parser};
 use pygmy_storage::model::{OrderStatus, ReservationStatus};
+use pygmy_table::Encoding;
 
 use super::{
     Page, Reading, Writing,
     facts::{Author, FactPlace, FactTime, Pickup, SalesChannel, Source},
     item_name::{ItemName, LINES_HELP, parse_line},
-    values::{GROUPINGS, parse_entry, parse_local_time},
+    values::{GROUPINGS, parse_encoding, parse_entry, parse_local_time},
 };
 use crate::{
     api::{NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT},
@@ -168,6 +169,9 @@ pub(in crate::cli) struct OrderBatch {
     /// File with the orders as JSON or CSV; - for standard input
     #[arg(value_name = "FILE")]
     pub(in crate::cli) orders: PathBuf,
+    /// Encoding of the text, for example windows-1252 [default: UTF-8]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub(in crate::cli) encoding: Option<&'static Encoding>,
     /// Place all orders or none
     #[arg(long, conflicts_with_all = ["already_sold", "handed_over", "unique_reference"])]
     pub(in crate::cli) atomic: bool,

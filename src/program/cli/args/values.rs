@@ -1,7 +1,8 @@
-//! Parsers of the values that several subcommands take: entries, settings and times.
+//! Parsers of the values that several subcommands take: entries, settings, encodings and times.
 
 use jiff::Timestamp;
 use pygmy_rest::timestamp;
+use pygmy_table::Encoding;
 
 /// What a report of sales can be grouped by.
 pub(super) const GROUPINGS: [&str; 4] = ["item", "channel", "location", "day"];
@@ -31,6 +32,10 @@ pub(super) fn parse_setting(text: &str) -> Result<(String, String), String> {
         Some((key, value)) if key.contains('.') => Ok((key.trim().into(), value.into())),
         _ => Err("write it like section.key=value".into()),
     }
+}
+
+pub(super) fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
+    pygmy_table::encoding(name).ok_or_else(|| "write it like windows-1252".into())
 }
 
 /// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone.

@@ -140,7 +140,7 @@ pub(super) fn notes(report: &ImportReport) -> Option<String> {
 }
 
 /// A message about a file, with flags in place of the parameters that it advises.
-pub(super) fn with_flags(message: &str) -> String {
+pub(in crate::cli) fn with_flags(message: &str) -> String {
     let message = message.replace(" encoding=", " --encoding ");
     let message = message.replace(" decimal to point or comma", " --decimal to point or comma");
     let message = message.replace(" own_catalog=true", " --yes");

@@ -183,10 +183,7 @@ pub(in crate::cli) fn read(path: &Path, form: &FileForm) -> Result<CatalogFile, 
     let mut options = Options::new(false, FILE_BYTES_MAX, IMPORT_ROW_BYTES_MAX);
     options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
     options.map = ColumnMap::parse(&form.map.join(",")).map_err(CommandError::usage)?;
-    if let Some(name) = &form.encoding {
-        let unknown = || CommandError::usage(format!("{name:?} is not an encoding"));
-        options.encoding = Some(pygmy_table::encoding(name).ok_or_else(unknown)?);
-    }
+    options.encoding = form.encoding;
     Ok(CatalogFile { name: path.display().to_string(), file: file.into(), options })
 }
 

@@ -1,7 +1,7 @@
 //! `pygmy import` and `pygmy export`: stream files of any size in chunks.
 
 pub(super) mod changes;
-mod import_report;
+pub(super) mod import_report;
 pub(super) mod load;
 pub(super) mod order_history;
 pub(super) mod restore_prices;
@@ -96,7 +96,8 @@ async fn send(args: &Import, dry_run: bool) -> Result<ImportReport, CommandError
     options.own_catalog = args.yes;
     let FileForm { map, encoding, decimal } = &args.form;
     options.map = (!map.is_empty()).then(|| map.join(","));
-    (options.encoding, options.decimal) = (encoding.clone(), decimal.clone());
+    options.encoding = encoding.map(|encoding| encoding.name().to_owned());
+    options.decimal = decimal.clone();
     let progress = match length {
         Some(length) => ProgressBar::new(length).with_style(style()),
         None => ProgressBar::new_spinner(),

@@ -115,8 +115,9 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let _lock = directory.lock()?;
     directory.dedicate(args.demo)?;
     let file = if args.example { Some(directory.provide(SAMPLE_ITEMS)?) } else { args.catalog };
+    let form = FileForm { encoding: args.encoding, ..FileForm::default() };
     let catalog = match file {
-        Some(file) => Some(load::read(&file, &FileForm::default())?),
+        Some(file) => Some(load::read(&file, &form)?),
         None => None,
     };
     catalog.iter().try_for_each(load::CatalogFile::check_without_store)?;

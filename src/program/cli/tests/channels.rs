@@ -125,6 +125,14 @@ async fn batch_flags_apply_to_each_order() {
 }
 
 #[tokio::test]
+async fn batch_is_read_in_given_encoding() {
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    file.write_all(b"item,customer\n5,M\xfcller\n6,\n").unwrap();
+    let command = format!("order-batch {} --encoding windows-1252", file.path().display());
+    assert_eq!(run(&command).await.1.body["orders"][0]["customer"], "Müller");
+}
+
+#[tokio::test]
 async fn export_asks_for_ledger() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("ledger.csv");

@@ -12,7 +12,7 @@ async fn import_sends_length_and_shows_report() {
             json!({
                 "dry_run": true, "rows": 3, "created": 1, "replaced": 0, "unchanged": 2,
                 "refused": 0, "problems": [], "problems_left_out": 0, "stock_kept": 2,
-                "repeated": 1, "repeated_items": ["7"], "notes": ["Read as windows-1252."],
+                "repeated": 1, "repeated_items": ["7"], "notes": ["Only the sheet A was read."],
                 "preview": [{"id": 7, "title": "Tee", "topic": "Drinks", "price_cents": 950}],
                 "source": "table", "fields_without_column": ["stock", "sku"],
                 "columns": [{"name": "Nr", "field": "id"}, {"name": "Notiz"}],
@@ -47,7 +47,7 @@ async fn import_sends_length_and_shows_report() {
     assert!(!ran.error.contains("--stock set"), "{}", ran.error);
     for words in [
         "Source: table\n  id from Nr\n  no column for stock, sku\n",
-        "Read as windows-1252.",
+        "Only the sheet A was read.",
         "The stock of 2 items differs",
         "already (7)",
     ] {

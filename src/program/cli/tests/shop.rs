@@ -379,6 +379,12 @@ async fn order_batch_reports_every_order() {
     writeln!(one, "[{line}]").expect("is written");
     let (two, one) = (two.path().to_str().expect("text"), one.path().to_str().expect("text"));
 
+    let mut latin = tempfile::NamedTempFile::new().expect("a file");
+    latin.write_all(b"item,customer\r\n2,M\xfcller\r\n").expect("is written");
+    let latin = latin.path().to_str().expect("text");
+    let ran = pygmy(&mock.url, &["order-batch", latin]).await;
+    assert!(ran.error.contains("set --encoding windows-1252."), "{}", ran.error);
+
     let ran = pygmy(&mock.url, &["order-batch", one]).await;
     assert_eq!((ran.exit, ran.error.as_str()), (Exit::Ok, ""));
     assert!(ran.out.contains("placed") && ran.out.contains("19.99"), "{}", ran.out);

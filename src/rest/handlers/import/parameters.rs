@@ -55,8 +55,8 @@ query_parameters! {
         /// `price_cents`, `price`, `stock` and `sku`.
         MAP: Custom<ColumnMap> =
             custom("map", |text| parse_map(text, ColumnMap::parse), map_schema);
-        /// The encoding of the text, such as `windows-1252`. Default: by its byte order mark or
-        /// its content.
+        /// The encoding of the text, such as `windows-1252`. Default: UTF-8. A byte order mark
+        /// has precedence.
         ENCODING: Custom<&'static Encoding> = custom("encoding", parse_encoding, schema::text);
         /// The mark before decimals. Default: as the numbers of the file show.
         DECIMAL: Choice = choice("decimal", &DecimalMark::NAMES);

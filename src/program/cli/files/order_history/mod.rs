@@ -20,7 +20,10 @@ use pygmy_table::{
 };
 
 use self::report::{Column, Report, notes, summary};
-use super::sorter::{Record, Sorted, Sorter};
+use super::{
+    import_report::with_flags,
+    sorter::{Record, Sorted, Sorter},
+};
 use crate::{
     api::{BATCH_ORDERS_MAX, MoneyPolicy, PastOrder, PastOrders, RowProblem},
     cli::{CommandError, CommandOutput, Exit, args::ImportOrders, files, no, prepare::local_time},
@@ -86,14 +89,10 @@ fn options(
     money: MoneyPolicy,
     numbers: Numbers,
 ) -> Result<OrderOptions, CommandError> {
-    let encoding = args.form.encoding.as_deref().map(|name| {
-        let unknown = || format!("--encoding: {name:?} is not an encoding like windows-1252");
-        pygmy_table::encoding(name).ok_or_else(unknown)
-    });
     let map = OrderColumnMap::parse(&args.form.map.join(","));
     Ok(OrderOptions {
         map: map.map_err(|detail| CommandError::usage(format!("--map: {detail}")))?,
-        encoding: encoding.transpose().map_err(CommandError::usage)?,
+        encoding: args.form.encoding,
         decimal: args.form.decimal.as_deref().and_then(DecimalMark::parse),
         dates: args.dates.as_deref().and_then(DateOrder::parse),
         numbers,
@@ -151,7 +150,7 @@ fn read(
     });
     bar.finish_and_clear();
     let mut builder = builder.map_err(|refusal| {
-        CommandError::usage(format!("{}\nNothing was imported.", refusal.detail))
+        CommandError::usage(format!("{}\nNothing was imported.", with_flags(&refusal.detail)))
     })?;
     let rows = written.and_then(|()| rows.finish()).map_err(cannot_sort)?;
     let bar = progress(Some(report.rows), "sorting", "{human_pos}/{human_len} rows");

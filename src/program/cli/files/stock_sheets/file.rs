@@ -42,10 +42,7 @@ pub(super) fn read(
     options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
     options.map = StockColumnMap::parse(&form.map.join(","))
         .map_err(|detail| CommandError::usage(format!("--map: {detail}")))?;
-    if let Some(name) = &form.encoding {
-        let unknown = format!("--encoding: {name:?} is not an encoding like windows-1252");
-        options.encoding = Some(pygmy_table::encoding(name).ok_or(CommandError::usage(unknown))?);
-    }
+    options.encoding = form.encoding;
     let bytes = files::read(path, FILE_BYTES_MAX, "split it")?;
     stock::read(&bytes, purpose, &options).map_err(|refusal| {
         CommandError::usage(format!("{}\nNothing was changed.", with_flags(&refusal.detail)))

@@ -13,7 +13,7 @@ use crate::{
     cli::{
         CommandError, CommandOutput, Exit,
         args::OrderBatch,
-        files,
+        files::{self, import_report::with_flags},
         prepare::{local_time, pending_write::PendingWrite},
         text::{amounts, show},
     },
@@ -29,6 +29,9 @@ const PART_BYTES_MAX: usize = 256 * 1024 - 32;
 pub(in crate::cli) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, CommandError> {
     let shown = args.orders.display().to_string();
     let bytes = files::read(&args.orders, file::FILE_BYTES_MAX, "split it")?;
+    let bytes = pygmy_table::decode(&bytes, args.encoding).map_err(|refusal| {
+        CommandError::usage(format!("{shown}: {}", with_flags(&refusal.detail)))
+    })?;
     let write = PendingWrite::new(&args.writing)?;
     let decimals = amounts::decimals_if(file::has_amounts(&bytes), &write.client).await?;
     let mut flags = NewBatchOrderBody::default();
