@@ -53,7 +53,6 @@ fn schedule_counts_due_operations() {
     }
 }
 
-#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn timer_is_precise_and_never_early() {
     let timer = crate::timer::Timer::new().unwrap();

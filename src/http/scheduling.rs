@@ -10,8 +10,6 @@
 //! long it runs and how long it waits for a CPU. If it runs little and waits long, it returns to
 //! SCHED_OTHER for some seconds.
 
-#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
-
 use std::time::Duration;
 
 /// Interval at which a thread measures its times and chooses its policy.
@@ -66,26 +64,17 @@ impl SchedPolicy {
 
 /// Chooses the policy of the current thread. Called each time it parks; the first call sets
 /// SCHED_BATCH.
-#[cfg(target_os = "linux")]
 pub fn on_park() {
     linux::choose();
 }
 
 /// Sets SCHED_OTHER for a new thread, which inherits the policy of the thread that started it.
-#[cfg(target_os = "linux")]
 pub fn on_start() {
     if linux::HAS_CHOSEN.load(std::sync::atomic::Ordering::Relaxed) {
         linux::reset();
     }
 }
 
-#[cfg(not(target_os = "linux"))]
-pub fn on_park() {}
-
-#[cfg(not(target_os = "linux"))]
-pub fn on_start() {}
-
-#[cfg(target_os = "linux")]
 mod linux {
     use std::{
         cell::RefCell,

@@ -35,7 +35,6 @@ pub(crate) fn raise_limit() -> Option<usize> {
     let raised = Rlimit { current: limit.maximum, maximum: limit.maximum };
     let current = match setrlimit(Resource::Nofile, raised) {
         Ok(()) => limit.maximum,
-        // macOS refuses "unlimited".
         Err(error) => {
             tracing::debug!(%error, "cannot raise the limit on open files");
             limit.current

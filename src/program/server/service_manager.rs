@@ -6,13 +6,14 @@
 //!
 //! No stop is announced, because a restart in place must not look like one.
 
-#[cfg(target_os = "linux")]
-use std::os::linux::net::SocketAddrExt;
 use std::{
     env,
     ffi::OsStr,
     io::{self, IsTerminal},
-    os::unix::net::{SocketAddr, UnixDatagram},
+    os::{
+        linux::net::SocketAddrExt,
+        unix::net::{SocketAddr, UnixDatagram},
+    },
 };
 
 use tokio::signal::unix::{SignalKind, signal};
@@ -37,7 +38,6 @@ pub(crate) fn report_started(status: &str) {
 /// The crate sd-notify takes no abstract names, which the managers of containers use.
 fn notify(socket: &OsStr, message: &str) -> io::Result<usize> {
     let address = match socket.as_encoded_bytes() {
-        #[cfg(target_os = "linux")]
         [b'@', name @ ..] => SocketAddr::from_abstract_name(name),
         _ => SocketAddr::from_pathname(socket),
     };

@@ -40,7 +40,6 @@ impl Space {
 
 /// Reserves blocks of a file from an offset on, so that later writes to them succeed even on a full
 /// disk. The length of the file does not change, even if it is below the offset.
-#[cfg(target_os = "linux")]
 pub(crate) fn reserve(file: &File, offset: u64, bytes: u64) -> io::Result<()> {
     use rustix::{
         fs::{FallocateFlags, fallocate},
@@ -53,10 +52,4 @@ pub(crate) fn reserve(file: &File, offset: u64, bytes: u64) -> io::Result<()> {
         Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSYS) => Ok(()),
         Err(error) => Err(error.into()),
     }
-}
-
-/// Only Linux can reserve blocks after the end of a file.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn reserve(_file: &File, _offset: u64, _bytes: u64) -> io::Result<()> {
-    Ok(())
 }

@@ -4,12 +4,7 @@ use std::fs::File;
 
 /// Makes the next read of the first bytes of a file go to the disk. A page that also has later
 /// bytes stays, so an append needs no read.
-#[cfg(target_os = "linux")]
 pub(super) fn evict(file: &File, bytes: u64) {
     // After a failure, the read gets the cached pages.
     let _ = rustix::fs::fadvise(file, 0, bytes.try_into().ok(), rustix::fs::Advice::DontNeed);
 }
-
-/// Only Linux can do that.
-#[cfg(not(target_os = "linux"))]
-pub(super) fn evict(_file: &File, _bytes: u64) {}

@@ -39,11 +39,10 @@ pub struct Http(Client, Option<String>);
 
 impl Http {
     pub fn new() -> Self {
-        let builder = Client::builder();
-        // By default an upload fails if a busy node reads nothing for 30 s, whatever its timeout.
-        #[cfg(target_os = "linux")]
-        let builder = builder.tcp_user_timeout(crate::DEADLINE);
-        let client = builder
+        let client = Client::builder()
+            // By default an upload fails if a busy node reads nothing for 30 s, whatever its
+            // timeout.
+            .tcp_user_timeout(crate::DEADLINE)
             // Loads no authorities of the system.
             .tls_certs_only([])
             .no_proxy()

@@ -1,4 +1,4 @@
-//! A timer on timerfd(2).
+//! The timer of an open loop, on timerfd(2).
 
 use std::{io, os::fd::OwnedFd, time::Instant};
 
