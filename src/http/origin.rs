@@ -67,10 +67,10 @@ const PREFLIGHT_AGE_S: u64 = 600;
 const SHOWN_CHARS_MAX: usize = 200;
 
 /// Which web pages may use this server. Cheap to clone.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Origins(Arc<Shared>);
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, PartialEq, Eq)]
 struct Shared {
     /// Origins, in the form that browsers send.
     allowed: Vec<String>,

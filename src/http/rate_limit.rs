@@ -122,6 +122,15 @@ struct Shared {
     policy: HeaderValue,
 }
 
+/// Two limits are equal if they share their buckets.
+impl PartialEq for RateLimit {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for RateLimit {}
+
 impl fmt::Debug for RateLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("RateLimit").field(&self.0.policy).finish()

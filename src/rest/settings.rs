@@ -5,7 +5,7 @@ use std::time::Duration;
 use pygmy_http::{origin::Origins, rate_limit::RateLimit};
 
 /// Settings of the interface.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
     /// The timeout of a request.
     pub request_timeout: Duration,

@@ -133,7 +133,7 @@ impl Default for Settings {
 }
 
 /// Raft's times.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
     /// The interval of heartbeats.
     pub heartbeat: Duration,

@@ -17,45 +17,23 @@ use crate::api::BATCH_ORDERS_MAX;
 pub struct ApiSection {
     /// Address and port of the REST interface.
     pub listen: SocketAddr,
-    /// Allow an address that other machines can reach, and requests of a proxy without a token.
-    pub insecure: bool,
     /// Certificate and key of the listener; `None` for plain HTTP.
     pub tls: Option<TlsFiles>,
     /// Maximum number of open connections. One more gets a 503 and is closed.
     pub max_connections: usize,
     /// Time limit for the headers of a request.
     pub header_timeout_ms: u64,
-    /// Time limit for the reply to a request; after it, the reply is a 504.
-    pub request_timeout_ms: u64,
     /// On shutdown, the time between the failure of `/readyz` and the close of the port. It applies
     /// only if `/readyz` is polled.
     pub shutdown_delay_ms: u64,
-    /// Maximum size of a request body.
-    pub body_limit_bytes: usize,
-    /// Maximum number of requests in flight; more get a 503 `overloaded`.
-    pub max_in_flight: usize,
-    /// Maximum number of orders in a batch.
-    pub max_batch_orders: usize,
-    /// Serve `GET /buy/{n}/` of the legacy API.
-    pub legacy_get_buy: bool,
-    /// Serve `POST /restock/` of the legacy API.
-    pub legacy_restock: bool,
     /// Rate limit of each client; `None` if there is no limit.
     pub rate_limit: Option<rate_limit::Settings>,
     /// Origins whose web pages may use the interface, in the form of the `Origin` header.
     pub allowed_origins: Vec<String>,
     /// Further host names under which requests without a token are answered.
     pub allowed_hosts: Vec<String>,
-    /// Maximum number of live change feeds; more get a 503 `overloaded`.
-    pub max_feeds: usize,
-    /// Interval of comments on a live feed without changes.
-    pub feed_comment_s: u64,
-    /// Maximum size of an import.
-    pub import_limit_bytes: u64,
-    /// Maximum number of concurrent imports; more get a 503 `overloaded`.
-    pub max_imports: usize,
-    /// Refuse requests without a token.
-    pub require_token: bool,
+    /// The settings of the handlers, but for the rate limit and the origins.
+    pub rest: Settings,
 }
 
 impl ApiSection {
@@ -65,20 +43,14 @@ impl ApiSection {
         let tls = reader.listener_tls();
         let require_token = reader.switch("require_token", default.require_token).value;
         let guards = [super::reader::tls_guard(tls.as_ref()), ("require_token", require_token)];
-        let section = Self {
-            listen: reader.listen("listen", None, insecure, &guards).value,
+        let listen = reader.listen("listen", None, insecure, &guards).value;
+        let timeout = reader.millis("request_timeout_ms", default.request_timeout, 1..=600_000);
+        // Clients and facades close a feed that is silent for more than 30 s.
+        let comments = reader.seconds("feed_comment_s", default.feed_comment_interval, 1..=15);
+        let rest = Settings {
             insecure,
-            tls,
-            max_connections: reader.size("max_connections", limits.max_connections, 1..=1_000_000),
-            header_timeout_ms: reader
-                .millis("header_timeout_ms", limits.header_timeout, 1..=600_000)
-                .value,
-            request_timeout_ms: reader
-                .millis("request_timeout_ms", default.request_timeout, 1..=600_000)
-                .value,
-            shutdown_delay_ms: reader
-                .millis("shutdown_delay_ms", SHUTDOWN_DELAY, 0..=600_000)
-                .value,
+            require_token,
+            request_timeout: Duration::from_millis(timeout.value),
             body_limit_bytes: reader.size(
                 "body_limit_bytes",
                 default.body_limit_bytes,
@@ -92,19 +64,28 @@ impl ApiSection {
             ),
             legacy_get_buy: reader.switch("legacy_get_buy", default.legacy_get_buy).value,
             legacy_restock: reader.switch("legacy_restock", default.legacy_restock).value,
-            rate_limit: reader.rate_limit(),
-            allowed_origins: reader.allowed_origins(),
-            allowed_hosts: reader.allowed_hosts(),
             max_feeds: reader.size("max_feeds", default.max_feeds, 0..=1_000_000),
-            // Clients and facades close a feed that is silent for more than 30 s.
-            feed_comment_s: reader
-                .seconds("feed_comment_s", default.feed_comment_interval, 1..=15)
-                .value,
+            feed_comment_interval: Duration::from_secs(comments.value),
             import_limit_bytes: reader
                 .number("import_limit_bytes", default.import_limit_bytes, 1..=1 << 40)
                 .value,
             max_imports: reader.size("max_imports", default.max_imports, 0..=64),
-            require_token,
+            ..default
+        };
+        let section = Self {
+            listen,
+            tls,
+            max_connections: reader.size("max_connections", limits.max_connections, 1..=1_000_000),
+            header_timeout_ms: reader
+                .millis("header_timeout_ms", limits.header_timeout, 1..=600_000)
+                .value,
+            shutdown_delay_ms: reader
+                .millis("shutdown_delay_ms", SHUTDOWN_DELAY, 0..=600_000)
+                .value,
+            rate_limit: reader.rate_limit(),
+            allowed_origins: reader.allowed_origins(),
+            allowed_hosts: reader.allowed_hosts(),
+            rest,
         };
         reader.finish();
         section
@@ -115,20 +96,9 @@ impl ApiSection {
         let members = members.iter().map(|member| &member.api);
         let own_names = members.chain(&self.allowed_hosts).map(String::as_str);
         Settings {
-            request_timeout: Duration::from_millis(self.request_timeout_ms),
-            body_limit_bytes: self.body_limit_bytes,
-            max_in_flight: self.max_in_flight,
-            max_batch_orders: self.max_batch_orders,
-            legacy_get_buy: self.legacy_get_buy,
-            legacy_restock: self.legacy_restock,
             rate_limit: self.rate_limit.clone().map(RateLimit::new),
             origins: Origins::new(self.allowed_origins.clone(), own_names),
-            insecure: self.insecure,
-            max_feeds: self.max_feeds,
-            feed_comment_interval: Duration::from_secs(self.feed_comment_s),
-            import_limit_bytes: self.import_limit_bytes,
-            max_imports: self.max_imports,
-            require_token: self.require_token,
+            ..self.rest.clone()
         }
     }
 

@@ -45,7 +45,6 @@ pub use self::{
     facade::{FacadeConfig, FacadeSection},
     node::{NodeConfig, NodeSection, PeerSection},
     policy::PolicySection,
-    raft::RaftSection,
     storage::StorageSection,
 };
 pub use crate::secret::Secret;

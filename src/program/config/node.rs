@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
 
-use pygmy_raft::node::Settings;
+use pygmy_raft::node::{Settings, Timing};
 
 use super::{
-    ApiSection, ClusterSection, ConfigError, LogSection, MemberConfig, PolicySection, RaftSection,
-    Secret, Sources, StorageSection, TlsFiles,
+    ApiSection, ClusterSection, ConfigError, LogSection, MemberConfig, PolicySection, Secret,
+    Sources, StorageSection, TlsFiles,
     document::{Document, Entry, Origin, Value},
     reader::{Reader, Setting},
 };
@@ -29,7 +29,7 @@ pub struct NodeConfig {
     /// The cluster and its members.
     pub cluster: ClusterSection,
     /// Heartbeats and election timeouts.
-    pub raft: RaftSection,
+    pub raft: Timing,
     /// Checkpoints, snapshots, length of the log.
     pub storage: StorageSection,
     /// The replicated policy at bootstrap.
@@ -125,10 +125,10 @@ impl NodeConfig {
         let mut settings = Settings {
             member: self.member().into(),
             policy: self.policy.policy(),
+            timing: self.raft,
             ..Settings::default()
         };
         self.cluster.apply(&mut settings);
-        self.raft.apply(&mut settings);
         self.storage.apply(&mut settings);
         settings
     }
@@ -137,7 +137,7 @@ impl NodeConfig {
         let (node, name) = NodeSection::read(document.section("node"));
         let api = ApiSection::read(document.section("api"));
         let mut peer = PeerSection::read(document.section("peer"));
-        let (raft, heartbeat) = RaftSection::read(document.section("raft"));
+        let (raft, heartbeat) = super::raft::read(document.section("raft"));
         let cluster = ClusterSection::read(document.section("cluster"), &name, &heartbeat);
         let storage = StorageSection::read(document.section("storage"));
         let policy = PolicySection::read(document.section("policy"));

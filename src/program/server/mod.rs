@@ -165,7 +165,7 @@ pub(crate) async fn run_node(mut config: NodeConfig, sources: Sources) -> anyhow
     let reloader = Reloader::new(sources, [&config.api.tls, &config.peer.tls])?;
     let [api_tls, peer_tls] = reloader.tls();
     let files = open_files::raise_limit();
-    let files = open_files::for_node(files, config.api.max_connections, config.api.max_feeds);
+    let files = open_files::for_node(files, config.api.max_connections, config.api.rest.max_feeds);
     let api_listener = bind(config.api.listen, "api.listen").await?;
     let peer_listener = bind(config.peer.listen, "peer.listen").await?;
     tracing::info!(
@@ -194,10 +194,10 @@ pub(crate) async fn run_node(mut config: NodeConfig, sources: Sources) -> anyhow
         max_refusals: files.refused,
         ..config.api.limits()
     };
-    let request_timeout = Duration::from_millis(config.api.request_timeout_ms);
+    let request_timeout = config.api.rest.request_timeout;
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
     let running = Arc::<OnceLock<Weak<Node>>>::default();
-    let (in_file, asked) = (config.api.require_token, Arc::clone(&running));
+    let (in_file, asked) = (config.api.rest.require_token, Arc::clone(&running));
     let (app, frames) = with_frames(App::new(lifecycle.clone()), move || {
         let registry = asked.get().and_then(Weak::upgrade).map(|node| node.read_views().registry());
         in_file || registry.is_some_and(|registry| cluster_settings::requires_token(&registry))

@@ -10,19 +10,20 @@ fn missing_keys_have_documented_defaults() {
     assert_eq!(config.member().id, 1);
     assert_eq!(config.api.max_connections, 4096);
     assert_eq!(config.api.header_timeout_ms, 5000);
-    assert_eq!(config.api.request_timeout_ms, 5000);
-    assert_eq!(config.api.body_limit_bytes, 262_144);
-    assert_eq!(config.api.max_in_flight, 4096);
-    assert_eq!(config.api.max_batch_orders, 1000);
-    assert!(!config.api.legacy_get_buy && !config.api.legacy_restock);
+    assert_eq!(config.api.rest.request_timeout.as_millis(), 5000);
+    assert_eq!(config.api.rest.body_limit_bytes, 262_144);
+    assert_eq!(config.api.rest.max_in_flight, 4096);
+    assert_eq!(config.api.rest.max_batch_orders, 1000);
+    assert!(!config.api.rest.legacy_get_buy && !config.api.rest.legacy_restock);
     assert_eq!(config.api.rate_limit, None);
-    assert_eq!((config.api.max_feeds, config.api.feed_comment_s), (2000, 15));
-    assert_eq!((config.api.import_limit_bytes, config.api.max_imports), (1 << 30, 2));
-    assert_eq!(config.cluster.failure_window_ms, 1500);
     assert_eq!(
-        config.raft,
-        RaftSection { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 300 }
+        (config.api.rest.max_feeds, config.api.rest.feed_comment_interval.as_secs()),
+        (2000, 15)
     );
+    assert_eq!((config.api.rest.import_limit_bytes, config.api.rest.max_imports), (1 << 30, 2));
+    assert_eq!(config.cluster.failure_window_ms, 1500);
+    let timing = [config.raft.heartbeat, config.raft.election_min, config.raft.election_max];
+    assert_eq!(timing.map(|time| time.as_millis()), [50, 150, 300]);
     assert_eq!(config.storage.checkpoint_interval_ms, 5000);
     assert_eq!(config.storage.checkpoint_entries, 50_000);
     assert_eq!(config.storage.snapshot_entries, 1_000_000);
@@ -44,12 +45,11 @@ fn node_errors_name_file_line_and_key() {
         (
             "lsten = \"x\"",
             "FILE:6: api.lsten: unknown key; the keys of api are insecure, tls_cert_file, \
-             tls_key_file, tls_optional, require_token, listen, \
-             max_connections, header_timeout_ms, request_timeout_ms, shutdown_delay_ms, \
-             body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, legacy_restock, \
-             rate_limit_per_second, rate_limit_burst, trusted_proxies, allowed_origins, \
-             allowed_hosts, max_feeds, \
-             feed_comment_s, import_limit_bytes, max_imports",
+             tls_key_file, tls_optional, require_token, listen, request_timeout_ms, \
+             feed_comment_s, body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, \
+             legacy_restock, max_feeds, import_limit_bytes, max_imports, max_connections, \
+             header_timeout_ms, shutdown_delay_ms, rate_limit_per_second, rate_limit_burst, \
+             trusted_proxies, allowed_origins, allowed_hosts",
         ),
         (
             "max_connections = 0",
@@ -113,7 +113,7 @@ fn node_errors_name_file_line_and_key() {
         (
             "[storrage]\ncache_mb = 1",
             "FILE:6: storrage: unknown section; the sections are node, api, peer, cluster, raft, \
-             storage, policy, log",
+             storage, policy, log, credentials",
         ),
     ] {
         refused_node((api, &with_api(line)), expected);

@@ -57,8 +57,8 @@ fn flags_override_environment_and_file() {
     .with_flag("--set raft.heartbeat_ms", "raft.heartbeat_ms", "70")
     .with_flag("--data", "node.data_dir", "elsewhere");
     let config = load(&text, sources, NodeConfig::load).expect("loads");
-    assert_eq!(config.raft.heartbeat_ms, 70, "the flag overrides the environment");
-    assert_eq!(config.raft.election_min_ms, 150, "the file overrides the default");
+    assert_eq!(config.raft.heartbeat.as_millis(), 70, "the flag overrides the environment");
+    assert_eq!(config.raft.election_min.as_millis(), 150, "the file overrides the default");
     assert_eq!(config.api.listen.port(), 1234, "the environment overrides the file");
     assert_eq!(config.node.data_dir, Path::new("elsewhere"));
     assert!(config.policy.restock);
@@ -119,7 +119,7 @@ fn override_errors_name_variable_or_flag() {
         (
             flag("heartbeat", "1"),
             "flag --set heartbeat: heartbeat: is not a setting; write section.key with one of the \
-             sections node, api, peer, cluster, raft, storage, policy, log",
+             sections node, api, peer, cluster, raft, storage, policy, log, credentials",
         ),
     ] {
         assert_eq!(load(NODE, sources, NodeConfig::load).expect_err("refused"), expected);

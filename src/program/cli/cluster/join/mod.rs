@@ -74,7 +74,7 @@ pub(in crate::cli) async fn run(command: JoinCommand) -> Result<CommandOutput, C
             let token = Token {
                 cluster: config.cluster.name,
                 secret: config.cluster.secret,
-                require_token: config.api.require_token,
+                require_token: config.api.rest.require_token,
             };
             crate::private_output::protect();
             Ok(CommandOutput { text: token.encode(), note: Some(note), exit: Exit::Ok })
