@@ -12,9 +12,6 @@ pub(crate) const NO_READ_INDEX: &str = "no_read_index";
 /// The idempotency key of a proposal is ignored.
 pub(crate) const IGNORE_KEYS: &str = "ignore_keys";
 
-/// A restarted leader continues in its old term and reuses log ids for new entries.
-pub(crate) const LEADER_RESTORE: &str = "leader_restore";
-
 /// Entries are stamped with the leader's wall clock; the other members' clocks are ignored.
 pub(crate) const LEADER_CLOCK: &str = "leader_clock";
 
@@ -57,15 +54,14 @@ pub(crate) const TRUST_MONOTONIC_CLOCK: &str = "trust_monotonic_clock";
 /// A jump of the wall clock is followed at once.
 pub(crate) const FOLLOW_CLOCK_JUMPS: &str = "follow_clock_jumps";
 
-/// openraft confirms read indexes, also by late replies to earlier appends.
+/// A reply to an append counts from its arrival, however late, and confirms read indexes.
 pub(crate) const TRUST_LATE_REPLIES: &str = "trust_late_replies";
 
 /// All switches.
-pub const ALL: [&str; 20] = [
+pub const ALL: [&str; 19] = [
     ACK_BEFORE_SYNC,
     NO_READ_INDEX,
     IGNORE_KEYS,
-    LEADER_RESTORE,
     LEADER_CLOCK,
     IGNORE_FAILED_SYNC,
     STOP_WHEN_FULL,

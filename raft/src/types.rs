@@ -25,7 +25,9 @@ impl<E: Environment> RaftTypeConfig for TypeConfig<E> {
     type Term = Term;
     type LeaderId = impls::leader_id_adv::LeaderId<Term, NodeId>;
     type Vote = impls::Vote<Self::LeaderId>;
-    type Payload = openraft::EntryPayload<EntryData, NodeId, Member>;
+    type Membership = alias::Membership;
+    type MembershipEdit = openraft::ChangeMembers<NodeId, Member>;
+    type Payload = alias::Payload;
     type Entry = openraft::Entry<Self::LeaderId, Self::Payload>;
     type AsyncRuntime = E::Runtime;
     type Responder<T>
@@ -96,12 +98,14 @@ pub mod alias {
     pub type LeaderId = openraft::impls::leader_id_adv::LeaderId<Term, NodeId>;
     /// A vote.
     pub type Vote = openraft::impls::Vote<LeaderId>;
+    /// The voters and the learners.
+    pub type Membership = openraft::Membership<NodeId, Member>;
     /// The payload of a log entry.
-    pub type Payload = openraft::EntryPayload<EntryData, NodeId, Member>;
+    pub type Payload = openraft::EntryPayload<EntryData, Membership>;
     /// A membership with the log id at which it was stored.
-    pub type StoredMembership = openraft::StoredMembership<LeaderId, NodeId, Member>;
+    pub type StoredMembership = openraft::StoredMembership<LeaderId, Membership>;
     /// The metadata of a snapshot.
-    pub type SnapshotMeta = openraft::storage::SnapshotMeta<LeaderId, NodeId, Member>;
+    pub type SnapshotMeta = openraft::storage::SnapshotMeta<LeaderId, Membership>;
     /// A snapshot with its data.
-    pub type Snapshot = openraft::storage::Snapshot<LeaderId, NodeId, Member, SnapshotFile>;
+    pub type Snapshot = openraft::storage::Snapshot<LeaderId, Membership, SnapshotFile>;
 }

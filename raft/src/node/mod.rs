@@ -250,8 +250,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// its core, so the process must end. Never returns after a [divergence](Self::divergence).
     pub async fn stopped(&self) -> String {
         let metrics = self.raft.metrics();
-        // The server metrics change seldom and are closed with the core. `metrics` changes with
-        // every write.
+        // The server metrics are closed with the core. They change less often than `metrics`:
+        // seldom on a leader, and with each append on a follower.
         let mut server_metrics = self.raft.server_metrics();
         loop {
             let ended = server_metrics.changed().await.is_err();

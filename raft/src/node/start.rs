@@ -225,13 +225,12 @@ fn newest_intact_snapshot(volume: &dyn Volume) -> Result<Option<u64>, StartError
 }
 
 fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::ConfigError> {
-    let election_max = millis(timing.election_max);
     Config {
         cluster_name: settings.cluster_name.clone(),
-        // Here this is only the timeout of a heartbeat's reply. `heartbeat` sends more of them.
+        // Here this is only the timeout of a heartbeat's reply.
         heartbeat_interval: millis(timing.election_min * 4 / 5),
         election_timeout_min: millis(timing.election_min),
-        election_timeout_max: election_max,
+        election_timeout_max: millis(timing.election_max),
         // The most entries in one AppendEntries call. The log's reader limits its bytes.
         max_payload_entries: 1024,
         // A follower gets a snapshot only if the entries that it needs are purged.
@@ -247,20 +246,17 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         enable_elect: false,
         // A node that was isolated must not depose a working leader with its higher term.
         enable_pre_vote: Some(true),
-        // Without this, a leader that lost its quorum would go on sending heartbeats to the members
-        // that it still reaches, and these would refuse to vote for another candidate. A member
-        // that has seen a longer log waits for up to four election timeouts and a tick.
-        quorum_loss_probe_interval: Some(election_max * 6),
+        // `heartbeat` sends them, and pauses them on a leader without a quorum. openraft's pauses
+        // (`quorum_loss_probe_interval`) also hold back the entries when a quorum is back.
+        enable_heartbeat: false,
         // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
-        // Must be off: premise 4 of `node::requests::read_index`. With the line above, replicas
-        // would diverge: a restored leader continues in its old term, and gives the log ids of
-        // entries that it had sent but not synced to new entries.
-        enable_leader_restore: Some(sabotage::active(sabotage::LEADER_RESTORE)),
+        // Must be off: a restarted leader would start an election before its start check has ended.
+        enable_leader_restore: Some(false),
         // Must be off: a member that has lost acknowledged entries could vote for a candidate that
         // lacks them, too.
         allow_log_reversion: Some(sabotage::active(sabotage::IGNORE_LOST_ENTRIES)),
-        backoff: "50ms 100ms ..500ms".to_owned(),
+        backoff: Some("50ms 100ms ..500ms".to_owned()),
         ..Config::default()
     }
     .validate()

@@ -14,11 +14,9 @@ use openraft::{
     errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable},
     network::{RPCOption, RPCTypes},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-        StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-        VoteResponse,
+        AppendEntriesRequest, AppendError, SnapshotResponse, TransferLeaderRequest,
+        TransferLeaderResponse, VoteRequest, VoteResponse,
     },
-    storage::Snapshot as OpenraftSnapshot,
     type_config::TypeConfigExt,
 };
 
@@ -37,10 +35,11 @@ use crate::{
     environment::Environment,
     log_throttle::LogThrottle,
     member::{Member, NodeId},
+    sabotage,
     snapshot_file::SnapshotFile,
     types::{
         TypeConfig,
-        alias::{LeaderId, Vote},
+        alias::{Snapshot, Vote},
     },
 };
 
@@ -145,7 +144,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         &self,
         rpc: AppendEntriesRequest<TypeConfig<E>>,
         timeout: Duration,
-    ) -> Result<AppendEntriesResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
+    ) -> AppendResult<E> {
         // A late heartbeat is not repeated: the next one is due soon.
         let timeout = if self.is_for_heartbeats { timeout } else { timeout.max(APPEND_TIMEOUT) };
         self.commit_index.record_sent(rpc.leader_commit);
@@ -154,21 +153,27 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         let quorum_age = quorum.and_then(|quorum| quorum.age_for(self.target));
         let reply_time = quorum.and_then(|quorum| quorum.replace_reply_time(self.target, None));
         let (vote, sent_at) = (rpc.vote, TypeConfig::<E>::now());
+        let prev = rpc.prev_log_id;
+        let last = rpc.entries.last().map(|entry| entry.log_id).or(prev);
         let request = PeerRequest::Append(rpc, quorum_age, reply_time);
         let result = match self.call(request, timeout).await {
             Ok(PeerResponse::Append(response, reply_time)) => {
                 if let Some(quorum) = quorum {
                     quorum.replace_reply_time(self.target, reply_time);
                 }
-                match self.match_indexes.detects_loss(&sent, &response) {
+                match self.match_indexes.detects_loss(&sent, response) {
                     true => Err(self.lost_entries()),
-                    false => Ok(response),
+                    false => response.to_result(prev, last).ok_or_else(|| self.unexpected()),
                 }
             }
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };
-        if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
+        if !matches!(result, Ok(Err(AppendError::HigherVote(_))) | Err(_)) {
+            let sent_at = match sabotage::active(sabotage::TRUST_LATE_REPLIES) {
+                true => TypeConfig::<E>::now(),
+                false => sent_at,
+            };
             self.quorum.record_accepted(self.target, vote, sent_at);
         }
         result.map_err(|e| self.rpc_error(RPCTypes::AppendEntries, e))
@@ -182,8 +187,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         timeout: Duration,
     ) -> BoxFuture<'_, (AppendResult<E>, bool)> {
         Box::pin(async move {
-            let before = rpc.prev_log_id;
-            let last = rpc.entries.last().map(|entry| entry.log_id).or(before);
+            let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
             let mut append_order = self.append_order.lock().await;
             let result =
                 if let Some((catch_up, step)) = CatchUp::next_step(append_order.take(), &rpc) {
@@ -198,13 +202,8 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
                     self.append(rpc, timeout).await
                 };
             match result {
-                Ok(response) => {
-                    let is_partial = matches!(
-                        &response,
-                        AppendEntriesResponse::PartialSuccess(upto) if *upto != last
-                    );
-                    let result = response.into_stream_result(before, last);
-                    let continues = result.is_ok() && !is_partial;
+                Ok(result) => {
+                    let continues = result == Ok(last);
                     (Ok(result), continues)
                 }
                 Err(error) => {
@@ -263,16 +262,16 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
     }
 }
 
-/// The timeout of a call. openraft drops the call at its hard limit, so this is slightly shorter.
-/// It is longer than the soft limit of three quarters, so that the configured times cover a longer
-/// round trip.
+/// The timeout of a call. openraft logs a call as late at its hard limit, so this is slightly
+/// shorter. It is longer than the soft limit of three quarters, so that the configured times cover
+/// a longer round trip.
 fn call_timeout(option: &RPCOption) -> Duration {
     option.hard_ttl() * 19 / 20
 }
 
 /// The results of pipelined appends.
 type AppendResults<'s, E> = BoxStream<'s, AppendResult<E>>;
-type AppendResult<E> = Result<StreamAppendResult<TypeConfig<E>>, RPCError<TypeConfig<E>>>;
+type AppendResult<E> = Result<openraft::raft::AppendResult<TypeConfig<E>>, RPCError<TypeConfig<E>>>;
 
 impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<E, T> {
     type SnapshotData = SnapshotFile;
@@ -281,7 +280,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig<E>>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
+    ) -> AppendResult<E> {
         self.append(rpc, call_timeout(&option)).await
     }
 
@@ -306,7 +305,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
             // refuses it as a conflict. Reported as a conflict, openraft would assume that the
             // member lost its log. Reported as a failed call, openraft sends it again.
             let result = match result {
-                Ok(Err(StreamAppendError::Conflict(at))) if Some(at) <= confirmed => {
+                Ok(Err(AppendError::Conflict { log_id, .. })) if Some(log_id) <= confirmed => {
                     Err(network.out_of_order())
                 }
                 other => other,
@@ -342,12 +341,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
         let result = match self.call(PeerRequest::PreVote(rpc), call_timeout(&option)).await {
-            Ok(PeerResponse::Vote(mut response)) => {
-                // openraft adopts a greater vote as uncommitted. A committed one would stay
-                // greater, so each refusal would end the pre-vote and restart the election timer.
-                response.vote.committed = false;
-                self.check_voter(response)
-            }
+            Ok(PeerResponse::Vote(response)) => self.check_voter(response),
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };
@@ -371,7 +365,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: OpenraftSnapshot<LeaderId, NodeId, Member, SnapshotFile>,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig<E>>, StreamingError<TypeConfig<E>>> {

@@ -15,9 +15,10 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use parking_lot::Mutex;
 
+use super::wire::AppendResponse;
 use crate::{
     environment::Environment,
     member::NodeId,
@@ -97,18 +98,14 @@ impl MatchIndexes {
     }
 
     /// Whether the reply proves that the member has lost acknowledged entries.
-    pub(super) fn detects_loss<E: Environment>(
-        &self,
-        sent: &SentAppend,
-        reply: &AppendEntriesResponse<TypeConfig<E>>,
-    ) -> bool {
+    pub(super) fn detects_loss(&self, sent: &SentAppend, reply: AppendResponse) -> bool {
         let upto = match reply {
-            AppendEntriesResponse::Success => sent.last,
-            AppendEntriesResponse::PartialSuccess(upto) => *upto,
-            AppendEntriesResponse::Conflict => None,
-            AppendEntriesResponse::HigherVote(_) => return false,
+            AppendResponse::Success => sent.last,
+            AppendResponse::PartialSuccess(upto) => upto,
+            AppendResponse::Conflict => None,
+            AppendResponse::HigherVote(_) => return false,
         };
-        let is_loss = matches!(reply, AppendEntriesResponse::Conflict)
+        let is_loss = matches!(reply, AppendResponse::Conflict)
             && sent.prev.is_some()
             && sent.prev <= sent.before
             && !sabotage::active(sabotage::IGNORE_LOST_ENTRIES);

@@ -5,8 +5,8 @@
 //! return the time of the follower's last reply, because the age says nothing about a heartbeat
 //! that was delayed on its way, for example while the follower's process was paused.
 //!
-//! The times are recorded here, call by call. Those of openraft can be too late: it credits a reply
-//! with the sending time of a later append without entries.
+//! The times are recorded here, call by call. openraft sees only a stream of results, and has to
+//! infer which append each of them answers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -98,8 +98,7 @@ impl<E: Environment> QuorumContact<E> {
     }
 
     /// Waits before a leader without a quorum repeats an append that had no reply. The append may
-    /// have arrived, and each one restarts the election timeout of its receiver. openraft only
-    /// pauses the heartbeats.
+    /// have arrived, and each one restarts the election timeout of its receiver, like a heartbeat.
     pub(super) async fn keep_silent(&self) {
         let began = TypeConfig::<E>::now();
         let end = || began + *self.silence.lock();

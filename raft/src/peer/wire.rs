@@ -6,7 +6,7 @@
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use pygmy_storage::disk::{Added, Since};
@@ -22,7 +22,7 @@ use crate::{
     records,
     types::{
         TypeConfig,
-        alias::{SnapshotMeta, Vote},
+        alias::{LogId, SnapshotMeta, Vote},
     },
 };
 
@@ -99,6 +99,45 @@ pub struct Announcement {
     pub process: u64,
 }
 
+/// A member's answer to an append. Unlike openraft's result, it repeats no log id of the request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AppendResponse {
+    /// All entries were appended.
+    Success,
+    /// The entries up to this one were appended.
+    PartialSuccess(#[serde(with = "records")] Option<LogId>),
+    /// The member's log lacks `prev_log_id`.
+    Conflict,
+    /// The member has this vote, which is higher than the leader's.
+    HigherVote(#[serde(with = "records")] Vote),
+}
+
+impl AppendResponse {
+    /// The answer for a result of the Raft core, which appends all entries or none.
+    pub(crate) fn of<E: Environment>(result: &AppendResult<TypeConfig<E>>) -> Self {
+        match result {
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(*vote),
+        }
+    }
+
+    /// openraft's result for an append of the entries after `prev` up to `last`. `None` for a
+    /// conflict at the start of the log, which cannot occur.
+    pub(crate) fn to_result<E: Environment>(
+        self,
+        prev: Option<LogId>,
+        last: Option<LogId>,
+    ) -> Option<AppendResult<TypeConfig<E>>> {
+        Some(match self {
+            Self::Success => Ok(last),
+            Self::PartialSuccess(upto) => Ok(upto),
+            Self::Conflict => Err(AppendError::Conflict { log_id: prev?, hint: None }),
+            Self::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
+        })
+    }
+}
+
 /// The time of a reply on the monotonic clock of the process that sent it. The leader returns it
 /// with its next heartbeat, which proves that the heartbeat was sent later, however long it was
 /// delayed.
@@ -136,10 +175,7 @@ pub struct SnapshotChunk {
 #[allow(clippy::large_enum_variant)]
 pub enum PeerResponse<E: Environment> {
     /// To `Append`. The reply to a heartbeat has its time.
-    Append(
-        #[serde(with = "records")] AppendEntriesResponse<TypeConfig<E>>,
-        #[serde(with = "Since::<4>")] Option<ReplyTime>,
-    ),
+    Append(AppendResponse, #[serde(with = "Since::<4>")] Option<ReplyTime>),
     /// To `Vote` and `PreVote`.
     Vote(#[serde(with = "records")] VoteResponse<TypeConfig<E>>),
     /// To `TransferLeader`.

@@ -15,11 +15,11 @@ use crate::{
     records,
     types::{
         Term,
-        alias::{Entry, LeaderId, LogId, Payload, SnapshotMeta, StoredMembership, Vote},
+        alias::{
+            Entry, LeaderId, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Vote,
+        },
     },
 };
-
-type Membership = openraft::Membership<NodeId, Member>;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct VoteRecord {
@@ -161,6 +161,9 @@ impl HasRecord for Membership {
 
     /// Refuses an empty set of voters, and a voter that is no member.
     fn from_record(record: MembershipRecord) -> Result<Self, InvalidRecord> {
+        if record.voters.iter().any(BTreeSet::is_empty) {
+            return Err(InvalidRecord("invalid membership: a set of voters is empty".to_owned()));
+        }
         Self::new(record.voters, record.members)
             .map_err(|error| InvalidRecord(format!("invalid membership: {error}")))
     }

@@ -1,8 +1,8 @@
 //! The records of Raft's own calls: AppendEntries, RequestVote, TimeoutNow and InstallSnapshot.
 
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use serde::{Deserialize, Serialize};
 
@@ -43,38 +43,6 @@ impl<E: Environment> HasRecord for AppendEntriesRequest<TypeConfig<E>> {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) enum AppendResponseRecord {
-    Success,
-    /// The entries up to this one were appended.
-    PartialSuccess(#[serde(with = "records")] Option<LogId>),
-    /// The receiver's log lacks `prev_log_id`.
-    Conflict,
-    HigherVote(#[serde(with = "records")] Vote),
-}
-
-impl<E: Environment> HasRecord for AppendEntriesResponse<TypeConfig<E>> {
-    type Record<'a> = AppendResponseRecord;
-
-    fn to_record(&self) -> AppendResponseRecord {
-        match *self {
-            Self::Success => AppendResponseRecord::Success,
-            Self::PartialSuccess(matched) => AppendResponseRecord::PartialSuccess(matched),
-            Self::Conflict => AppendResponseRecord::Conflict,
-            Self::HigherVote(vote) => AppendResponseRecord::HigherVote(vote),
-        }
-    }
-
-    fn from_record(record: AppendResponseRecord) -> Result<Self, InvalidRecord> {
-        Ok(match record {
-            AppendResponseRecord::Success => Self::Success,
-            AppendResponseRecord::PartialSuccess(matched) => Self::PartialSuccess(matched),
-            AppendResponseRecord::Conflict => Self::Conflict,
-            AppendResponseRecord::HigherVote(vote) => Self::HigherVote(vote),
-        })
-    }
-}
-
-#[derive(Serialize, Deserialize)]
 pub(crate) struct VoteRequestRecord {
     #[serde(with = "records")]
     vote: Vote,
@@ -88,13 +56,16 @@ impl<E: Environment> HasRecord for VoteRequest<TypeConfig<E>> {
     type Record<'a> = VoteRequestRecord;
 
     fn to_record(&self) -> VoteRequestRecord {
-        let Self { vote, last_log_id, leadership_transfer } = *self;
-        VoteRequestRecord { vote, last_log_id, is_transfer: leadership_transfer }
+        let Self { vote, last_log_id, leadership_transfer_from } = *self;
+        VoteRequestRecord { vote, last_log_id, is_transfer: leadership_transfer_from.is_some() }
     }
 
     fn from_record(record: VoteRequestRecord) -> Result<Self, InvalidRecord> {
         let VoteRequestRecord { vote, last_log_id, is_transfer } = record;
-        Ok(Self { vote, last_log_id, leadership_transfer: is_transfer })
+        // The record does not name the leader, so the voter fills it in: see
+        // `name_transferring_leader`. Until then it is node 0, which no member follows.
+        let leader = Vote::new_committed(vote.leader_id.term.saturating_sub(1), 0);
+        Ok(Self { vote, last_log_id, leadership_transfer_from: is_transfer.then_some(leader) })
     }
 }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
-    TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    VoteRequest, VoteResponse,
 };
 use pygmy_raft::{
     archive::Progress,
@@ -16,8 +16,8 @@ use pygmy_raft::{
     network::{
         OldVersion, Refusal,
         wire::{
-            Announcement, HelloReply, LeaderStatus, MemberStatus, MembershipError, NameInUse,
-            PeerRequest, PeerResponse, Reminder, ReplyTime, SnapshotChunk,
+            Announcement, AppendResponse, HelloReply, LeaderStatus, MemberStatus, MembershipError,
+            NameInUse, PeerRequest, PeerResponse, Reminder, ReplyTime, SnapshotChunk,
         },
     },
     proposal::{DiskFull, LevelTooLow, NotLeader, Proposed, Reply, WriteError},
@@ -107,6 +107,7 @@ fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
         leader_commit: None,
     };
     let vote = VoteRequest::new(candidate_vote(), Some(log_id(5)));
+    let for_transfer = VoteRequest { leadership_transfer_from: Some(leader_vote()), ..vote };
     let transfer = |last| R::TransferLeader(TransferLeaderRequest::new(leader_vote(), 4, last));
     let chunk = |meta, last| {
         let data = Bytes::from_static(b"chunk");
@@ -120,8 +121,8 @@ fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
     vec![
         ("append", R::Append(append, None, None)),
         ("heartbeat", R::Append(heartbeat, Some(20), Some(REPLY_TIME))),
-        ("vote", R::Vote(vote.clone())),
-        ("vote-for-transfer", R::Vote(VoteRequest { leadership_transfer: true, ..vote })),
+        ("vote", R::Vote(vote)),
+        ("vote-for-transfer", R::Vote(for_transfer)),
         ("pre-vote", R::PreVote(VoteRequest::new(candidate_vote(), None))),
         ("transfer", transfer(Some(log_id(5)))),
         ("transfer-without-log", transfer(None)),
@@ -150,7 +151,7 @@ fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
 }
 
 fn responses() -> Vec<(&'static str, PeerResponse<Tokio>)> {
-    use AppendEntriesResponse::{Conflict, HigherVote, PartialSuccess, Success};
+    use AppendResponse::{Conflict, HigherVote, PartialSuccess, Success};
     use PeerResponse as R;
     let changed =
         TransferLeaderError::VoteChanged { expected: leader_vote(), actual: candidate_vote() };

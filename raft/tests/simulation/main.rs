@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod clients;
+mod clock;
 mod cluster;
 mod disk;
 mod liveness;
@@ -72,8 +73,7 @@ pub(crate) enum Fault {
 }
 
 fn run(seed: u64, fault: Fault) -> Run {
-    let mut runtime = Runtime::with_seed(seed);
-    runtime.block_on(async move {
+    Runtime::run(async move {
         let cluster = SimCluster::new(seed, Profile::new(seed, fault), fault);
         let scenario = cluster.scope.spawn(run_scenario(cluster.clone()));
         if Runtime::timeout(RUN_MAX, scenario).await.is_err() {

@@ -1,8 +1,11 @@
-//! The runtime of the simulation: openraft's seeded runtime, with tasks that belong to a scope.
-//! When a node crashes, all tasks of its scope end immediately, like the threads of a killed
-//! process.
+//! The runtime of the simulation: tokio on one thread, with a paused clock. It runs tasks in the
+//! order in which they wake, and moves the clock to the next timer when all of them wait.
+//!
+//! Each task belongs to a scope. When a node crashes, all tasks of its scope end immediately, like
+//! the threads of a killed process.
 
 mod instant;
+mod watch;
 
 use std::{
     any::Any,
@@ -21,12 +24,19 @@ use std::{
 };
 
 use openraft_rt::{AsyncRuntime, Instant};
-use openraft_rt_sim::SimRuntime;
+use openraft_rt_tokio::{TokioMpsc, TokioMutex, TokioOneshot};
 use pygmy_raft::environment::{Environment, Throttle};
 use rand::{Rng, SeedableRng, rngs::StdRng};
+use tokio::{
+    task::{JoinError, JoinHandle},
+    time::{Sleep, Timeout, error::Elapsed},
+};
 
-use self::instant::LocalInstant;
-use crate::trace::{Trace, lock};
+use self::{instant::LocalInstant, watch::OrderedWatch};
+use crate::{
+    clock::{self, to_tokio_time},
+    trace::{Trace, lock},
+};
 
 thread_local! {
     /// The scope of the task that is being polled.
@@ -140,10 +150,7 @@ impl Scope {
     }
 
     /// Spawns a task in the scope.
-    pub(crate) fn spawn<F>(
-        self: &Arc<Self>,
-        future: F,
-    ) -> <SimRuntime as AsyncRuntime>::JoinHandle<F::Output>
+    pub(crate) fn spawn<F>(self: &Arc<Self>, future: F) -> JoinHandle<F::Output>
     where
         F: Future + Send + 'static,
         F::Output: Send + 'static,
@@ -154,7 +161,7 @@ impl Scope {
             true => drop(lock(&self.tasks).insert(number, body.clone())),
             false => body.abort(),
         }
-        SimRuntime::spawn(Task { scope: self.clone(), number, body })
+        tokio::spawn(Task { scope: self.clone(), number, body })
     }
 }
 
@@ -247,9 +254,9 @@ impl Environment for Sim {
     async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
         let scope = current();
         let longest = scope.disk_ms.load(Ordering::Relaxed);
-        SimRuntime::sleep(Duration::from_micros(scope.chance.within(50, longest * 1000))).await;
+        Runtime::sleep(Duration::from_micros(scope.chance.within(50, longest * 1000))).await;
         while scope.hangs.load(Ordering::Relaxed) {
-            SimRuntime::sleep(Duration::from_millis(50)).await;
+            Runtime::sleep(Duration::from_millis(50)).await;
         }
         work()
     }
@@ -276,28 +283,22 @@ impl Environment for Sim {
     }
 }
 
-/// openraft's simulated runtime. A task belongs to the scope of the task that spawned it.
+/// The runtime of one run. A task belongs to the scope of the task that spawned it.
 #[derive(Debug)]
-pub(crate) struct Runtime(SimRuntime);
-
-impl Runtime {
-    pub(crate) fn with_seed(seed: u64) -> Self {
-        Self(SimRuntime::with_seed(seed))
-    }
-}
+pub(crate) struct Runtime(tokio::runtime::Runtime);
 
 impl AsyncRuntime for Runtime {
-    type JoinError = <SimRuntime as AsyncRuntime>::JoinError;
-    type JoinHandle<T: Send + 'static> = <SimRuntime as AsyncRuntime>::JoinHandle<T>;
-    type Sleep = <SimRuntime as AsyncRuntime>::Sleep;
+    type JoinError = JoinError;
+    type JoinHandle<T: Send + 'static> = JoinHandle<T>;
+    type Sleep = Sleep;
     type Instant = LocalInstant;
-    type TimeoutError = <SimRuntime as AsyncRuntime>::TimeoutError;
-    type Timeout<R, T: Future<Output = R> + Send> = <SimRuntime as AsyncRuntime>::Timeout<R, T>;
-    type ThreadLocalRng = <SimRuntime as AsyncRuntime>::ThreadLocalRng;
-    type Mpsc = <SimRuntime as AsyncRuntime>::Mpsc;
-    type Watch = <SimRuntime as AsyncRuntime>::Watch;
-    type Oneshot = <SimRuntime as AsyncRuntime>::Oneshot;
-    type Mutex<T: Send + 'static> = <SimRuntime as AsyncRuntime>::Mutex<T>;
+    type TimeoutError = Elapsed;
+    type Timeout<R, T: Future<Output = R> + Send> = Timeout<T>;
+    type ThreadLocalRng = openraft_rand::rngs::StdRng;
+    type Mpsc = TokioMpsc;
+    type Watch = OrderedWatch;
+    type Oneshot = TokioOneshot;
+    type Mutex<T: Send + 'static> = TokioMutex<T>;
 
     fn spawn<T>(future: T) -> Self::JoinHandle<T::Output>
     where
@@ -308,43 +309,47 @@ impl AsyncRuntime for Runtime {
     }
 
     fn sleep(duration: Duration) -> Self::Sleep {
-        SimRuntime::sleep(duration)
+        tokio::time::sleep(to_tokio_time(duration))
     }
 
     fn sleep_until(deadline: Self::Instant) -> Self::Sleep {
-        SimRuntime::sleep(deadline - LocalInstant::now())
+        Self::sleep(deadline - LocalInstant::now())
     }
 
     fn timeout<R, F: Future<Output = R> + Send>(
         duration: Duration,
         future: F,
     ) -> Self::Timeout<R, F> {
-        SimRuntime::timeout(duration, future)
+        tokio::time::timeout(to_tokio_time(duration), future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + Send>(
         deadline: Self::Instant,
         future: F,
     ) -> Self::Timeout<R, F> {
-        SimRuntime::timeout(deadline - LocalInstant::now(), future)
+        Self::timeout(deadline - LocalInstant::now(), future)
     }
 
     fn is_panic(join_error: &Self::JoinError) -> bool {
-        SimRuntime::is_panic(join_error)
+        join_error.is_panic()
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        SimRuntime::thread_rng()
+        openraft_rand::SeedableRng::seed_from_u64(current().chance.within(0, u64::MAX))
     }
 
-    fn new(threads: usize) -> Self {
-        Self(SimRuntime::new(threads))
+    fn new(_threads: usize) -> Self {
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        Self(builder.enable_time().start_paused(true).build().expect("it needs no resource"))
     }
 
     fn block_on<F, T>(&mut self, future: F) -> T
     where
         F: Future<Output = T>,
     {
-        self.0.block_on(future)
+        self.0.block_on(async {
+            clock::start();
+            future.await
+        })
     }
 }

@@ -6,10 +6,7 @@ use std::{
     time::Duration,
 };
 
-use openraft_rt::{AsyncRuntime, Instant};
-use openraft_rt_sim::SimRuntime;
-
-type SimInstant = <SimRuntime as AsyncRuntime>::Instant;
+use crate::clock;
 
 /// The most reported violations of one run. Later ones usually follow from the first.
 const VIOLATIONS_MAX: usize = 10;
@@ -26,7 +23,6 @@ pub(crate) struct Run {
 /// The record of a run in progress. Two runs with the same seed have the same trace.
 #[derive(Debug)]
 pub(crate) struct Trace {
-    began: SimInstant,
     events: Mutex<Vec<String>>,
     violations: Mutex<Vec<String>>,
     counts: Mutex<BTreeMap<&'static str, u64>>,
@@ -34,17 +30,12 @@ pub(crate) struct Trace {
 
 impl Trace {
     pub(crate) fn new() -> Self {
-        Self {
-            began: SimInstant::now(),
-            events: Mutex::default(),
-            violations: Mutex::default(),
-            counts: Mutex::default(),
-        }
+        Self { events: Mutex::default(), violations: Mutex::default(), counts: Mutex::default() }
     }
 
     /// The virtual time since the start of the run.
     pub(crate) fn now(&self) -> Duration {
-        SimInstant::now() - self.began
+        clock::now()
     }
 
     /// Whether the time is before `until`. Also `false` after a violation, which ends the run.

@@ -12,7 +12,7 @@ use std::{
 };
 
 use openraft::{
-    Raft, async_runtime::watch::WatchReceiver, raft::VoteRequest, type_config::TypeConfigExt,
+    async_runtime::watch::WatchReceiver, raft::VoteRequest, type_config::TypeConfigExt,
 };
 
 use super::cluster_events::LeaderExit;
@@ -24,18 +24,11 @@ use crate::{
     node::{Node, after, health::clock_check::is_off},
     peer::{Transport, quorum::has_quorum, wire::HelloReply},
     sabotage,
-    state_machine::StateMachine,
-    types::{
-        TypeConfig,
-        alias::{LogId, Vote},
-        spawn,
-    },
+    types::TypeConfig,
 };
 
 /// The timeout of a leadership transfer.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
-/// The election timeouts after which a transfer expires. Another voter usually leads within three.
-const EXPIRY_TIMEOUTS: u32 = 4;
 /// How long a leader whose disk hangs waits for the outcomes of writes in flight, before it
 /// transfers leadership.
 const OUTCOMES_TIMEOUT: Duration = Duration::from_secs(1);
@@ -99,6 +92,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
             self.await_successor().await;
         }
         has_begun
+    }
+
+    /// Completes a request for a vote. If a leader has asked for the election, its followers need
+    /// not wait for the end of its lease. The request has only the term of that leader, so this
+    /// node assumes its own leader if the terms are equal. A wrong guess costs an election at most,
+    /// because no read relies on a lease.
+    pub(in crate::node) fn name_transferring_leader(
+        &self,
+        request: &mut VoteRequest<TypeConfig<E>>,
+    ) {
+        let term = request.leadership_transfer_from.map(|leader| leader.leader_id.term);
+        request.leadership_transfer_from =
+            self.vote().filter(|own| Some(own.leader_id.term) == term);
     }
 
     /// On the leader: the members that are up, each with the index that it has acknowledged.
@@ -190,16 +196,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if self.voters().pop().is_none_or(|voters| !voters.contains(&to)) {
             return false;
         }
-        let own = |vote: &Vote| vote.leader_id.node_id == self.id();
-        let Some(vote) = self.vote().filter(own) else { return false };
+        if self.vote().is_none_or(|vote| vote.leader_id.node_id != self.id()) {
+            return false;
+        }
         self.record_leader_exit(self.id(), LeaderExit::Transferred);
         if let Err(error) = self.raft.trigger().transfer_leader(to).await {
             tracing::warn!(%error, "the Raft core stopped before the leadership transfer");
             return false;
         }
         self.health.disk().record_transfer();
-        let after = self.election_timeout() * EXPIRY_TIMEOUTS;
-        spawn::<E>(expire(self.raft.clone(), vote, after));
         tracing::info!(to, "transferring leadership");
         true
     }
@@ -223,29 +228,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         }
     }
-}
-
-/// Ends the term of a leader that still has this vote after its transfer, so that it can be elected
-/// again. openraft would refuse writes until another voter wins.
-async fn expire<E: Environment>(
-    raft: Raft<TypeConfig<E>, StateMachine<E>>,
-    vote: Vote,
-    after: Duration,
-) {
-    let mut metrics = raft.server_metrics();
-    let succeeded = async {
-        while metrics.borrow_and_update().vote == vote && metrics.changed().await.is_ok() {}
-    };
-    if TypeConfig::<E>::timeout(after, succeeded).await.is_ok() {
-        return;
-    }
-    tracing::warn!("no voter has taken the leadership; ending this term");
-    // A leader steps down when it votes for another node. No member has the id 0, and each real
-    // candidate of the next term ranks above it.
-    let vote = Vote::new(vote.leader_id.term + 1, 0);
-    let last_log_id = Some(LogId::new(vote.leader_id, 0));
-    // It fails only if the Raft core has stopped.
-    drop(raft.vote(VoteRequest { vote, last_log_id, leadership_transfer: true }).await);
 }
 
 /// Transfers leadership whenever another voter is better suited. Runs until the node is dropped or

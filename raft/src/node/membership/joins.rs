@@ -72,8 +72,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Ok((cluster, id))
     }
 
-    /// Checks that no interrupted change of the voters is pending. Any further change would end it,
-    /// and keep the voters that it replaces or removes.
+    /// Checks that no interrupted change of the voters is pending. A further change of the voters
+    /// would end it, and keep the voters that it replaces or removes.
     pub(super) fn expect_single_configuration(&self) -> Result<(), MembershipError> {
         match self.voters().len() {
             ..=1 => Ok(()),
@@ -166,7 +166,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             true => voters,
             false => ChangeMembers::Batch(vec![ChangeMembers::RemoveNodes(stale), voters]),
         };
-        self.raft.change_membership(change, false).await.map(|_| ()).map_err(failed)
+        self.change_jointly(change, false).await.map_err(failed)
     }
 }
 

@@ -1,12 +1,17 @@
 //! Executes the [`MemberChange`]s of an operator on the leader, by joint consensus.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, error::Error, time::Duration};
 
-use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use openraft::{
+    ChangeMembers, Precondition,
+    async_runtime::watch::WatchReceiver,
+    membership::{RaftMembership, RaftMembershipEdit},
+    type_config::TypeConfigExt,
+};
 
 use crate::{
     environment::Environment,
-    member::NodeId,
+    member::{Member, NodeId},
     member_change::{Action, ChangeError, Control, MemberChange, Observed},
     node::Node,
     peer::{
@@ -17,7 +22,7 @@ use crate::{
     },
     proposal::WriteError,
     sabotage,
-    types::TypeConfig,
+    types::{TypeConfig, alias::Payload},
 };
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
@@ -117,11 +122,34 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let (member, action) = (&target.member.name, change.action);
         tracing::info!(member, id = target.id, ?action, force = change.force, "changing a member");
-        let changed = self.raft.change_membership(members, action != Action::Remove).await;
-        changed.map(drop).map_err(|error| {
+        let changed = self.change_jointly(members, action != Action::Remove).await;
+        changed.map_err(|error| {
             tracing::warn!(member, %error, "the change of a member was interrupted");
             WriteError::LeadershipLost.into()
         })
+    }
+
+    /// On the leader: changes the membership, through a joint configuration if the voters change.
+    /// With `retain`, former voters stay as learners.
+    ///
+    /// openraft would add or remove one voter in a single step, in which the old voters have no
+    /// say. Here every change takes the same two steps, on leaders of all versions.
+    pub(super) async fn change_jointly(
+        &self,
+        change: ChangeMembers<NodeId, Member>,
+        retain: bool,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let stored = self.raft.server_metrics().borrow_watched().membership_config.clone();
+        let (old, mut last_membership_log_id) = (stored.membership(), *stored.log_id());
+        let new = change.apply(old, retain)?;
+        let changes_voters = old.get_joint_config() != new.get_joint_config();
+        let joint = changes_voters.then(|| old.joint_with(&new));
+        for step in joint.into_iter().chain([new]) {
+            let unchanged = Precondition::LastMembershipLogId { last_membership_log_id };
+            let committed = self.raft.append_membership(step, Payload::Blank, [unchanged]).await?;
+            last_membership_log_id = Some(committed.log_id);
+        }
+        Ok(())
     }
 
     /// Calls each member, and finds those that are able to commit. The status alone shows a stopped

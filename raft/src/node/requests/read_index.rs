@@ -5,8 +5,8 @@
 //! it begins. No step depends on a clock.
 //!
 //! A voter confirms a round by reporting its vote: in its reply to a `GetVote` of that round, or in
-//! its own request for a read index. openraft's rounds of heartbeats are not used, because they can
-//! take a late reply to an earlier append for a confirmation.
+//! its own request for a read index. openraft's rounds of heartbeats are not used, so the proof
+//! does not depend on how openraft matches replies with appends.
 //!
 //! # Proof
 //!
@@ -22,8 +22,8 @@
 //!    of a joint one, and the newest in the log even if it is not committed: `read_index_with`.
 //! 3. An entry of the leader's own term is committed: [`confirmed_index`].
 //! 4. A restarted leader does not count. It still has its vote, but its commit index may be lower
-//!    than before, because that is not synced: `Promised::vote_is_new`, and `enable_leader_restore`
-//!    in `raft_config`.
+//!    than before, because that is not synced: `Promised::vote_is_new`. Besides, openraft never
+//!    continues a term after a restart.
 //! 5. Votes and commit indexes are recorded before any message or state shows them:
 //!    `LogStore::promised`, and `peer::commit_index` for those that the leader sends.
 //! 6. A restarted replica serves no reads before it has recovered: `recovery::await_recovery`.
@@ -48,7 +48,6 @@ use std::{collections::BTreeSet, sync::Weak, time::Duration};
 
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use openraft::{
-    ReadPolicy,
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
@@ -122,9 +121,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Asks voters for their votes, until those that have this node's vote are a quorum with it.
     async fn read_index_as_leader(&self, quickest: &mut Quickest<E>) -> Option<u64> {
         if sabotage::active(sabotage::TRUST_LATE_REPLIES) {
-            let round = Box::pin(self.raft.get_read_linearizer(ReadPolicy::ReadIndex));
-            let linearizer = TypeConfig::<E>::timeout(ROUND_TIMEOUT, round).await.ok()?.ok()?;
-            return Some(linearizer.read_log_id().index());
+            let began = TypeConfig::<E>::now();
+            TypeConfig::<E>::sleep(ROUND_TIMEOUT / 10).await;
+            let age = self.quorum_age(&self.raft.metrics().borrow_watched())?;
+            let is_confirmed = age <= TypeConfig::<E>::now() - began;
+            return self.log.promised().committed.filter(|_| is_confirmed).map(|id| id.index);
         }
         // A leader whose Raft core has stopped still has its vote.
         self.raft.metrics().borrow_watched().running_state.as_ref().ok()?;

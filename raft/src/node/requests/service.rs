@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use openraft::{OptionalSend, errors::RaftError, raft::AppendEntriesResponse};
+use openraft::{OptionalSend, errors::RaftError};
 use pygmy_storage::disk::{Level, codec};
 
 use crate::{
@@ -13,7 +13,7 @@ use crate::{
     node::{Node, leadership::cluster_events::LeaderExit},
     peer::{
         OLDER_THAN_SERVED, OldVersion, Refusal, Transport,
-        wire::{PeerRequest, PeerResponse},
+        wire::{AppendResponse, PeerRequest, PeerResponse},
     },
     types::TypeConfig,
 };
@@ -189,10 +189,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             PeerRequest::Append(rpc, quorum_age_ms, reply_time) => {
                 let (vote, committed) = (rpc.vote, rpc.leader_commit);
-                let response = self.raft.append_entries(rpc).await.map_err(stopped)?;
+                let result = self.raft.append_entries(rpc).await.map_err(stopped)?;
+                let response = AppendResponse::of(&result);
                 let sent_ms = self.earliest_sending_time(reply_time);
                 if let (Some(age_ms), Some(sent_ms)) = (quorum_age_ms, sent_ms)
-                    && !matches!(response, AppendEntriesResponse::HigherVote(_))
+                    && !matches!(response, AppendResponse::HigherVote(_))
                 {
                     self.heard_from_leader(vote, committed, sent_ms, age_ms);
                 }
@@ -204,7 +205,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let synced = self.match_indexes.durable(header.from);
                 return Err(Refusal::LostEntries(synced.unwrap_or_default()));
             }
-            PeerRequest::Vote(rpc) => {
+            PeerRequest::Vote(mut rpc) => {
+                self.name_transferring_leader(&mut rpc);
                 PeerResponse::Vote(Box::pin(self.raft.vote(rpc)).await.map_err(stopped)?)
             }
             PeerRequest::PreVote(rpc) => {

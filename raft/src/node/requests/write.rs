@@ -13,6 +13,7 @@ use openraft::{
     errors::{ClientWriteError, Fatal},
     impls::OneshotResponder,
     raft::ClientWriteResult,
+    raft::WriteOption,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_base::coalesce::coalesce;
@@ -290,7 +291,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let mut results = Vec::with_capacity(count);
         let ended = TypeConfig::<E>::timeout(deadline, async {
-            let mut written = match self.raft.client_write_many(data).await {
+            let mut written = match self.raft.client_write_many(data, WriteOption::default()).await
+            {
                 Ok(written) => written,
                 Err(error) => return results.push(Err(core_stopped(&error))),
             };
@@ -313,8 +315,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Encodes the log entry of a write, with its log time.
     ///
-    /// Errors: the cluster's feature level is too low for the command or for any write, the members'
-    /// clocks were not compared in time, or there is no disk space.
+    /// Errors: the cluster's feature level is too low for the command or for any write, the
+    /// members' clocks were not compared in time, or there is no disk space.
     async fn stamp(
         &self,
         Proposed { key, command, author }: &Proposed,

@@ -5,20 +5,29 @@ use std::{
     time::Duration,
 };
 
-use openraft_rt::{AsyncRuntime, Instant};
-use openraft_rt_sim::SimRuntime;
+use openraft_rt::Instant;
 
 use super::monotonic_gain;
+use crate::clock;
 
-type SimInstant = <SimRuntime as AsyncRuntime>::Instant;
+/// What a monotonic clock shows at the start of a run, so that earlier instants exist.
+const UPTIME: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// The simulated time, plus what the clock of the current scope has gained on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct LocalInstant(SimInstant);
+pub(crate) struct LocalInstant(Duration);
 
 impl Instant for LocalInstant {
     fn now() -> Self {
-        Self(SimInstant::now() + monotonic_gain())
+        Self(UPTIME + clock::now() + monotonic_gain())
+    }
+
+    fn checked_add(&self, duration: Duration) -> Option<Self> {
+        self.0.checked_add(duration).map(Self)
+    }
+
+    fn checked_sub(&self, duration: Duration) -> Option<Self> {
+        self.0.checked_sub(duration).map(Self)
     }
 }
 
@@ -42,7 +51,7 @@ impl Sub for LocalInstant {
     type Output = Duration;
 
     fn sub(self, earlier: Self) -> Duration {
-        self.0.saturating_duration_since(earlier.0)
+        self.0.saturating_sub(earlier.0)
     }
 }
 

@@ -21,8 +21,8 @@ async fn depose_leader(cluster: &Cluster) {
     buy_many(cluster, successor().unwrap(), "later", 1).await;
 }
 
-/// The first half of the replies commits the order, so the leader sends an empty append. openraft
-/// takes the second half for replies to that append.
+/// The first half of the replies commits the order, so the leader sends an empty append. The second
+/// half must not count as replies to that append.
 async fn release_replies(cluster: &Cluster) {
     for slot in cluster.slots().skip(1) {
         cluster.network.release_replies(host(0), host(slot));

@@ -44,7 +44,7 @@ fn run<F>(profile: Profile, script: impl FnOnce(Cluster) -> F + Send + 'static) 
 where
     F: Future<Output = ()> + Send,
 {
-    Runtime::with_seed(1).block_on(async move {
+    Runtime::run(async move {
         let cluster = SimCluster::new(1, profile, Fault::None);
         let scripted = cluster.clone();
         let script = cluster.scope.spawn(async move {
