@@ -125,11 +125,14 @@ async fn only_member_refuses_writes_while_disk_hangs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn redundant_snapshot_is_acknowledged_after_sync() {
     let cluster = started(3).await;
-    let view = cluster.assert_equal().await;
+    let orders = cluster.assert_equal().await.state.order_count();
     let leader = cluster.leader().await;
     let follower = cluster.node(cluster.others(leader)[0]);
     log(&cluster, follower.id()).hang_syncs(true);
     cluster.buy_with_retries("not synced").await;
+    let has_applied = || async { follower.view().state.order_count() > orders };
+    eventually("the follower has applied the order", has_applied).await;
+    let view = follower.view();
 
     let mut data = Vec::new();
     snapshot::export(&view, &mut data).unwrap();

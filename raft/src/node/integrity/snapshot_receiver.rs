@@ -67,8 +67,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
             Ok(Received::Whole(snapshot)) => {
                 let installed = self.raft.install_full_snapshot(vote, snapshot).await;
                 let response = installed.map_err(|e| Refusal::Stopped(e.to_string()))?;
-                // openraft installs no snapshot whose entries it has, even if they are not synced.
-                self.log.sync().await.map_err(|e| Refusal::Stopped(e.to_string()))?;
                 Ok(PeerResponse::SnapshotDone(response))
             }
             Err(error) => Err(self.refuse_snapshot(&error).await),
