@@ -36,7 +36,7 @@ pub use self::{checkpoint::CheckpointPolicy, snapshot_builder::SnapshotBuilder};
 use self::{checkpoint::RunningCheckpoint, rebuild::Rebuilding};
 use crate::{
     environment::{Environment, Throttle},
-    log_store::LogStore,
+    log_store::{LogStore, lacks_data},
     proposal::Reply,
     read_view::{Head, ReadViews, decode_raft},
     sabotage,
@@ -289,7 +289,10 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         let mut replies = Vec::new();
         let mut unpublished = 0;
         while let Some(item) = entries.next().await {
-            let (entry, responder) = item?;
+            let (mut entry, responder) = item?;
+            if let Some(log) = self.log.as_ref().filter(|_| lacks_data(&entry)) {
+                entry = Box::pin(log.complete(entry.log_id)).await?;
+            }
             let reply = match self.apply_entry(&entry, responder.is_some(), &mut effects) {
                 Ok(reply) => reply,
                 Err(error) => {

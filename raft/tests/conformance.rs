@@ -4,6 +4,7 @@
 use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use futures_util::TryStreamExt;
 use openraft::{
     RaftLogReader, RaftSnapshotBuilder, StorageError,
     storage::{IOFlushed, RaftLogStorage, RaftStateMachine},
@@ -307,6 +308,30 @@ async fn apply_waits_for_checkpoints_of_long_titles() {
     // 180 orders have 16 MiB of titles. The checkpoint of the next 180 may still be running.
     let checkpointed = machine.read_views().checkpointed();
     assert!([280, 460].contains(&checkpointed), "{checkpointed}");
+}
+
+#[tokio::test]
+async fn large_entries_wait_without_their_data() {
+    let volume = Arc::new(MemoryVolume::new());
+    let mut log = open(&volume.open_journal("log").unwrap());
+    let (mut machine, _) = StateMachine::open(volume, POLICY).unwrap();
+    machine.sync_before_checkpoint(log.clone());
+    let line = PlaceOrderLine { item: 1, quantity: 1, ..PlaceOrderLine::default() };
+    let large = PlaceOrder { lines: vec![line; 30_000], ..PlaceOrder::default() };
+    let item = PutItem { id: 1, title: "t".into(), ..PutItem::default() };
+    let commands = vec![Command::PlaceOrder(large); 20].into_iter().chain([Command::PutItem(item)]);
+    let entries = (0..).zip(commands).map(|(index, command)| {
+        let data =
+            Proposal { stamp_ms: 1, key: None, command, author: Default::default() }.encode();
+        Entry { log_id: id(1, index), payload: Payload::Normal(EntryData(data.into())) }
+    });
+    append(&mut log, entries.collect()).await;
+
+    let waiting: Vec<Entry> = log.entries_stream(0..21).await.try_collect().await.unwrap();
+    let has_data = |entry: &&Entry| matches!(&entry.payload, Payload::Normal(d) if !d.0.is_empty());
+    assert_eq!((waiting.len(), waiting.iter().filter(has_data).count()), (21, 1));
+    machine.apply(entries_stream(waiting)).await.unwrap();
+    assert_eq!(machine.last_applied().unwrap(), Some(id(1, 20)));
 }
 
 #[tokio::test]

@@ -26,6 +26,8 @@ use std::{
     time::Duration,
 };
 
+use bytes::Bytes;
+use futures_util::{Stream, stream};
 use openraft::{
     OptionalSend, RaftLogReader,
     storage::{IOFlushed, LogState, RaftLogStorage},
@@ -44,7 +46,7 @@ use crate::{
     environment::Environment,
     types::{
         TypeConfig,
-        alias::{Entry, LogId, Vote},
+        alias::{Entry, LogId, Payload, Vote},
     },
 };
 
@@ -53,6 +55,9 @@ pub(crate) const LOG_ENGINE: &str = "log";
 
 /// The most bytes of entries that one read gives to a replication stream.
 const READ_BYTES_MAX: usize = 512 << 10;
+/// The largest data of an entry that waits in memory to be applied. openraft reads 1,024 entries
+/// ahead of the state machine, whatever their size, and an entry of an import can have megabytes.
+const READ_AHEAD_BYTES_MAX: usize = 16 << 10;
 
 /// The log of one node. Clones share it.
 pub struct LogStore<E: Environment> {
@@ -323,7 +328,30 @@ fn indexes(range: &impl RangeBounds<u64>) -> (u64, u64) {
     (start, end)
 }
 
+/// Empties the data of a large entry. No proposal is encoded as empty data.
+fn without_large_data(mut entry: Entry) -> Entry {
+    if let Payload::Normal(data) = &mut entry.payload
+        && data.0.len() > READ_AHEAD_BYTES_MAX
+    {
+        data.0 = Bytes::new();
+    }
+    entry
+}
+
+/// Whether an entry was read ahead without its data.
+pub(crate) fn lacks_data(entry: &Entry) -> bool {
+    matches!(&entry.payload, Payload::Normal(data) if data.0.is_empty())
+}
+
 impl<E: Environment> LogStore<E> {
+    /// Reads an entry again that [lacks its data](lacks_data).
+    pub(crate) async fn complete(&self, log_id: LogId) -> io::Result<Entry> {
+        let index = log_id.index;
+        let found = self.read(index, index + 1, READ_BYTES_MAX).await?.pop();
+        let missing = || Error::corrupt("the log", format!("it lacks entry {index}")).into();
+        found.filter(|entry| entry.log_id == log_id).ok_or_else(missing)
+    }
+
     /// Reads the entries of `[start, end)` that the log has: at least one, and at most about
     /// `bytes_max` bytes.
     async fn read(&self, start: u64, end: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
@@ -386,6 +414,29 @@ impl<E: Environment> RaftLogReader<TypeConfig<E>> for LogStore<E> {
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         self.read(start, end, READ_BYTES_MAX).await
+    }
+
+    /// The entries for the state machine. Large ones come without their data, which it gets from
+    /// `complete`.
+    async fn entries_stream<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: RB,
+    ) -> impl Stream<Item = io::Result<Entry>> + OptionalSend {
+        let (mut start, end) = indexes(&range);
+        let mut entries = Vec::new();
+        while start < end {
+            match self.read(start, end, READ_BYTES_MAX).await {
+                Ok(part) => {
+                    start = part.last().map_or(end, |last| last.log_id.index + 1);
+                    entries.extend(part.into_iter().map(without_large_data).map(Ok));
+                }
+                Err(error) => {
+                    entries.push(Err(error));
+                    break;
+                }
+            }
+        }
+        stream::iter(entries)
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
