@@ -60,6 +60,8 @@ pub(super) struct Fleet<'a> {
     old: &'a Build,
     new: &'a Build,
     versions: RefCell<Vec<Version>>,
+    /// The builds that have got leadership from the other build, in their first election.
+    successors: RefCell<Vec<Version>>,
     /// The facade that got the last request.
     last_facade: Cell<usize>,
     clock: Clock,
@@ -75,7 +77,8 @@ impl<'a> Fleet<'a> {
         clock: Clock,
     ) -> Self {
         let versions = RefCell::new(vec![Version::Old; cluster.len()]);
-        Self { cluster, facades, old, new, versions, last_facade: Cell::new(0), clock }
+        let (successors, last_facade) = Default::default();
+        Self { cluster, facades, old, new, versions, successors, last_facade, clock }
     }
 
     /// Prints a line of progress.
@@ -225,6 +228,7 @@ impl<'a> Fleet<'a> {
     /// Restarts the leader. Followers of the other build are paused and miss a few entries, so that
     /// the leader does not choose them.
     pub(super) async fn transfer(&self, leader: usize, version: Version) -> Result<()> {
+        let before = self.cluster.await_leader(LEADER_TIMEOUT).await;
         let others = (0..self.cluster.len())
             .filter(|member| *member != leader && self.version(*member) != version);
         let others: Vec<_> = others.map(|member| self.cluster.node(member)).collect();
@@ -233,10 +237,33 @@ impl<'a> Fleet<'a> {
         self.cluster.node(leader).terminate();
         // Only running members reply. If the transfer fails, there is no quorum without the paused
         // one.
-        let _ = self.cluster.await_leader(TRANSFER_TIMEOUT).await;
+        let after = self.cluster.await_leader(TRANSFER_TIMEOUT).await;
+        // A successor that is refused has used up the next term.
+        if let (Some((_, term)), Some((successor, next_term))) = (before, after)
+            && next_term == term + 1
+            && self.version(successor) != self.version(leader)
+        {
+            self.say(&format!("{} transferred to {}", self.named(leader), self.named(successor)));
+            self.successors.borrow_mut().push(self.version(successor));
+        }
         others.iter().for_each(|node| node.resume());
         self.await_exit(leader).await?;
         self.start(leader).await
+    }
+
+    /// Lets each build lead, until both have got leadership by a transfer from the other one. After
+    /// a failed transfer an ordinary election follows, so a new leader alone proves nothing.
+    pub(super) async fn transfer_both_ways(&self) -> Result<()> {
+        let both = [Version::Old, Version::New];
+        for _ in 0..TRANSFERS_MAX {
+            for version in both {
+                self.lead(version).await?;
+            }
+            if both.iter().all(|version| self.successors.borrow().contains(version)) {
+                return Ok(());
+            }
+        }
+        bail!("transfers between the builds succeed only to {:?}", self.successors.borrow())
     }
 
     /// Restarts the leader with its build, so that another member leads.

@@ -71,7 +71,6 @@ async fn mixed(fleet: &Fleet<'_>) -> Result<()> {
 async fn downgrade(fleet: &Fleet<'_>, member: usize) -> Result<()> {
     fleet.replace(member, Version::Old).await?;
     fleet.verify().await?;
-    fleet.lead(Version::Old).await?;
-    fleet.lead(Version::New).await?;
+    fleet.transfer_both_ways().await?;
     fleet.replace(member, Version::New).await
 }
