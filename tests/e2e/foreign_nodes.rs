@@ -85,7 +85,7 @@ async fn facade_uses_neither_of_two_clusters() {
     fs::rename(cluster.data("node1"), cluster.directory().join("old")).unwrap();
     let config = cluster.config("node1");
     pygmy_ok(&["restore", "--config", config.to_str().unwrap(), backup]).await;
-    cluster.start_all();
+    cluster.names().iter().for_each(|name| cluster.start_node(name));
     let mut ids = Vec::new();
     for name in cluster.names() {
         cluster.await_node(&name).await;
@@ -93,6 +93,8 @@ async fn facade_uses_neither_of_two_clusters() {
         ids.push(cluster.http.get(&url).await.json()["cluster_id"].as_str().unwrap().to_owned());
     }
     assert!(ids[0] != ids[1] && ids[1] == ids[2], "{ids:?}");
+    // A facade waits only a second for seeds that are starting, and then takes the first cluster.
+    cluster.start_facade();
     until("the facade names both clusters", async || {
         let reply = cluster.http.try_get(&cluster.facade("/readyz")).await?;
         ids.iter().all(|id| reply.status == 503 && reply.body.contains(id)).then_some(())
