@@ -31,7 +31,10 @@ impl TextDecoder {
     ) -> Result<(Self, Cow<'a, [u8]>), Refusal> {
         let (encoding, mark_bytes) = match (Encoding::for_bom(beginning), given) {
             (Some(marked), _) => marked,
-            (None, Some(given)) => (given, 0),
+            (None, Some(given)) => {
+                check_code_page(beginning, is_whole, given)?;
+                (given, 0)
+            }
             (None, None) => {
                 check_utf_8(beginning, is_whole)?;
                 (UTF_8, 0)
@@ -77,6 +80,29 @@ pub fn decode<'a>(
     TextDecoder::open(file, true, given).map(|(_, text)| text)
 }
 
+/// Refuses UTF-8 under the name of a code page, in which every byte is valid. A scheduled import
+/// would otherwise garble its titles when the supplier changes to UTF-8.
+fn check_code_page(
+    beginning: &[u8],
+    is_whole: bool,
+    given: &'static Encoding,
+) -> Result<(), Refusal> {
+    if given.is_single_byte() && !beginning.is_ascii() && utf_8_error(beginning, is_whole).is_none()
+    {
+        return Err(Refusal::malformed(format!(
+            "The file is UTF-8, and its letters would be garbled as {}. Leave out the encoding.",
+            given.name()
+        )));
+    }
+    Ok(())
+}
+
+/// The position of the first byte that is not UTF-8. A beginning may end within a character.
+fn utf_8_error(beginning: &[u8], is_whole: bool) -> Option<usize> {
+    let error = str::from_utf8(beginning).err()?;
+    (is_whole || error.error_len().is_some()).then_some(error.valid_up_to())
+}
+
 /// Refuses a file whose beginning is no text in UTF-8.
 fn check_utf_8(beginning: &[u8], is_whole: bool) -> Result<(), Refusal> {
     // The ASCII characters of UTF-16 are valid UTF-8, each with a zero byte.
@@ -87,17 +113,14 @@ fn check_utf_8(beginning: &[u8], is_whole: bool) -> Result<(), Refusal> {
              encoding=utf-16le or encoding=utf-16be, or save the file as \"CSV UTF-8\".",
         ));
     }
-    let Err(error) = str::from_utf8(beginning) else { return Ok(()) };
-    let ends_within_character = error.error_len().is_none();
-    if ends_within_character && !is_whole {
-        return Ok(());
-    }
-    let line = line_after(&beginning[..error.valid_up_to()]);
+    let Some(invalid) = utf_8_error(beginning, is_whole) else { return Ok(()) };
+    let line = line_after(&beginning[..invalid]);
     let (name, word) = suggestion(beginning);
     Err(Refusal::malformed(format!(
         "Line {line} is not UTF-8. Read as {name}, the file has the word \"{word}\". If that is \
-         right, set encoding={name}. Otherwise name another encoding, or save the file as \"CSV \
-         UTF-8\"."
+         right, set encoding={name}. Otherwise save the file as \"CSV UTF-8\", or name its \
+         encoding, such as windows-1252 (Excel in Western countries), windows-1251 (Cyrillic), \
+         macintosh, or utf-8 to skip damaged rows."
     )))
 }
 
@@ -161,6 +184,13 @@ mod tests {
                 assert_eq!(decode(&file, Some(encoding)).unwrap(), text.as_bytes());
             }
         }
+    }
+
+    #[test]
+    fn utf_8_is_refused_as_code_page() {
+        let detail = decode("Käse".as_bytes(), Some(WINDOWS_1252)).unwrap_err().detail;
+        assert!(detail.starts_with("The file is UTF-8"), "{detail}");
+        assert_eq!(decode(b"Tea", Some(WINDOWS_1252)).unwrap(), &b"Tea"[..]);
     }
 
     #[test]

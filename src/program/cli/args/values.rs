@@ -35,7 +35,7 @@ pub(super) fn parse_setting(text: &str) -> Result<(String, String), String> {
 }
 
 pub(super) fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
-    pygmy_table::encoding(name).ok_or_else(|| "write it like windows-1252".into())
+    pygmy_table::encoding(name).ok_or_else(|| "write it like windows-1252 or macintosh".into())
 }
 
 /// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone.
