@@ -75,7 +75,8 @@ impl CallError {
 /// The way of a cluster whose members do not support [`Level::SERVED`].
 pub(crate) const OLDER_THAN_SERVED: &str = "members before version 0.7.0 cannot work beside this \
     version. Either upgrade all members to 0.7.0 first and run `pygmy cluster raise-level`, or \
-    take a backup, stop all members, and start them with the new version";
+    take a backup, stop all members, and start them with the new version. A member can return to \
+    its old version until a majority runs the new one";
 
 /// Why a receiver refuses a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]

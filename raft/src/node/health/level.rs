@@ -182,14 +182,23 @@ impl<E: Environment, T: Transport> Node<E, T> {
         available.map(|(level, since)| (level, TypeConfig::<E>::now() - since))
     }
 
-    /// Whether the voters that answer with a version before [`Level::SERVED`] are needed for a
-    /// quorum. A leader of this version could then not serve, so this node must not campaign.
+    /// Whether the cluster has data from before [`Level::SERVED`], as far as this node has applied
+    /// the log. A new cluster gets its level before its policy.
+    pub(super) fn has_older_data(&self) -> bool {
+        self.level() < Level::SERVED && self.read_views.peek(State::policy_is_set) == Some(true)
+    }
+
+    /// Whether a quorum has answered the last survey with a version that knows [`Level::SERVED`].
+    fn has_upgraded_quorum(&self) -> bool {
+        let upgraded =
+            self.answers().iter().filter(|(_, it)| !it.is_too_old()).map(|(id, _)| *id).collect();
+        has_quorum(&self.voters(), &upgraded)
+    }
+
+    /// Whether this node must not campaign. Older members would elect it, but it could not raise
+    /// their data, and so would serve nothing. A silent member may be an older one.
     pub(in crate::node) fn needs_older_voters(&self) -> bool {
-        let answers = self.answers();
-        let is_older = |id: &NodeId| answers.get(id).is_some_and(|answer| answer.is_too_old());
-        let voters = self.voters();
-        let others = voters.iter().flatten().filter(|id| !is_older(id)).copied().collect();
-        voters.iter().flatten().any(is_older) && !has_quorum(&voters, &others)
+        self.has_older_data() && !self.has_upgraded_quorum()
     }
 
     /// On the leader of a new cluster: raises the level to the highest one that every member
@@ -214,9 +223,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Raises the level of a cluster that accepts no write yet. A minority may be down, because
     /// each member must be upgraded before it returns. The caller retries after a failure.
     async fn raise_first(&self, level: Level, stamp_ms: u64) {
-        let upgraded =
-            self.answers().iter().filter(|(_, it)| !it.is_too_old()).map(|(id, _)| *id).collect();
-        if !has_quorum(&self.voters(), &upgraded) || self.check_disk_space().is_err() {
+        if !self.has_upgraded_quorum() || self.check_disk_space().is_err() {
             return;
         }
         let from = self.level();

@@ -121,15 +121,32 @@ impl<E: Environment, T: Transport> Node<E, T> {
         excluded
             .extend(answers.iter().filter_map(|(id, a)| Some((*id, a.hello.exclusion.clone()?))));
         drop(excluded);
-        for Answer { hello, .. } in answers.values().filter(|answer| answer.is_too_old()) {
-            let HelloReply { name, version, .. } = hello;
-            self.warnings.note(format!("{name} runs version {version}: {OLDER_THAN_SERVED}"));
-        }
+        self.warn_of_older_versions(&answers);
         *self.health.answers.lock() = answers;
         self.update_campaigning();
         self.record_versions(&versions);
         self.compare_disks();
         versions
+    }
+
+    /// Says why this node serves nothing beside members of older versions, and what to do.
+    fn warn_of_older_versions(&self, answers: &Answers) {
+        let (own, leader) = (self.name(), self.leader_id());
+        for (id, answer) in answers {
+            let HelloReply { name, version, level, .. } = &answer.hello;
+            if answer.is_too_old() {
+                self.warnings.note(format!("{name} runs version {version}: {OLDER_THAN_SERVED}"));
+            } else if leader == Some(*id)
+                && Level::new(*level) < self.settings.level
+                && self.has_older_data()
+            {
+                self.warnings.note(format!(
+                    "{own} serves nothing until the cluster has feature level {}; run `pygmy \
+                     cluster raise-level`",
+                    Level::SERVED
+                ));
+            }
+        }
     }
 
     /// The configured members that answer, with their current ids. For a node whose log has no
