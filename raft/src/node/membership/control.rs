@@ -2,6 +2,7 @@
 //!
 //! Neither is in the log: both end with the process.
 
+use pygmy_storage::disk::Level;
 use std::{
     sync::{
         OnceLock,
@@ -26,8 +27,9 @@ use crate::{
 
 const CONTROL_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Checks that the process can start again, and returns the function that begins the restart.
-pub type PrepareRestart = fn() -> BoxFuture<'static, Result<fn(), String>>;
+/// Checks that the process can start again on data of this feature level, and returns the function
+/// that begins the restart.
+pub type PrepareRestart = fn(Level) -> BoxFuture<'static, Result<fn(), String>>;
 
 #[derive(Default)]
 pub(super) struct ControlState {
@@ -91,7 +93,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                         "{name} would not start again until it has repaired its log"
                     ));
                 }
-                let begin = prepare().await;
+                let begin = prepare(self.level()).await;
                 let begin = begin.map_err(|why| format!("{name} would not start again: {why}"))?;
                 state.restarting.store(true, Ordering::Relaxed);
                 begin();

@@ -1,5 +1,6 @@
 //! `pygmy serve` and `pygmy facade`: run a server.
 
+use pygmy_storage::disk::Level;
 use std::{ffi::OsString, num::NonZero, path::Path};
 
 use pygmy_http::traces;
@@ -39,8 +40,10 @@ pub(in crate::cli) async fn node(args: Serve) -> Result<CommandOutput, CommandEr
             check_variables().map_err(|error| CommandError::usage(error.to_string()))?;
         }
         return Ok(CommandOutput::ok(format!(
-            "the configuration of node {} is valid",
-            config.node.name
+            "the configuration of node {} is valid\n{}{}",
+            config.node.name,
+            restart::HIGHEST_LEVEL,
+            Level::LATEST
         )));
     }
     log_to(&config.log)?;

@@ -220,7 +220,7 @@ async fn check_flag_only_checks_configuration() {
     let answer = run(line("serve --config", file("node1.toml"), "--check --data /tmp/x"))
         .await
         .expect("valid");
-    assert_eq!(answer.text, "the configuration of node node1 is valid");
+    assert_eq!(answer.text, "the configuration of node node1 is valid\nhighest feature level: 17");
     let answer = run(line("facade --config", file("facade.toml"), "--check")).await.expect("valid");
     assert_eq!(answer.text, "the configuration of facade facade is valid");
     assert!(run(flags("serve --single --check")).await.is_ok());
@@ -258,7 +258,10 @@ async fn policy_set_changes_named_settings_of_version() {
     let mut expected = policy;
     expected["price_history"] = json!(7);
     expected["restock_interval_s"] = json!(null);
-    assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap(), expected);
+    let mut shown = expected.clone();
+    shown["commit_until_shipped"] = json!(false);
+    shown["open_order_limit"] = json!(null);
+    assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap(), shown);
     let sent = &mock.seen()[2];
     assert_eq!((&sent.body, sent.headers["if-match"].as_str()), (&expected, "\"41\""));
     let ran = pygmy(&mock.url, &["policy", "set", "currency=EUR"]).await;
