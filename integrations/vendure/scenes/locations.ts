@@ -19,7 +19,8 @@ export async function ownLocation(business: Business): Promise<void> {
   await adoption(business);
   await east.offer("rye", 9);
   for (const to of ["town", "van"]) {
-    await store.putLocation(to, { pooled: to === "town" });
+    // The clerk enters a delivery as a higher number.
+    await store.putLocation(to, { pooled: to === "town", withhold_found: false });
     const lines = [{ sku: "rye", quantity: 3 }];
     await store.bookTransfer({ from: "main", to, reference: "first", lines });
   }
