@@ -136,7 +136,7 @@ pub fn restore<E: Environment>(
     disk::write_file(&**volume, MARKER, b"")?;
     remove_all(&**volume)?;
     let name = member.name.clone();
-    let nodes = BTreeMap::from([(node_id, member)]);
+    let nodes = BTreeMap::from([(node_id, Arc::new(member))]);
     let membership = Membership::new(vec![BTreeSet::from([node_id])], nodes)
         .expect("the only voter is among the nodes");
     let raft = encode_raft(Some(last), &StoredMembership::new(Some(last), membership));

@@ -1,6 +1,6 @@
 //! The types that openraft is configured with.
 
-use std::{cmp::Ordering, fmt, marker::PhantomData};
+use std::{cmp::Ordering, fmt, marker::PhantomData, sync::Arc};
 
 use futures_util::FutureExt;
 use openraft::{RaftTypeConfig, impls, type_config::TypeConfigExt};
@@ -21,12 +21,13 @@ impl<E: Environment> RaftTypeConfig for TypeConfig<E> {
     type D = EntryData;
     type R = Option<Reply>;
     type NodeId = NodeId;
-    type Node = Member;
+    // On a follower, openraft clones the leader's for each message.
+    type Node = Arc<Member>;
     type Term = Term;
     type LeaderId = impls::leader_id_adv::LeaderId<Term, NodeId>;
     type Vote = impls::Vote<Self::LeaderId>;
     type Membership = alias::Membership;
-    type MembershipEdit = openraft::ChangeMembers<NodeId, Member>;
+    type MembershipEdit = openraft::ChangeMembers<NodeId, Arc<Member>>;
     type Payload = alias::Payload;
     type Entry = openraft::Entry<Self::LeaderId, Self::Payload>;
     type AsyncRuntime = E::Runtime;
@@ -83,6 +84,8 @@ impl<E> fmt::Debug for TypeConfig<E> {
 
 /// Short names for openraft's types.
 pub mod alias {
+    use std::sync::Arc;
+
     use super::Term;
     use crate::{
         member::{Member, NodeId},
@@ -99,7 +102,7 @@ pub mod alias {
     /// A vote.
     pub type Vote = openraft::impls::Vote<LeaderId>;
     /// The voters and the learners.
-    pub type Membership = openraft::Membership<NodeId, Member>;
+    pub type Membership = openraft::Membership<NodeId, Arc<Member>>;
     /// The payload of a log entry.
     pub type Payload = openraft::EntryPayload<EntryData, Membership>;
     /// A membership with the log id at which it was stored.

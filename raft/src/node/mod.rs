@@ -221,7 +221,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let metrics = self.raft.server_metrics();
         let metrics = metrics.borrow_watched();
         let id = metrics.current_leader.filter(|_| !self.standing.is_excluded())?;
-        let member = metrics.membership_config.get_node(&id)?.clone();
+        let member = Member::clone(metrics.membership_config.get_node(&id)?);
         Some((id, member))
     }
 
@@ -250,11 +250,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// its core, so the process must end. Never returns after a [divergence](Self::divergence).
     pub async fn stopped(&self) -> String {
         let metrics = self.raft.metrics();
-        // The server metrics are closed with the core. They change less often than `metrics`:
-        // seldom on a leader, and with each append on a follower.
-        let mut server_metrics = self.raft.server_metrics();
+        // This channel is closed with the core. The metrics would wake this task at each append.
+        let mut votes = self.raft.watch_vote_progress();
         loop {
-            let ended = server_metrics.changed().await.is_err();
+            let ended = votes.changed().await.is_err();
             let running = metrics.borrow_watched().running_state.clone();
             if let (true, Some(exclusion)) = (ended || running.is_err(), self.standing.exclusion())
             {

@@ -30,7 +30,7 @@ use crate::{
     identity::Identity,
     log_store::{Fallback, LOG_ENGINE, LogStore},
     log_throttle::LogThrottle,
-    member::{ClusterId, NodeId},
+    member::{ClusterId, Member, NodeId},
     peer::{
         PeerNetworkFactory, Transport, address_book::AddressBook, commit_index::SentCommitIndex,
         match_index::MatchIndexes, quorum::QuorumContact,
@@ -93,7 +93,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         );
         let upkeep = Upkeep::load(&*volume, network.snapshots())?;
         let stored = read_views.head().map(|head| head.membership.clone()).unwrap_or_default();
-        let stored = stored.nodes().map(|(_, member)| member.clone()).collect();
+        let stored = stored.nodes().map(|(_, member)| Member::clone(member)).collect();
         let round_trip = election_timeout::longest_round_trip(&transport, &settings, stored).await;
         let timing = settings.timing.over(round_trip);
         let config = raft_config(&settings, timing).map_err(|e| StartError::Raft(e.to_string()))?;

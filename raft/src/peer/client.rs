@@ -85,7 +85,7 @@ impl<E: Environment, T: Transport> PeerNetworkFactory<E, T> {
 impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNetworkFactory<E, T> {
     type Network = PeerNetwork<E, T>;
 
-    async fn new_client(&mut self, target: NodeId, node: &Member) -> Self::Network {
+    async fn new_client(&mut self, target: NodeId, node: &Arc<Member>) -> Self::Network {
         PeerNetwork {
             transport: self.transport.clone(),
             credentials: self.credentials.clone(),
@@ -101,7 +101,7 @@ impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNet
         }
     }
 
-    async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Self::Network {
+    async fn new_heartbeat_client(&mut self, target: NodeId, node: &Arc<Member>) -> Self::Network {
         let client = self.new_client(target, node).await;
         PeerNetwork { is_for_heartbeats: true, ..client }
     }
@@ -420,12 +420,12 @@ mod tests {
             Arc::default(),
             Arc::default(),
         );
-        let member = Member {
+        let member = Arc::new(Member {
             name: "two".to_owned(),
             api: String::new(),
             peer: String::new(),
             roles: BTreeSet::new(),
-        };
+        });
         let (mut entries, mut heartbeats) =
             (factory.new_client(2, &member).await, factory.new_heartbeat_client(2, &member).await);
         let option = || RPCOption::new(Duration::from_secs(1));

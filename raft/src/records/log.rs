@@ -3,6 +3,7 @@
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},
+    sync::Arc,
 };
 
 use bytes::Bytes;
@@ -148,7 +149,7 @@ pub(crate) struct MembershipRecord {
     /// One set of voters, or two in a joint configuration. Empty before the bootstrap.
     voters: Vec<BTreeSet<NodeId>>,
     /// Voters and learners.
-    members: BTreeMap<NodeId, Member>,
+    members: BTreeMap<NodeId, Arc<Member>>,
 }
 
 impl HasRecord for Membership {

@@ -1,7 +1,7 @@
 //! The values of Raft that messages and records contain. Fields of one type have different values,
 //! so that a change of their order changes the bytes.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
 use openraft::Membership;
@@ -35,8 +35,8 @@ pub(crate) fn member(id: NodeId) -> Member {
 }
 
 /// A joint configuration, and node 4 as a learner.
-fn membership() -> Membership<NodeId, Member> {
-    let members: BTreeMap<_, _> = (1..=4).map(|id| (id, member(id))).collect();
+fn membership() -> Membership<NodeId, Arc<Member>> {
+    let members: BTreeMap<_, _> = (1..=4).map(|id| (id, member(id).into())).collect();
     Membership::new(vec![[1, 2].into(), [2, 3].into()], members).unwrap()
 }
 

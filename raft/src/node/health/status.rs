@@ -286,7 +286,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 matched_index,
                 version: self.version_of(*id),
                 has_lost_entries,
-                ..silent(*id, member.clone(), voters.contains(id))
+                ..silent(*id, Member::clone(member), voters.contains(id))
             }
         });
         let members = members.collect();

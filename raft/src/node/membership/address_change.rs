@@ -76,7 +76,12 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 
 impl<E: Environment, T: Transport> Node<E, T> {
     fn member(&self, id: NodeId) -> Option<Member> {
-        self.raft.server_metrics().borrow_watched().membership_config.get_node(&id).cloned()
+        self.raft
+            .server_metrics()
+            .borrow_watched()
+            .membership_config
+            .get_node(&id)
+            .map(|it| Member::clone(it))
     }
 
     /// Compares the configured addresses with those of the leader, whose membership may be newer
@@ -223,7 +228,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if member == old || self.expect_single_configuration().is_err() {
             return;
         }
-        let change = ChangeMembers::SetNodes(BTreeMap::from([(id, member)]));
+        let change = ChangeMembers::SetNodes(BTreeMap::from([(id, member.into())]));
         let recorded = self.raft.change_membership(change, true);
         if let Ok(Ok(_)) = TypeConfig::<E>::timeout(RECORD_TIMEOUT, recorded).await {
             tracing::info!(member = old.name, api = new.api, peer = new.peer, "a member has moved");

@@ -163,7 +163,8 @@ async fn try_bootstrap<E: Environment, T: Transport>(
     }
     node.admitted().await.map_err(|refusal| StartError::Refused(refusal.to_string()))?;
     let count = members.len();
-    let nodes: BTreeMap<NodeId, Member> = members.into_iter().collect();
+    let nodes: BTreeMap<NodeId, Arc<Member>> =
+        members.into_iter().map(|(id, member)| (id, member.into())).collect();
     // Boxed with its own handle: the compiler cannot prove the nested future `Send` otherwise.
     let raft = node.raft.clone();
     let initialize: BoxFuture<'static, _> = Box::pin(async move { raft.initialize(nodes).await });

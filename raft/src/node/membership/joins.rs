@@ -68,7 +68,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 .map_err(failed)?;
         }
         tracing::info!(name = member.name, id, "adding a new member");
-        self.raft.add_learner(id, member, false).await.map_err(failed)?;
+        self.raft.add_learner(id, member.into(), false).await.map_err(failed)?;
         Ok((cluster, id))
     }
 

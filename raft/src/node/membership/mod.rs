@@ -44,7 +44,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let metrics = self.raft.server_metrics();
         let membership = metrics.borrow_watched().membership_config.clone();
         let voters: Vec<NodeId> = membership.voter_ids().collect();
-        membership.nodes().map(|(id, m)| (*id, m.clone(), voters.contains(id))).collect()
+        membership.nodes().map(|(id, m)| (*id, Member::clone(m), voters.contains(id))).collect()
     }
 
     /// The voters of each configuration in force: two during a membership change, the newer last.

@@ -1,6 +1,6 @@
 //! Executes the [`MemberChange`]s of an operator on the leader, by joint consensus.
 
-use std::{collections::BTreeSet, error::Error, time::Duration};
+use std::{collections::BTreeSet, error::Error, sync::Arc, time::Duration};
 
 use openraft::{
     ChangeMembers, Precondition,
@@ -136,7 +136,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// say. Here every change takes the same two steps, on leaders of all versions.
     pub(super) async fn change_jointly(
         &self,
-        change: ChangeMembers<NodeId, Member>,
+        change: ChangeMembers<NodeId, Arc<Member>>,
         retain: bool,
     ) -> Result<(), Box<dyn Error + Send + Sync>> {
         let stored = self.raft.server_metrics().borrow_watched().membership_config.clone();

@@ -4,7 +4,7 @@
 //! in one message, and a follower forwards them in one call. Expensive writes first wait for
 //! their [turn](super::pacing).
 
-use std::{slice, time::Duration};
+use std::{slice, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -378,7 +378,7 @@ fn all_replies(results: Results) -> Result<Vec<Reply>, WriteError> {
 fn write_error<E: Environment>(error: ClientWriteError<TypeConfig<E>>) -> WriteError {
     match error {
         ClientWriteError::ForwardToLeader(to) => {
-            let leader = to.leader_id.zip(to.leader_node);
+            let leader = to.leader_id.zip(to.leader_node.map(Arc::unwrap_or_clone));
             WriteError::NotLeader(NotLeader { leader })
         }
         ClientWriteError::LogEntryDiscarded(_)
