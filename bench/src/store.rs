@@ -95,7 +95,8 @@ impl Store {
     /// all nodes by client, those of the first client go to the leader. Nodes that are down are
     /// left out. `url` is the address of any node or of a facade. Call it inside a `LocalSet`.
     ///
-    /// Errors: those of [`Client::cluster`], and [`ClientError::Unavailable`] if no node is up.
+    /// Errors: those of [`Client::cluster_status`], and [`ClientError::Unavailable`] if no node
+    /// is up.
     pub async fn direct(url: &str, timeout: Duration) -> Result<Self, ClientError> {
         let client = Client::new(url)?;
         Self::direct_client(&client, client.scheme(), timeout).await
