@@ -51,9 +51,6 @@ pub(crate) async fn check(cluster: &Arc<SimCluster>) -> bool {
     if !commit(cluster, &healthy).await || !recover(cluster, &healthy).await {
         return false;
     }
-    if cluster.profile.old_level.is_some() {
-        return true;
-    }
     // The cluster cannot foresee the loss of a disk, and finds a full one only by polling.
     while lock(&cluster.lost).is_some() {
         Runtime::sleep(POLL).await;

@@ -36,29 +36,29 @@ pub(crate) enum Kind {
     Move,
 }
 
-/// The kinds with their weights, and whether they need the newest version on all members.
-const KINDS: [(Kind, usize, bool); 21] = [
-    (Kind::Crash, 6, false),
-    (Kind::CrashAll, 2, false),
-    (Kind::PowerCutInOperation, 4, false),
-    (Kind::Stop, 2, false),
-    (Kind::Isolation, 5, false),
-    (Kind::CutLink, 3, false),
-    (Kind::UnreliableNetwork, 2, false),
-    (Kind::SlowDisk, 2, false),
-    (Kind::HangingDisk, 2, false),
-    (Kind::LowDisks, 2, false),
-    (Kind::FullDisk, 2, false),
-    (Kind::DamagedSnapshot, 3, false),
-    (Kind::Transfer, 2, false),
-    (Kind::WrongClocks, 5, true),
-    (Kind::FastClock, 2, true),
-    (Kind::OldCopy, 8, true),
-    (Kind::LostDisk, 6, true),
-    (Kind::ChangeOfVoters, 4, true),
-    (Kind::Drain, 2, true),
-    (Kind::Move, 2, true),
-    (Kind::LateReplies, 3, false),
+/// The kinds with their weights.
+const KINDS: [(Kind, usize); 21] = [
+    (Kind::Crash, 6),
+    (Kind::CrashAll, 2),
+    (Kind::PowerCutInOperation, 4),
+    (Kind::Stop, 2),
+    (Kind::Isolation, 5),
+    (Kind::CutLink, 3),
+    (Kind::UnreliableNetwork, 2),
+    (Kind::SlowDisk, 2),
+    (Kind::HangingDisk, 2),
+    (Kind::LowDisks, 2),
+    (Kind::FullDisk, 2),
+    (Kind::DamagedSnapshot, 3),
+    (Kind::Transfer, 2),
+    (Kind::WrongClocks, 5),
+    (Kind::FastClock, 2),
+    (Kind::OldCopy, 8),
+    (Kind::LostDisk, 6),
+    (Kind::ChangeOfVoters, 4),
+    (Kind::Drain, 2),
+    (Kind::Move, 2),
+    (Kind::LateReplies, 3),
 ];
 
 /// The voters that no change of the voters takes away, if the cluster has more.
@@ -89,12 +89,12 @@ impl Profile {
         let chance = Chance::new(seed, "profile");
         let old_level = seed.is_multiple_of(4).then_some(Level::SERVED);
         let share = chance.within(30, 100);
-        let is_chosen = |&(kind, _, needs_newest): &(Kind, usize, bool)| match kind {
+        let is_chosen = |&(kind, _): &(Kind, usize)| match kind {
             // Versions change at restarts, and a broken assumption shows in a crash.
             Kind::Crash | Kind::CrashAll if old_level.is_some() || fault != Fault::None => true,
             // A join takes long, so few seeds have more than one.
             Kind::LostDisk if fault == Fault::None && !seed.is_multiple_of(2) => true,
-            _ => chance.percent(share) && !(needs_newest && old_level.is_some()),
+            _ => chance.percent(share),
         };
         let mut profile = Self {
             nodes: if chance.percent(45) { 5 } else { 3 },
@@ -102,7 +102,7 @@ impl Profile {
             old_level,
             snapshot_time: chance.millis(0, if chance.percent(30) { 3000 } else { 0 }),
             wrong_clocks: Vec::new(),
-            kinds: KINDS.into_iter().filter(is_chosen).map(|(k, weight, _)| (k, weight)).collect(),
+            kinds: KINDS.into_iter().filter(is_chosen).collect(),
         };
         // Two voters cannot afford to lose a disk.
         if profile.has(Kind::ChangeOfVoters) && profile.nodes == LASTING_VOTERS {
