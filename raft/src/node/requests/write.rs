@@ -394,9 +394,8 @@ fn core_stopped<E: Environment>(error: &Fatal<TypeConfig<E>>) -> WriteError {
     WriteError::LeadershipLost
 }
 
-/// Passes queued writes to the Raft core in batches, until the node is dropped. The core handles
-/// consecutive writes in its queue as one. Without batches, the first write would wake it, and each
-/// would cost one iteration of its loop.
+/// Passes queued writes to the Raft core, one message for each batch, until the node is dropped.
+/// Without batches, each write would wake the core and cost one iteration of its loop.
 pub(super) async fn run_submitter<E: Environment>(
     raft: Raft<TypeConfig<E>, StateMachine<E>>,
     mut queue: mpsc::Receiver<Submitted<E>>,
@@ -404,10 +403,9 @@ pub(super) async fn run_submitter<E: Environment>(
     let mut writes = Vec::new();
     while queue.recv_many(&mut writes, SUBMITTED_MAX).await > 0 {
         coalesce(&mut writes, SUBMITTED_MAX, || queue.try_recv().ok()).await;
-        for Submitted { entry, responder } in writes.drain(..) {
-            if let Err(error) = raft.client_write_ff(entry, Some(responder)).await {
-                tracing::error!(%error, "the Raft core stopped during a write");
-            }
+        let batch = writes.drain(..).map(|write| (write.entry, Some(write.responder)));
+        if let Err(error) = raft.write_many(batch).await {
+            tracing::error!(%error, "the Raft core stopped during a write");
         }
     }
 }
