@@ -83,7 +83,7 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 /// that form. Quickest for a value of the first form, and a buffer with room for it.
 pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Level {
     let begin = bytes.len();
-    if encode_form(Level::FIRST, value, bytes).1.complete == Level::FIRST {
+    if encode_form(Level::FIRST, value, bytes).complete == Level::FIRST {
         return Level::FIRST;
     }
     bytes.truncate(begin);
@@ -106,17 +106,14 @@ pub(crate) fn encode_after<T: Serialize + ?Sized>(
     level
 }
 
-/// Returns the length of the encoding, and the levels that the value needs.
-fn encode_form<T: Serialize + ?Sized>(
-    level: Level,
-    value: &T,
-    bytes: &mut impl Write,
-) -> (usize, Written) {
+/// Appends a value in the form of a level. Returns the levels that the value needs.
+fn encode_form<T: Serialize + ?Sized>(level: Level, value: &T, bytes: &mut Vec<u8>) -> Written {
     // Cannot fail: memory accepts every write, the limit of the configuration applies to decoding,
     // and these types have no serializer that fails (no unsized sequences, no untagged enums).
-    let write = || bincode::serde::encode_into_std_write(value, bytes, config());
+    let write = || bincode::serde::encode_into_writer(value, Appender(bytes), config());
     let (encoded, written) = level::write_form(level, write);
-    (encoded.expect("encoding one of our own types into memory cannot fail"), written)
+    encoded.expect("encoding one of our own types into memory cannot fail");
+    written
 }
 
 /// Decodes the output of [`encode`] for a type that never changes. The value may borrow from the
@@ -172,8 +169,19 @@ fn decode_stream<T: DeserializeOwned>(level: Level, input: &mut impl Read) -> io
     level::read_form(level, read).map_err(io::Error::other)
 }
 
-/// A buffer that only counts the bytes beyond its end. It never fails, so the compiler removes the
-/// check for an error after each field.
+/// Appends to a vector. It never fails, so the compiler removes the check for an error after each
+/// field.
+struct Appender<'a>(&'a mut Vec<u8>);
+
+impl bincode::enc::write::Writer for Appender<'_> {
+    #[inline(always)]
+    fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
+        self.0.extend_from_slice(bytes);
+        Ok(())
+    }
+}
+
+/// A buffer that only counts the bytes beyond its end. Like [`Appender`], it never fails.
 struct Scratch<B> {
     bytes: B,
     length: usize,

@@ -31,8 +31,9 @@ pub(crate) fn hash_like<T: Serialize + ?Sized>(tag: u8, group: u8, value: &T) ->
         }
         let mut long = Vec::new();
         let bytes = scratch.bytes.get_mut(..=scratch.length).unwrap_or_else(|| {
-            long.resize(scratch.length + 1, 0);
-            encode_form(*level, value, &mut &mut long[..]);
+            long.reserve_exact(scratch.length + 1);
+            encode_form(*level, value, &mut long);
+            long.push(0);
             &mut long
         });
         // The last byte is the number of the level; see `encode`.

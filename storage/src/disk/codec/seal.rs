@@ -28,7 +28,7 @@ pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u
     if level > reader {
         bytes.truncate(HEADER_BYTES);
         level = reader;
-        if encode_form(reader, value, &mut bytes).1.readable > reader {
+        if encode_form(reader, value, &mut bytes).readable > reader {
             return None;
         }
     }
