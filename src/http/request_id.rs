@@ -28,7 +28,9 @@ impl RequestId {
     pub fn random() -> Self {
         const HEX: &[u8; 16] = b"0123456789abcdef";
         let mut text = [0; 32];
-        for (digits, byte) in text.chunks_exact_mut(2).zip(rand::random::<[u8; 16]>()) {
+        // A random array would take a whole word of the generator for each byte.
+        let bytes = rand::random::<u128>().to_le_bytes();
+        for (digits, byte) in text.chunks_exact_mut(2).zip(bytes) {
             digits[0] = HEX[usize::from(byte >> 4)];
             digits[1] = HEX[usize::from(byte & 15)];
         }
