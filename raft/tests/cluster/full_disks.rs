@@ -11,9 +11,9 @@ use pygmy_storage::{
 
 use super::harness::{Cluster, DEADLINE, eventually};
 
-const MB: u64 = 1 << 20;
+pub(super) const MB: u64 = 1 << 20;
 
-fn set_free(cluster: &Cluster, ids: &[NodeId], free_bytes: u64) {
+pub(super) fn set_free(cluster: &Cluster, ids: &[NodeId], free_bytes: u64) {
     for id in ids {
         cluster.memory(*id).set_space(Some(Space { free_bytes, total_bytes: 1000 * MB }));
     }

@@ -10,6 +10,7 @@ mod latency;
 mod levels;
 mod membership;
 mod old_records;
+mod older_data;
 mod partitions;
 mod purge;
 mod reads_and_writes;

@@ -48,7 +48,11 @@ async fn read_all(mut backup: Backup<Tokio>) -> Vec<u8> {
 }
 
 /// Restores a backup. Also returns the phases.
-fn restore_into(volume: Arc<dyn Volume>, member: (NodeId, Member), backup: &[u8]) -> Attempt {
+pub(super) fn restore_into(
+    volume: Arc<dyn Volume>,
+    member: (NodeId, Member),
+    backup: &[u8],
+) -> Attempt {
     let mut phases = Vec::new();
     let bytes: Arc<[u8]> = backup.into();
     let mut open = || Ok(Box::new(Cursor::new(bytes.clone())) as Box<dyn Read>);
@@ -58,9 +62,9 @@ fn restore_into(volume: Arc<dyn Volume>, member: (NodeId, Member), backup: &[u8]
     (restored, phases)
 }
 
-type Attempt = (std::result::Result<Restored, RestoreError>, Vec<Phase>);
+pub(super) type Attempt = (std::result::Result<Restored, RestoreError>, Vec<Phase>);
 
-fn member(cluster: &Cluster, id: NodeId) -> (NodeId, Member) {
+pub(super) fn member(cluster: &Cluster, id: NodeId) -> (NodeId, Member) {
     let slot = cluster.slots.iter().find(|slot| slot.id == id).unwrap();
     (id, slot.member.clone())
 }
@@ -181,7 +185,7 @@ async fn old_members_are_foreign_to_restored_cluster() {
 }
 
 /// A backup of a store in which the log time of an order and a reservation is in the future.
-fn backup_with_jump(now_ms: LogTimeMs, ahead_ms: u64) -> Vec<u8> {
+pub(super) fn backup_with_jump(now_ms: LogTimeMs, ahead_ms: u64) -> Vec<u8> {
     let mut state = ApplyState::default();
     let title = "The tested item".to_owned();
     let put = PutItem { id: ITEM, title, stock: Some(100), ..PutItem::default() };

@@ -223,7 +223,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Raises the level of a cluster that accepts no write yet. A minority may be down, because
     /// each member must be upgraded before it returns. The caller retries after a failure.
     async fn raise_first(&self, level: Level, stamp_ms: u64) {
-        if !self.has_upgraded_quorum() || self.check_disk_space().is_err() {
+        if !self.has_upgraded_quorum() {
+            return;
+        }
+        if let Err(error) = self.check_disk_space() {
+            if matches!(error, WriteError::DiskFull(_)) {
+                self.warnings.note(format!(
+                    "the cluster serves nothing: it cannot write feature level {level}, because \
+                     {error}; free some space there"
+                ));
+            }
             return;
         }
         let from = self.level();
