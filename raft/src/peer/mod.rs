@@ -76,7 +76,7 @@ impl CallError {
 pub(crate) const OLDER_THAN_SERVED: &str = "members before version 0.7.0 cannot work beside this \
     version. Either upgrade all members to 0.7.0 first and run `pygmy cluster raise-level`, or \
     take a backup, stop all members, and start them with the new version. A member can return to \
-    its old version until a majority runs the new one";
+    its old version until a majority runs 0.7.0 or later";
 
 /// Why a receiver refuses a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
