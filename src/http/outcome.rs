@@ -63,27 +63,18 @@ impl KeyMaker {
     }
 }
 
-/// The part of a generated key after its random digits; `None` for the key of a client.
-fn after_random(key: &str) -> Option<&str> {
+/// The log index in a generated key; `None` for the key of a client.
+fn index_in(key: &str) -> Option<u64> {
     let of = |maker: KeyMaker| key.strip_prefix(maker.name())?.strip_prefix('-');
     let (random, rest) =
         of(KeyMaker::Facade).or(of(KeyMaker::Node))?.split_at_checked(RANDOM_DIGITS)?;
-    random.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(rest)
+    let is_random = random.bytes().all(|byte| byte.is_ascii_hexdigit());
+    rest.strip_prefix('-').filter(|_| is_random)?.parse().ok()
 }
 
-/// The log index in a generated key.
-fn index_in(key: &str) -> Option<u64> {
-    after_random(key)?.strip_prefix('-')?.parse().ok()
-}
-
-/// Whether a server has generated a key, and has dated it.
+/// Whether a server has generated a key.
 pub fn is_generated(key: &str) -> bool {
     index_in(key).is_some()
-}
-
-/// Whether a server of any version has generated a key.
-pub fn is_of_server(key: &str) -> bool {
-    after_random(key) == Some("") || is_generated(key)
 }
 
 /// From when the attempts of a write date.

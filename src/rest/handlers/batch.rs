@@ -11,7 +11,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use pygmy_client::api::{self, BATCH_LINES_MAX, OrderResultStatus, WriteOutcome, header};
 use pygmy_http::{
     endpoints::paths,
-    outcome::is_of_server,
+    outcome::is_generated,
     problem::{ApiError, Code},
     request_headers::{idempotency_key, is_idempotency_key, write_key},
 };
@@ -365,13 +365,13 @@ fn batch_key(
         Err(ApiError::new(Code::Malformed, detail).error(pointer, what))
     };
     // Servers add a generated key to each request without one. The keys of the orders win.
-    let is_generated = headers.contains_key(header::KEY_MADE) || given.is_some_and(is_of_server);
+    let is_of_server = headers.contains_key(header::KEY_MADE) || given.is_some_and(is_generated);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     for (position, order) in orders.iter().enumerate() {
         let Some(key) = order.idempotency_key.as_deref() else {
             return refuse(position, "is missing, although other orders have one");
         };
-        if given.is_some() && !is_generated {
+        if given.is_some() && !is_of_server {
             return refuse(position, "cannot be combined with the header Idempotency-Key");
         }
         if !is_idempotency_key(key) {

@@ -140,12 +140,9 @@ async fn keyless_writes_displace_no_key() {
 async fn generated_key_is_protected_however_it_returns() {
     let store = with_key_limit(3).await;
     let since = store.position().0;
-    // Facades of earlier versions do not date their keys.
-    let (key, undated) = (generated(1, since), format!("facade-{:032x}", 2));
-    for key in [&key, &undated] {
-        let first = buy(1, 1).key(key).header(header::KEY_MADE, "true");
-        assert_eq!(store.send(first).await.status, 201);
-    }
+    let key = generated(1, since);
+    let first = buy(1, 1).key(&key).header(header::KEY_MADE, "true");
+    assert_eq!(store.send(first).await.status, 201);
     for _ in 0..5 {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
     }
@@ -156,7 +153,6 @@ async fn generated_key_is_protected_however_it_returns() {
     ] {
         expect_forgotten(&store.send(again).await, "unknown");
     }
-    assert!(store.send(buy(1, 1).key(&undated)).await.replayed());
 }
 
 #[tokio::test]
