@@ -198,7 +198,7 @@ async fn answer(
     let reply = match unwritten.has_room(reply.len(), is_read) {
         true => reply,
         false if is_read => return Err(b"too many answers are unread".to_vec()),
-        // After a refusal, a released facade could report `not_applied`.
+        // The write may have been applied, and only a reply can say so.
         false => encode_response(&mut reply_budget::refusal(true).into_response(), false).await?,
     };
     unwritten.add(reply.len());

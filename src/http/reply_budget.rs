@@ -178,7 +178,7 @@ pub fn refusal(is_write: bool) -> ApiError {
                       shorter page, or send the request to another server.";
         return ApiError::new(Code::Overloaded, detail);
     }
-    // Released facades take `overloaded` for a write that was not applied.
+    // `overloaded` would say that the write was not applied.
     let detail = "This server is at its limit of memory for replies, and cannot send this one. \
                   The write may have been applied.";
     ApiError::new(Code::Timeout, detail).outcome(WriteOutcome::Unknown)
