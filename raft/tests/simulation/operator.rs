@@ -49,7 +49,8 @@ pub(crate) async fn change(cluster: &SimCluster, at: usize, action: Action, slot
 
 /// Restarts a node with its data at another address.
 pub(crate) fn move_node(cluster: &Arc<SimCluster>, slot: usize) {
-    let can_move = cluster.node(slot).is_some();
+    // The bootstrap waits for each member at its configured address.
+    let can_move = cluster.node(slot).is_some() && cluster.is_formed();
     if cluster.slot(slot).is_protected || !can_move {
         return;
     }
