@@ -188,7 +188,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let last_index = own.last_log_index.unwrap_or(0);
         let (level, available_level) = (self.level(), self.level());
         let (leader, term) = (None, own.term);
-        let warnings = self.all_warnings().into_iter().collect();
+        let warnings = self.all_warnings().into_iter().chain(self.pending_change()).collect();
         ClusterStatus {
             cluster,
             leader,
@@ -208,27 +208,31 @@ impl<E: Environment, T: Transport> Node<E, T> {
         warnings
     }
 
-    /// The warnings of this node and of the members that answered the last survey, the reasons of
-    /// excluded members, and a pending change of the voters.
+    /// The warnings of this node and of the members that answered the last survey, and the reasons
+    /// of excluded members.
     fn all_warnings(&self) -> BTreeSet<String> {
         let mut warnings: BTreeSet<String> = self.own_warnings().into_iter().collect();
         for (_, answer) in self.answers().iter().filter(|(id, _)| **id != self.id()) {
             warnings.extend(answer.hello.warnings.iter().cloned());
         }
         warnings.extend(self.health.excluded_members.lock().values().cloned());
-        if let [old, new] = self.voters().as_slice() {
-            let names = |ids: &BTreeSet<NodeId>| {
-                let named = ids.iter().map(|id| format!("{} (id {id})", self.name_of(*id)));
-                named.collect::<Vec<_>>().join(", ")
-            };
-            warnings.insert(format!(
-                "the voters are changing from {} to {}. Each write needs a majority of both; stop \
-                 or replace no member until the change has ended",
-                names(old),
-                names(new)
-            ));
-        }
         warnings
+    }
+
+    /// The warning of a change of the voters that this node's log has not ended. Beside a leader,
+    /// only the leader's log counts, because a removed member never gets the end.
+    fn pending_change(&self) -> Option<String> {
+        let [old, new] = <[_; 2]>::try_from(self.voters()).ok()?;
+        let names = |ids: BTreeSet<NodeId>| {
+            let named = ids.iter().map(|id| format!("{} (id {id})", self.name_of(*id)));
+            named.collect::<Vec<_>>().join(", ")
+        };
+        Some(format!(
+            "the voters are changing from {} to {}. Each write needs a majority of both; stop or \
+             replace no member while the status has this warning",
+            names(old),
+            names(new)
+        ))
     }
 
     /// The leader's status. A leader that was just elected first waits until a quorum has
@@ -252,6 +256,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Err(NotLeader { leader: None });
         }
         let mut warnings: Vec<String> = self.all_warnings().into_iter().collect();
+        warnings.extend(self.pending_change());
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let (Some(heard), Some(replication)) = (&metrics.heartbeat, &metrics.replication) else {

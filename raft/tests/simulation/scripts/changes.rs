@@ -405,3 +405,18 @@ fn late_survey_keeps_newer_replies() {
         }
     });
 }
+
+/// The removed member never gets the entry that ends the change.
+#[test]
+fn removed_member_reports_no_pending_change() {
+    check(Profile::quiet(3), |cluster| async move {
+        let leader = cluster.leader().unwrap();
+        let remove = MemberChange { action: Action::Remove, member: host(leader), force: true };
+        let status = cluster.ask(leader, |node| async move {
+            node.change_member(&remove, 9 * SECOND).await.unwrap();
+            node.cluster_status().await
+        });
+        let status = status.await.unwrap();
+        assert_eq!((status.members.len(), status.warnings), (2, Vec::new()));
+    });
+}
