@@ -1,5 +1,6 @@
 //! Subcommands for settings of the whole cluster: policy, maintenance, feature level.
 
+use pygmy_storage::disk::Level;
 use pygmy_table::{amount, usual_decimals};
 use serde_json::{Value, json};
 
@@ -156,7 +157,16 @@ pub(in crate::cli) async fn raise_level(args: RaiseLevel) -> Result<CommandOutpu
         return Ok(CommandOutput::json(&raised, Exit::Ok));
     }
     let level = raised.level.unwrap_or_default();
-    Ok(CommandOutput::ok(format!("The cluster has feature level {level}.")))
+    let mut output = CommandOutput::ok(format!("The cluster has feature level {level}."));
+    // A member of an earlier version raises only to the level that it knows.
+    if args.to.is_none() && Level::new(level) < Level::LATEST {
+        output.note = Some(format!(
+            "This version has level {}, which the member that answered does not know. Upgrade all \
+             members, and repeat the command.",
+            Level::LATEST
+        ));
+    }
+    Ok(output)
 }
 
 fn format_policy(

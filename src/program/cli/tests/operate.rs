@@ -121,6 +121,14 @@ async fn raise_level_finishes_upgrade() {
 }
 
 #[tokio::test]
+async fn raise_level_names_unfinished_upgrade() {
+    let mock = Mock::start(|_| MockReply::json(200, json!({"level": 16}))).await;
+    let ran = pygmy(&mock.url, &["cluster", "raise-level"]).await;
+    assert_eq!(ran.out, "The cluster has feature level 16.");
+    assert!(ran.error.contains("Upgrade all members"), "{}", ran.error);
+}
+
+#[tokio::test]
 async fn verify_compares_all_members() {
     let replica = |name: &'static str, hash: &'static str| {
         Mock::start(move |seen| match seen.line.as_str() {
