@@ -161,9 +161,8 @@ impl MemberChange {
             }
             if voters.is_multiple_of(2) {
                 objections.push(format!(
-                    "the cluster would have {voters} voters, which tolerate no more failures than \
-                     {}",
-                    voters - 1
+                    "the cluster would have {voters} voters, and an even number tolerates no more \
+                     failures than one voter less"
                 ));
             }
         }

@@ -273,7 +273,11 @@ fn check_place(
         let taken = [&member.api, &member.peer].into_iter().find(|a| [api, peer].contains(a));
         match taken {
             _ if member.name == name && *is_up => {
-                return Err(refused(format!("{name} is up at {}. Stop it first.", member.peer)));
+                return Err(refused(format!(
+                    "{name} is up at {}. Stop it first, and wait until `pygmy cluster status` \
+                     shows it as DOWN.",
+                    member.peer
+                )));
             }
             Some(address) if member.name != name => {
                 return Err(refused(format!(
