@@ -19,12 +19,14 @@ source scripts/lib/released-plugins.sh
 
 # Changes only the scenes, and nothing that it has changed before. The plugins stay as released.
 correct_scenes() {
-    # The office takes two upgrade steps of the changelog: it insists on the erasure of an unshipped
-    # order, and gives a new token a location.
+    # The office takes three upgrade steps of the changelog: it insists on the erasure of an
+    # unshipped order, gives a new token a location, and lets a branch offer found units.
     in_release sed -i 's/body: { reference: true }/body: { unshipped: true } as object/' \
         integrations/vendure/scenes/office.ts
     in_release sed -i 's/"east-2", shop: true }/"east-2", shop: true, location: "any" }/' \
         integrations/vendure/scenes/adoption.ts
+    in_release sed -i 's/\(pooled: to === "town"\) }/\1, withhold_found: false }/' \
+        integrations/vendure/scenes/locations.ts
     # The released plugin for Medusa sells a new product only after its outbox has created the item.
     in_release sed -i 's/^  await west.offer([^;]*);$/& await west.idle();/' \
         integrations/medusa/scenes/{branches,levels,month}.ts
