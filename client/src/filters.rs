@@ -36,6 +36,8 @@ pub struct ItemFilter {
     pub location: Option<String>,
     /// Only items with a shelf below zero or with withheld units, or only the others.
     pub below_zero: Option<bool>,
+    /// Only items with a SKU or a code that another item has, too, or only the others.
+    pub shared_codes: Option<bool>,
     /// With `location`: only items that are low there, and that this one can send; `*` for any.
     pub refill_from: Option<String>,
 }

@@ -180,6 +180,12 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "Sales have moved no stock, because no item has their SKU"}
+      - alert: PygmySalesLeftOut
+        expr: >-
+          time() - max by (channel, token) (pygmy_channel_last_left_out_timestamp_seconds) < 86400
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The store had no room to keep the sales of unknown SKUs"}
       - alert: PygmyShelvesBelowZero
         expr: max(pygmy_items_below_zero) > 0
         for: 6h

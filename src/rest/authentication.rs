@@ -147,7 +147,7 @@ fn note_refusal(
     if response.status().is_client_error()
         && let Some(token) = token()
     {
-        api.refusals.note(&api.node, &token, endpoint, response);
+        api.refusals.note_request(&api.node, &token, endpoint, response);
     }
 }
 

@@ -11,8 +11,8 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::model::{
-    Fulfillment, LocationRefusal, OrderStatus, Outcome, RefusedLine, Rejection, StockroomRefusal,
-    TokenRefusal, WrongState,
+    Fulfillment, LocationRefusal, NameKind, OrderStatus, Outcome, RefusedLine, Rejection,
+    StockroomRefusal, TokenRefusal, WrongState,
 };
 
 use crate::{
@@ -319,6 +319,18 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
         StockroomRefusal::CodeTaken { .. } => {
             " If that is wrong, remove it from the `codes` of that item with `pygmy patch-item`."
         }
+        StockroomRefusal::NameTaken { kind: NameKind::Sku, .. } => {
+            " If this is the same product, use that item. Otherwise change that item's SKU first."
+        }
+        StockroomRefusal::NameTaken { .. } => {
+            " If this is the same product, use that item. Otherwise choose another text, or let \
+             the office move this one with `take=true` (pygmy patch-item --take), so that it sells \
+             this item in all channels."
+        }
+        StockroomRefusal::CodeOfCase(_) => {
+            " Enter the units of a case under the item's own code. If the store counts this item \
+             in such cases, the office can add the code with `take=true` (pygmy patch-item --take)."
+        }
         StockroomRefusal::TooManyCodes(_) => " Remove the codes that are no longer used.",
         StockroomRefusal::UnknownPaper(_) => {
             " Check the reference. A delivery that is only on order needs `expected`."
@@ -328,13 +340,15 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
             " Close the order, and enter its rest as a new one."
         }
         StockroomRefusal::LongPaper => " Give the further lines another reference.",
-        StockroomRefusal::TooManyExpected { .. } => {
+        StockroomRefusal::TooManyExpected { .. } | StockroomRefusal::NoRoomToExpect { .. } => {
             " Close those that will not arrive, with `expected` and `undo`."
         }
         StockroomRefusal::ExpectedOtherwise { .. } => {
             " To correct it, send all of its lines again with `replace`."
         }
-        StockroomRefusal::TooManyParts => " Finish or discard open counts first.",
+        StockroomRefusal::TooManyParts | StockroomRefusal::NoRoomForPart { .. } => {
+            " Finish or discard open counts first; `pygmy count --list` shows them."
+        }
         StockroomRefusal::OpenAt { .. } => " Close that order, or discard that count, first.",
         StockroomRefusal::CountChanged => " Check its parts, and finish it again.",
         StockroomRefusal::CountBooked(_) => " Give a further count another reference.",
@@ -438,7 +452,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             _ => ApiError::new(Code::WrongState, detail),
         },
         Rejection::Stockroom(why) => match why {
-            StockroomRefusal::CodeTaken { item, .. } => {
+            StockroomRefusal::CodeTaken { item, .. } | StockroomRefusal::NameTaken { item, .. } => {
                 ApiError::new(Code::SkuTaken, detail).item(*item)
             }
             StockroomRefusal::UnknownPaper(_) | StockroomRefusal::UnknownOrder(_) => {
@@ -528,6 +542,24 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
     };
     let error = error.limits(limit(rejection)).advice(advice);
     not_applied(error).recorded(rejection.is_recorded())
+}
+
+/// [`rejection`] for a channel order, whose call is never a repetition if it meets a foreign
+/// reference.
+pub(super) fn channel_rejection(why: &Rejection) -> ApiError {
+    let owner = match why {
+        Rejection::ReferenceTaken { order } => {
+            &format!("Order {order}, which is no channel order,")
+        }
+        Rejection::AlreadyBooked(()) | Rejection::OtherChannel(()) => "Another channel",
+        Rejection::ReferenceReused(()) => "An order with another `created_at`",
+        _ => return rejection(why),
+    };
+    let detail = format!(
+        "{owner} uses this reference. Nothing was changed. Give this order a reference of its own, \
+         which begins with the name of its till or shop."
+    );
+    not_applied(ApiError::new(Code::ReferenceReused, detail)).recorded(true)
 }
 
 /// The range that the store would have accepted.

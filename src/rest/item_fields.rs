@@ -7,8 +7,9 @@ use pygmy_storage::{
     disk::{Level, level::OMITTED_STOCK},
     model::{
         AbsentFields, Command, CreateItem, Item, ItemFlags, Locations, MAIN, NewCodes, PatchItem,
-        Precondition, PutItem, PutItemsRow, Shelf, Withholding,
+        Precondition, PutItem, PutItemsRow, Shelf, Withholding, barcode,
     },
+    state::State,
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
 use serde_json::Value;
@@ -93,6 +94,7 @@ pub(super) fn details(item: &Item) -> api::ItemDetails {
     details.requires_shipping = item.requires_shipping;
     details.reorder_point = item.reorder_point;
     (details.codes, details.incoming) = (codes(item), item.incoming(None));
+    details.former_skus = item.former_skus().iter().map(ToString::to_string).collect();
     details.unbooked = item.below_zero();
     details.withheld = item.withheld();
     details.withheld_by = item.withholding_counts().map(withholding_count).collect();
@@ -102,6 +104,17 @@ pub(super) fn details(item: &Item) -> api::ItemDetails {
         details.locations = item.used_shelves().map(|shelf| location(item, &shelf)).collect();
     }
     details
+}
+
+/// The texts of an item that another one has, too.
+pub(super) fn shared_codes(state: &State, item: &Item) -> Vec<api::SharedCode> {
+    let shared = state.shared_names(item).map(|(text, other)| {
+        let mut shown = api::SharedCode::default();
+        (shown.code, shown.with) = (text.to_string(), other);
+        shown.means = state.item_of_reported(text).map_or(other, |meant| meant.id);
+        shown
+    });
+    shared.collect()
 }
 
 fn withholding_count(withholding: Withholding<'_>) -> api::WithholdingCount {
@@ -122,7 +135,11 @@ pub(super) fn location(item: &Item, shelf: &Shelf) -> api::ItemLocation {
     shown
 }
 
-pub(super) fn create(mut body: api::NewItemBody, level: Level) -> Result<Command, ApiError> {
+pub(super) fn create(
+    mut body: api::NewItemBody,
+    level: Level,
+    takes: bool,
+) -> Result<Command, ApiError> {
     let optional = body.take_optional();
     let api::NewItemBody { title, topic, price_cents, stock, sku, stock_at, .. } = body;
     let mut validator =
@@ -149,7 +166,8 @@ pub(super) fn create(mut body: api::NewItemBody, level: Level) -> Result<Command
         metadata: optional.metadata.into_iter().flatten().collect(),
         backorder_limit: optional.backorder_limit.unwrap_or(0),
         customer_limit: optional.customer_limit.unwrap_or(0),
-        codes: optional.codes.map(NewCodes::Only),
+        codes: optional.codes.map(|codes| NewCodes::Only(bare(&codes))),
+        takes,
         stock_at: stock_at.into_iter().collect(),
         is_stock_omitted,
     }))
@@ -159,6 +177,7 @@ pub(super) fn put(
     id: u64,
     mut body: api::PutItemBody,
     precondition: Result<Precondition, ApiError>,
+    takes: bool,
 ) -> Result<Command, ApiError> {
     let optional = body.take_optional();
     let api::PutItemBody { title, topic, price_cents, stock, sku, .. } = body;
@@ -182,7 +201,8 @@ pub(super) fn put(
         backorder_limit: optional.backorder_limit,
         customer_limit: optional.customer_limit,
         on_hand,
-        codes: optional.codes.map(NewCodes::Only),
+        codes: optional.codes.map(|codes| NewCodes::Only(bare(&codes))),
+        takes,
     }))
 }
 
@@ -191,6 +211,7 @@ pub(super) fn patch(
     id: Option<u64>,
     body: api::PatchItemBody,
     precondition: Result<Precondition, ApiError>,
+    takes: bool,
 ) -> Result<PatchItem, ApiError> {
     let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
     let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
@@ -238,16 +259,22 @@ pub(super) fn patch(
         customer_limit: optional.customer_limit,
         stock,
         on_hand,
-        codes: optional.codes.map(NewCodes::Only),
+        codes: optional.codes.map(|codes| NewCodes::Only(bare(&codes))),
+        takes,
     })
 }
 
-pub(super) fn add_codes(id: u64, body: api::ItemCodes) -> Result<Command, ApiError> {
+pub(super) fn add_codes(id: u64, body: api::ItemCodes, takes: bool) -> Result<Command, ApiError> {
     let mut validator = Validator::default();
     check_codes(&body.codes, &mut validator);
     validator.finish()?;
-    let unchanged = patch(Some(id), api::PatchItemBody::default(), Ok(Precondition::None))?;
-    Ok(Command::PatchItem(PatchItem { codes: Some(NewCodes::Added(body.codes)), ..unchanged }))
+    let codes = Some(NewCodes::Added(bare(&body.codes)));
+    Ok(Command::PatchItem(PatchItem { id, codes, takes, ..PatchItem::default() }))
+}
+
+/// An item stores the barcode on a label, and not its lot and its date.
+fn bare(codes: &[String]) -> Vec<String> {
+    codes.iter().map(|code| barcode::bare(code).to_owned()).collect()
 }
 
 /// The row of a log entry.
@@ -264,7 +291,8 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
     let codes = optional.codes.iter().flatten().filter(|code| Some(*code) != sku.as_ref());
     let codes = Some(Vec::from_iter(codes.cloned())).filter(|codes| !codes.is_empty());
     PutItemsRow {
-        codes: codes.map(NewCodes::Offered),
+        codes: codes.map(|codes| NewCodes::Offered(bare(&codes))),
+        takes: false,
         id: id.unwrap_or_default(),
         title: title.unwrap_or_default(),
         topic: topic
@@ -312,7 +340,7 @@ fn check_codes(codes: &[String], validator: &mut Validator) {
     let most = api::ItemCodes::COUNT_MAX;
     validator.check(codes.len() <= most, "/codes", format_args!("must have at most {most} codes"));
     for (at, code) in codes.iter().enumerate().take(most) {
-        if let Err(detail) = pygmy_table::check_code(code) {
+        if let Err(detail) = pygmy_table::check_code(barcode::bare(code)) {
             validator.check(false, format_args!("/codes/{at}"), detail);
         }
     }

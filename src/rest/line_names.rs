@@ -1,6 +1,6 @@
 //! How a request names the lines of an existing order or reservation.
 
-use pygmy_client::api::{LINE_UNITS_MAX, LINES_MAX, LineUnits, SKU_BYTES_MAX};
+use pygmy_client::api::{LINE_UNITS_MAX, LINES_MAX, LineUnits};
 use pygmy_storage::model::LineName;
 
 use crate::validation::Validator;
@@ -16,7 +16,7 @@ pub(super) fn check<'a>(
     let names = lines.take(LINES_MAX).enumerate().map(|(n, given)| match given {
         (Some(item), None, None) => LineName::Item(item),
         (None, Some(sku), None) => {
-            validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("/lines/{n}/sku"));
+            validator.check_scan(sku, format_args!("/lines/{n}/sku"));
             LineName::Sku(sku.to_owned())
         }
         (None, None, Some(line)) => LineName::Position(line),

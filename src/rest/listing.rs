@@ -24,7 +24,7 @@ query_parameters! {
         IDS: Text = text("ids").with_schema(|| schema::text().pattern(Some("^[0-9]+(,[0-9]+)*$")));
         /// Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`.
         SKUS: Text = text("skus");
-        /// The item with this SKU, or else with this code. Like `ids`.
+        /// The item that this text means, as its SKU, a code or a former SKU. Like `ids`.
         CODE: Text = text("code");
         /// Only items that are for sale, or only the others.
         ACTIVE: Flag = flag("active");
@@ -35,6 +35,8 @@ query_parameters! {
         REORDER: Flag = flag("reorder");
         /// Only items with a shelf below zero or with withheld units, or only the others.
         BELOW_ZERO: Flag = flag("below_zero");
+        /// Only items with a SKU or a code that another item has, too, or only the others.
+        SHARED_CODES: Flag = flag("shared_codes");
         /// Only items with units or a safety stock at this location. With `in_stock`,
         /// `available_below` or `reorder`, these judge the units that are available there.
         LOCATION: Text = Location::LOCATION;

@@ -28,7 +28,9 @@ use pygmy_raft::{
 };
 use pygmy_storage::{
     disk::Level,
-    model::{Author, Command, KeyClaim, LogIndex, Rejection, TOKENS_MAX, Token, TokenHash},
+    model::{
+        Author, Command, KeyClaim, LogIndex, Outcome, Rejection, TOKENS_MAX, Token, TokenHash,
+    },
     query::View,
     state::State,
 };
@@ -44,7 +46,7 @@ use crate::{
     facts::confine,
     feed::Feeds,
     pause::watch_pauses,
-    refusal_log::RefusalLog,
+    refusal_log::{RefusalLog, Sent},
     render::json_reply,
 };
 
@@ -361,8 +363,9 @@ impl Api {
         if self.node.needs_search(&command) {
             timeout = Box::pin(self.search_facts(vec![&mut command], &author, timeout)).await?;
         }
-        let span = CommitSpan::begin(headers);
+        let (span, sent) = (CommitSpan::begin(headers), Sent::of(&command));
         let written = self.node.write_as(Proposed { key: claim, command, author }, timeout).await;
+        written.iter().for_each(|reply| self.note_outcome(headers, sent, &reply.applied.outcome));
         self.end_span(span, written.as_ref().ok());
         written.map_err(|error| self.write_error(&error))
     }
@@ -386,9 +389,22 @@ impl Api {
             timeout = self.search_facts(unique, &author, timeout).await?;
         }
         let span = CommitSpan::begin(headers);
+        let all_sent = Vec::from_iter(commands.iter().map(|(_, command)| Sent::of(command)));
         let written = self.node.write_many_as(&author, commands, timeout).await;
+        for (sent, reply) in all_sent.into_iter().zip(written.iter().flatten()) {
+            self.note_outcome(headers, sent, &reply.applied.outcome);
+        }
         self.end_span(span, written.iter().flatten().last());
         written.map_err(|error| self.write_error(&error))
+    }
+
+    /// Shows a refusal in the view of the channels, if it is a fault.
+    fn note_outcome(&self, headers: &HeaderMap, sent: Sent, outcome: &Outcome) {
+        if let Outcome::Rejected(why) = outcome
+            && let Ok(author) = self.author(headers)
+        {
+            self.refusals.note_command(&self.node, &author, sent, why);
+        }
     }
 
     /// Searches the history for the unique references of these commands, so that `apply` need not.
@@ -459,7 +475,11 @@ impl Api {
             || !self.node.peek(State::maintenance).unwrap_or(false)
         {
             true => Ok(()),
-            false => Err(rejection(&Rejection::Maintenance)),
+            false => {
+                let outcome = Outcome::Rejected(Rejection::Maintenance);
+                self.note_outcome(headers, Sent::of(command), &outcome);
+                Err(rejection(&Rejection::Maintenance))
+            }
         }
     }
 }

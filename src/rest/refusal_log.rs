@@ -12,56 +12,118 @@ use std::{
 use axum::response::Response;
 use http::StatusCode;
 use parking_lot::Mutex;
-use pygmy_client::api::{ProblemDetails, Scope};
+use pygmy_client::api::{ProblemDetails, Scope, header};
 use pygmy_http::{
     endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
 };
-use pygmy_storage::model::{Command, NotedRefusal, Token};
+use pygmy_storage::model::{Author, Command, NotedRefusal, Rejection, Token};
 
-use crate::Node;
+use crate::{Node, errors};
 
 const WRITE_DELAY: Duration = Duration::from_secs(2);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pairs of a token and a code in one entry.
 const PAIRS_MAX: usize = 200;
-const DETAIL_BYTES_MAX: usize = 300;
 const ERASABLE_FIELDS: [&str; 4] = ["customer", "reference", "metadata", "reason"];
 
 /// The refusals that are not proposed yet, by token and code.
 type Unwritten = Mutex<BTreeMap<(String, String), NotedRefusal>>;
 
+/// What decides whether the refusal of a command is a fault.
+#[derive(Clone, Copy)]
+pub(super) struct Sent {
+    /// Whether it tells of a sale that has happened, so that no refusal of it is an answer.
+    is_sale: bool,
+    /// Whether it tells of other units that have moved, or of a count.
+    is_stock: bool,
+    is_channel_order: bool,
+}
+
+impl Sent {
+    pub(super) fn of(command: &Command) -> Self {
+        use Command::{BookStock, ChangeStock, ChangeStockOfSku};
+        Self {
+            is_sale: command.is_fact_of_sale(),
+            is_stock: matches!(command, BookStock(_) | ChangeStock(_) | ChangeStockOfSku { .. }),
+            is_channel_order: matches!(command, Command::ChannelOrder(_)),
+        }
+    }
+
+    /// The error for a refusal, unless that is an answer. "Booked already" is one to a fact, and
+    /// "out of stock" to the request for a promise.
+    fn fault(self, why: &Rejection) -> Option<ApiError> {
+        use Rejection::{TooManyOpenOrders, TooManyReservations, UnknownSku};
+        let error = match self.is_channel_order {
+            true => errors::channel_rejection(why),
+            false => errors::rejection(why),
+        };
+        let is_fault = match (error.code(), why) {
+            (Code::ReferenceTaken | Code::VersionMismatch, _) => false,
+            (Code::Invalid | Code::ReferenceReused | Code::IdempotencyKeyReused, _)
+            | (_, UnknownSku { .. } | TooManyOpenOrders { .. } | TooManyReservations { .. }) => {
+                true
+            }
+            _ => self.is_sale || self.is_stock,
+        };
+        is_fault.then_some(error)
+    }
+}
+
 #[derive(Default)]
 pub(super) struct RefusalLog(Arc<Unwritten>);
 
 impl RefusalLog {
-    /// Notes a reply with a status from 400 to 499, if it shows a fault of a system that sells.
+    /// Notes the refusal of a command, if it shows a fault of a system that sells. The status of
+    /// the reply does not matter, which for an order of a batch is 200.
     #[cold]
-    pub(super) fn note(
+    pub(super) fn note_command(&self, node: &Arc<Node>, by: &Author, sent: Sent, why: &Rejection) {
+        let token = by.actor.as_deref().unwrap_or_default();
+        let sells = sent.is_sale
+            || by.channel.is_some() && !by.is_clerk
+            || !token.is_empty() && (sent.is_channel_order || has_reported(node, token));
+        if let Some(error) = sent.fault(why).filter(|_| sells) {
+            self.note(node, token, by.channel.as_deref(), &error);
+        }
+    }
+
+    /// Notes a reply with a status from 400 to 499 whose request has not become a command.
+    #[cold]
+    pub(super) fn note_request(
         &self,
         node: &Arc<Node>,
         token: &Token,
         endpoint: &Endpoint,
         reply: &Response,
     ) {
-        let Some(error) = reply.extensions().get::<ApiError>() else { return };
-        let problem = error.to_problem();
-        if !is_fault(endpoint, &problem) || !sells(node, token, endpoint) {
-            return;
+        let is_fault = match reply.status() {
+            StatusCode::UNAUTHORIZED => true,
+            StatusCode::GONE | StatusCode::PRECONDITION_FAILED => false,
+            _ => endpoint.writes() && !reply.headers().contains_key(header::INDEX),
+        };
+        let sells = || {
+            has_sales_channel(token)
+                || endpoint.path.starts_with(paths::CHANNEL_ORDER)
+                || has_reported(node, &token.name)
+        };
+        if let Some(error) = reply.extensions().get::<ApiError>().filter(|_| is_fault && sells()) {
+            self.note(node, &token.name, token.channel.as_deref(), error);
         }
-        let (mut unwritten, key) = (self.0.lock(), (token.name.clone(), problem.code.clone()));
+    }
+
+    fn note(&self, node: &Arc<Node>, token: &str, channel: Option<&str>, error: &ApiError) {
+        let problem = error.to_problem();
+        let (mut unwritten, key) = (self.0.lock(), (token.to_owned(), problem.code.clone()));
         if unwritten.is_empty() {
             tokio::spawn(write(Arc::downgrade(node), Arc::clone(&self.0)));
         }
         if unwritten.len() >= PAIRS_MAX && !unwritten.contains_key(&key) {
             return;
         }
-        let mut detail = impersonal_detail(error.code(), &problem);
-        let end = (0..=DETAIL_BYTES_MAX).rfind(|at| detail.is_char_boundary(*at));
-        detail.truncate(end.unwrap_or_default());
         let noted = unwritten.entry(key).or_default();
-        (noted.token, noted.channel) = (token.name.clone(), token.channel.clone());
-        (noted.code, noted.detail, noted.count) = (problem.code, detail, noted.count + 1);
+        noted.set_detail(impersonal_detail(error.code(), &problem));
+        (noted.token, noted.channel) = (token.to_owned(), channel.map(str::to_owned));
+        (noted.code, noted.count) = (problem.code, noted.count + 1);
     }
 }
 
@@ -70,7 +132,7 @@ impl RefusalLog {
 fn impersonal_detail(code: Code, problem: &ProblemDetails) -> String {
     let ProblemDetails { title, detail, errors, .. } = problem;
     // A parser may quote any part of the body, and a missing route its path.
-    if matches!(code, Code::Malformed | Code::NotFound) {
+    if code == Code::Malformed || code == Code::NotFound && problem.line.is_none() {
         return title.clone();
     }
     // The keys of metadata are parts of the pointers.
@@ -93,26 +155,8 @@ async fn write(node: Weak<Node>, unwritten: Arc<Unwritten>) {
     }
 }
 
-/// "Out of stock" and "booked already" are answers, and no faults. A report never gets an answer.
-fn is_fault(endpoint: &Endpoint, problem: &ProblemDetails) -> bool {
-    let status = StatusCode::from_u16(problem.status).unwrap_or_default();
-    let is_of_channel_order = endpoint.path.starts_with(paths::CHANNEL_ORDER);
-    match status {
-        StatusCode::UNAUTHORIZED => true,
-        _ if !endpoint.writes() => false,
-        StatusCode::CONFLICT => {
-            endpoint.path == paths::CHANNEL_ORDER || problem.code == Code::ReferenceReused.as_str()
-        }
-        StatusCode::NOT_FOUND => is_of_channel_order,
-        StatusCode::GONE | StatusCode::PRECONDITION_FAILED | StatusCode::TOO_MANY_REQUESTS => false,
-        _ => true,
-    }
-}
-
-fn sells(node: &Node, token: &Token, endpoint: &Endpoint) -> bool {
-    has_sales_channel(token)
-        || endpoint.path.starts_with(paths::CHANNEL_ORDER)
-        || node.peek(|state| state.senders().get(&token.name).is_some()).unwrap_or(false)
+fn has_reported(node: &Node, token: &str) -> bool {
+    node.peek(|state| state.senders().get(token).is_some()).unwrap_or(false)
 }
 
 /// The channel of a clerk has only what is put aside.

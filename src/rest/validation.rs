@@ -4,9 +4,10 @@ use std::{fmt::Display, ops::RangeInclusive};
 
 use pygmy_client::api::{
     FieldError, FieldLimit, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
-    METADATA_VALUE_BYTES_MAX, Metadata, MetadataPatch,
+    METADATA_VALUE_BYTES_MAX, Metadata, MetadataPatch, SKU_BYTES_MAX,
 };
 use pygmy_http::problem::{ApiError, Code};
+use pygmy_storage::model::barcode::FIELD_SEPARATOR;
 
 // The store checks the result of a patch with limits of its own.
 const _: () = assert!(
@@ -75,6 +76,14 @@ impl Validator {
         match (min..=max).contains(&text.len()) {
             true => self.check(false, pointer, detail),
             false => self.check_range(text.len() as u64, min as u64..=max as u64, pointer, detail),
+        }
+    }
+
+    /// Checks the text by which a line names its item. A scanned GS1 label has separators.
+    pub(super) fn check_scan(&mut self, text: &str, pointer: impl Display) {
+        match text.contains(FIELD_SEPARATOR) {
+            true => self.check_text(&text.replace(FIELD_SEPARATOR, " "), 1, SKU_BYTES_MAX, pointer),
+            false => self.check_text(text, 1, SKU_BYTES_MAX, pointer),
         }
     }
 

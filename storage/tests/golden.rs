@@ -7,10 +7,11 @@ use pygmy_storage::{
     model::{
         Amendment, BatchOutcome, BatchRefusal, Cancellation, Change, ChangeAction, ChangeKind,
         ChannelCall, ChannelOrder, Charged, ChargedLine, Command, CreateItem, Currency,
-        IgnoredReports, ImportOutcome, ImportRefusal, Item, KeyHash, KeyRecord, LedgerRow,
-        Metadata, Order, OrderCharge, OrderLine, Outcome, PriceHistory, PriceSpan, RefusedLine,
-        Rejection, ReportedUnits, Reservation, ReservationStatus, Return, Sender, Shelf, StockFact,
-        StockPolicy, StockReason, WrongState,
+        DismissedSkus, IgnoredReports, ImportOutcome, ImportRefusal, Item, KeyHash, KeyRecord,
+        LedgerRow, LeftOut, Metadata, NameKind, Order, OrderCharge, OrderLine, Outcome,
+        PriceHistory, PriceSpan, RefusedLine, Rejection, ReportedUnits, Reservation,
+        ReservationStatus, Return, Sender, Shelf, StockFact, StockPolicy, StockReason,
+        StockroomRefusal, WrongState,
     },
     packed::{Chunk, Summary},
     state::ItemPage,
@@ -576,13 +577,25 @@ fn additions_of_level_17_have_golden_bytes() {
         Sender { ignored: Some(IgnoredReports { count: 2, last_ms: 3 }), ..Sender::default() };
     check_sealed(&policy, "1100fc40420f0001");
     check_sealed(&fact, "11000000000001016e");
-    check_sealed(&creation, "11000000000000000000000000000001");
-    check_sealed(&sender, "1100000000010203");
+    check_sealed(&creation, "1100000000000000000000000000000100");
+    check_sealed(&sender, "110000000001020300");
     check_sealed(
         &Item { lacks_first_stock: true, ..item() },
         "110101540158020300050101060507fb2c0100000000000000000000000000000000000001",
     );
     check_sealed(&Outcome::ReportIgnored(7), "111807");
+    check_sealed(&Outcome::SkusDismissed(7), "111907");
+    let left_out = LeftOut { count: 1, first_order: 2, last_order: 3, last_ms: 4 };
+    check_sealed(
+        &Sender { left_out: Some(left_out), ..Sender::default() },
+        "1100000000000101020304",
+    );
+    let which = DismissedSkus { sku: "*".into(), token: Some("t".into()) };
+    check_sealed(&Command::DismissUnknownSkus(which), "112f012a010174");
+    let [text, name, written] = ["a", "b", "c"].map(str::to_owned);
+    let taken =
+        StockroomRefusal::NameTaken { text, item: 7, name, kind: NameKind::FormerSku, written };
+    check_sealed(&taken, "110f0161070162020163");
     check_sealed(&Rejection::OtherGoods(()), "1133");
     check_sealed(&Rejection::GoodsGone(()), "1134");
     check_sealed(&WrongState::ShippingUndecided { item: 7 }, "110f07");

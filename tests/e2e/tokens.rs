@@ -59,7 +59,8 @@ const ROUTES: [(&str, &str); 5] = [
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
          POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
-         DELETE /v1/items/{id}/withheld, POST /v1/items/{id}/codes, \
+         DELETE /v1/items/{id}/withheld, \
+         DELETE /v1/unknown-skus, POST /v1/items/{id}/codes, \
          POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks",
     ),
     (

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 pub struct ChannelList {
     /// A row for each token that has a channel or has reported channel orders, sorted by channel.
     pub channels: Vec<ChannelStatus>,
-    /// `true` if so many sales wait for their SKUs that the store keeps no further ones. These are
-    /// booked only if their reports are sent again.
+    /// `true` if so many sales wait for their SKUs that each channel has only its own room for
+    /// further ones. A row then has `left_out` if that is full, too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unknown_skus_full: bool,
 }
@@ -46,6 +46,34 @@ pub struct ChannelStatus {
     pub unknown_orders: u64,
     /// The first 100 of these SKUs, those with the most orders first.
     pub unknown_skus: Vec<UnknownSku>,
+    /// Its orders whose sales of unknown SKUs the store had no room to keep. Missing after 7 days
+    /// without any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left_out: Option<LeftOutOrders>,
+}
+
+/// The orders of a token whose unknown SKUs are booked only if their reports are sent again.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct LeftOutOrders {
+    /// Their number since the last week without any.
+    pub count: u64,
+    /// The lowest number of these orders.
+    pub first_order: u64,
+    /// The highest number of these orders.
+    pub last_order: u64,
+    /// The time of the newest one's report, RFC 3339 UTC.
+    pub last_at: String,
+}
+
+/// `DELETE /v1/unknown-skus`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct DismissedSales {
+    /// The number of orders whose sales of these SKUs no longer wait.
+    pub orders: u64,
 }
 
 /// The requests of a token that were refused with one code.
@@ -53,7 +81,7 @@ pub struct ChannelStatus {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct ChannelRefusal {
-    /// The `code` of the problem.
+    /// The `code` of the problem, or `late_booking` for a waiting sale that cannot be booked.
     pub code: String,
     /// The beginning of the newest one's `detail`.
     pub detail: String,
@@ -89,4 +117,10 @@ pub struct UnknownSku {
     pub units: u64,
     /// The time of the oldest of these orders, RFC 3339 UTC.
     pub first_at: String,
+    /// The item that has the text by now. If its sales stay in this list, `refusals` says why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// The item of which the text is the barcode of a case. Do not give it that code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub case_of: Option<u64>,
 }

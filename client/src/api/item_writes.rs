@@ -68,6 +68,10 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing)]
     incoming: Computed,
     #[serde(default, skip_serializing)]
+    former_skus: Computed,
+    #[serde(default, skip_serializing)]
+    shared_codes: Computed,
+    #[serde(default, skip_serializing)]
     advice: Computed,
     #[serde(default, skip_serializing)]
     created_at: Computed,
@@ -129,6 +133,8 @@ impl PutItemBody {
             withheld: Computed,
             withheld_by: Computed,
             incoming: Computed,
+            former_skus: Computed,
+            shared_codes: Computed,
             advice: Computed,
             codes: None,
             created_at: Computed,
@@ -373,6 +379,10 @@ pub struct PatchItemBody {
     withheld_by: Computed,
     #[serde(default, skip_serializing)]
     incoming: Computed,
+    #[serde(default, skip_serializing)]
+    former_skus: Computed,
+    #[serde(default, skip_serializing)]
+    shared_codes: Computed,
     #[serde(default, skip_serializing)]
     advice: Computed,
     #[serde(default, skip_serializing)]

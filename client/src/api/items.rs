@@ -82,12 +82,31 @@ pub struct ItemDetails {
     /// Its barcodes, and the numbers of its suppliers. Missing if it has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,
+    /// Its last four SKUs, which still name it, oldest first. Missing if it has had none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_skus: Vec<String>,
+    /// Only in a listing: its texts that another item has, too. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared_codes: Vec<SharedCode>,
     /// Units of expected deliveries that have not arrived. Missing if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub incoming: u64,
     /// Only in the reply to a change of stock: `doubled`, if another location may have the units.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
+}
+
+/// A SKU, a code or a former SKU that two items have, as a store from version 0.7.0 can.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct SharedCode {
+    /// The text, as this item has it.
+    pub code: String,
+    /// The number of the other item.
+    pub with: u64,
+    /// The number of the item that this text sells.
+    pub means: u64,
 }
 
 /// `GET /v1/topics`.

@@ -53,7 +53,10 @@ pub use channel_orders::{
     ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine, ChannelReport,
     ChannelReportLine,
 };
-pub use channels::{ChannelList, ChannelRefusal, ChannelStatus, IgnoredReports, UnknownSku};
+pub use channels::{
+    ChannelList, ChannelRefusal, ChannelStatus, DismissedSales, IgnoredReports, LeftOutOrders,
+    UnknownSku,
+};
 pub use cluster::{
     ArchiveStatus, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction,
     MemberChange, MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
@@ -64,7 +67,7 @@ pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
 pub use edits::{EditOrder, OrderAddition};
 pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};
 pub use item_writes::{ItemCodes, NewItemBody, PatchItemBody, PutItemBody};
-pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
+pub use items::{ItemDetails, ItemDetailsPage, SharedCode, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
 pub use locations::{ItemLocation, Location, Locations, PutLocation, Transfer, WithholdingCount};
 pub use machines::{JoinToken, Machine, MachineRole, Machines, NewJoinToken};

@@ -3,7 +3,9 @@
 use reqwest::Method;
 
 use super::{Parts, Request};
-use crate::api::{ChannelHold, ChannelHoldResult, ChannelList, ChannelOrder, ChannelReport};
+use crate::api::{
+    ChannelHold, ChannelHoldResult, ChannelList, ChannelOrder, ChannelReport, DismissedSales,
+};
 
 requests! {
     /// Reserves the units that an order lacks, before the customer pays.
@@ -23,4 +25,10 @@ requests! {
 
     /// Reads the last report, the refusals and the unknown SKUs of each token that sells.
     ListChannels() -> ChannelList { Parts::new(Method::GET, &["channels"]) }
+
+    /// Drops the sales that wait for an item with a SKU, or with a SKU that begins with the text
+    /// before a last `*`: those of all tokens, or of one.
+    DismissUnknownSkus<'a>(sku: &'a str, token: Option<&'a str>) -> DismissedSales {
+        Parts::new(Method::DELETE, &["unknown-skus"]).query("sku", Some(sku)).query("token", token)
+    }
 }

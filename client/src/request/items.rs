@@ -27,6 +27,7 @@ requests! {
             .query("active", filter.active)
             .query("reorder", filter.reorder)
             .query("below_zero", filter.below_zero)
+            .query("shared_codes", filter.shared_codes)
             .query("location", filter.location.as_ref())
             .query("refill_from", filter.refill_from.as_ref())
     }
@@ -78,6 +79,29 @@ requests! {
     }
 }
 
+/// A write of an item that takes its SKU and its codes from other items, if those have them as
+/// codes or as former SKUs. The sales of all channels under these texts then mean this item.
+#[derive(Debug, Clone)]
+pub struct Take<R> {
+    write: R,
+    takes: bool,
+}
+
+impl<R: Request<Reply = ItemDetails>> Take<R> {
+    /// Without `takes`, it is the same as the plain write.
+    pub fn new(write: R, takes: bool) -> Self {
+        Self { write, takes }
+    }
+}
+
+impl<R: Request<Reply = ItemDetails>> Request for Take<R> {
+    type Reply = ItemDetails;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        self.write.into_parts().query("take", self.takes.then_some(true))
+    }
+}
+
 /// Reads several items at one log index, in the requested order. Unknown ones are left out.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -98,7 +122,7 @@ impl GetItems {
         Self { parameter: "skus", names: skus.into_iter().map(|s| escaped(s.as_ref())).collect() }
     }
 
-    /// A request for the item that a scan means: by its SKU, or else by one of its codes.
+    /// A request for the item that a text means, as its SKU, a code or a former SKU.
     pub fn with_code(code: impl Into<String>) -> Self {
         Self { parameter: "code", names: vec![code.into()] }
     }

@@ -28,14 +28,16 @@ use serde::de::DeserializeOwned;
 pub(crate) use self::parts::Parts;
 pub use self::{
     changes::ListChanges,
-    channel_orders::{GetChannelOrder, HoldChannelOrder, ListChannels, ReportChannelOrder},
+    channel_orders::{
+        DismissUnknownSkus, GetChannelOrder, HoldChannelOrder, ListChannels, ReportChannelOrder,
+    },
     cluster::{
         ChangeMember, GetCluster, GetClusterSettings, GetPurge, PatchClusterSettings, RaiseLevel,
         SetMaintenance, StartPurge, Verify,
     },
     items::{
         AddCodes, CreateItem, DeleteItem, GetAvailability, GetItem, GetItems, GetPrices, ListItems,
-        ListTopics, SetItem, UpdateItem, UpdateItemOfSku,
+        ListTopics, SetItem, Take, UpdateItem, UpdateItemOfSku,
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},

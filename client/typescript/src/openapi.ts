@@ -1131,6 +1131,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/unknown-skus": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Drops the sales that wait for an item with their SKU */
+        delete: operations["dismiss_unknown_skus"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/verify": {
         parameters: {
             query?: never;
@@ -1353,7 +1370,7 @@ export interface components {
         ChannelList: {
             /** @description A row for each token that has a channel or has reported channel orders, sorted by channel. */
             channels: components["schemas"]["ChannelStatus"][];
-            /** @description `true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again. */
+            /** @description `true` if so many sales wait for their SKUs that each channel has only its own room for further ones. A row then has `left_out` if that is full, too. */
             unknown_skus_full?: boolean;
         };
         /** @description A channel order, as its newest report has left it. */
@@ -1416,7 +1433,7 @@ export interface components {
         };
         /** @description The requests of a token that were refused with one code. */
         ChannelRefusal: {
-            /** @description The `code` of the problem. */
+            /** @description The `code` of the problem, or `late_booking` for a waiting sale that cannot be booked. */
             code: string;
             /**
              * Format: int64
@@ -1506,6 +1523,7 @@ export interface components {
              * @description The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none.
              */
             last_report_at?: string | null;
+            left_out?: components["schemas"]["LeftOutOrders"] | null;
             /** @description The token's location. */
             location?: string | null;
             /** @description Its refused requests of the last 7 days by their code, the newest first. */
@@ -1766,6 +1784,14 @@ export interface components {
              * @description The units.
              */
             units: number;
+        };
+        /** @description `DELETE /v1/unknown-skus`. */
+        DismissedSales: {
+            /**
+             * Format: int64
+             * @description The number of orders whose sales of these SKUs no longer wait.
+             */
+            orders: number;
         };
         /**
          * @description `POST /v1/orders/{id}/edit`.
@@ -2106,6 +2132,8 @@ export interface components {
              * @description The most units that one customer may have in orders and reservations. Missing if there is no limit.
              */
             customer_limit?: number;
+            /** @description Its last four SKUs, which still name it, oldest first. Missing if it has had none. */
+            former_skus?: string[];
             /**
              * Format: int64
              * @description The item number.
@@ -2142,6 +2170,8 @@ export interface components {
              * @description Units held by reservations.
              */
             reserved: number;
+            /** @description Only in a listing: its texts that another item has, too. Missing if there are none. */
+            shared_codes?: components["schemas"]["SharedCode"][];
             /** @description The shop's own stock keeping unit, unique among items. Missing if the item has none. */
             sku?: string | null;
             /**
@@ -2408,6 +2438,29 @@ export interface components {
              * @description `sold`: the reservation that was confirmed.
              */
             reservation?: number | null;
+        };
+        /** @description The orders of a token whose unknown SKUs are booked only if their reports are sent again. */
+        LeftOutOrders: {
+            /**
+             * Format: int64
+             * @description Their number since the last week without any.
+             */
+            count: number;
+            /**
+             * Format: int64
+             * @description The lowest number of these orders.
+             */
+            first_order: number;
+            /**
+             * Format: date-time
+             * @description The time of the newest one's report, RFC 3339 UTC.
+             */
+            last_at: string;
+            /**
+             * Format: int64
+             * @description The highest number of these orders.
+             */
+            last_order: number;
         };
         /** @description A refused line of an order or a reservation. */
         LineProblem: {
@@ -4225,6 +4278,21 @@ export interface components {
          * @enum {string}
          */
         Scope: "read" | "order" | "stock" | "admin";
+        /** @description A SKU, a code or a former SKU that two items have, as a store from version 0.7.0 can. */
+        SharedCode: {
+            /** @description The text, as this item has it. */
+            code: string;
+            /**
+             * Format: int64
+             * @description The number of the item that this text sells.
+             */
+            means: number;
+            /**
+             * Format: int64
+             * @description The number of the other item.
+             */
+            with: number;
+        };
         /** @description `POST /v1/orders/{id}/ship`. */
         ShipOrder: {
             /** @description `true`: the parcel has left, so units that wait for stock are accepted, too. */
@@ -4588,10 +4656,20 @@ export interface components {
         /** @description A reported SKU that no item has. */
         UnknownSku: {
             /**
+             * Format: int64
+             * @description The item of which the text is the barcode of a case. Do not give it that code.
+             */
+            case_of?: number | null;
+            /**
              * Format: date-time
              * @description The time of the oldest of these orders, RFC 3339 UTC.
              */
             first_at: string;
+            /**
+             * Format: int64
+             * @description The item that has the text by now. If its sales stay in this list, `refusals` says why.
+             */
+            item?: number | null;
             /**
              * Format: int64
              * @description The number of its orders.
@@ -4690,6 +4768,7 @@ export type Consistency = components['schemas']['Consistency'];
 export type CreateToken = components['schemas']['CreateToken'];
 export type CreatedToken = components['schemas']['CreatedToken'];
 export type Deduction = components['schemas']['Deduction'];
+export type DismissedSales = components['schemas']['DismissedSales'];
 export type EditOrder = components['schemas']['EditOrder'];
 export type EraseCustomer = components['schemas']['EraseCustomer'];
 export type EraseOrder = components['schemas']['EraseOrder'];
@@ -4719,6 +4798,7 @@ export type JournalPage = components['schemas']['JournalPage'];
 export type JournalRow = components['schemas']['JournalRow'];
 export type LedgerPage = components['schemas']['LedgerPage'];
 export type LedgerRow = components['schemas']['LedgerRow'];
+export type LeftOutOrders = components['schemas']['LeftOutOrders'];
 export type LineProblem = components['schemas']['LineProblem'];
 export type Location = components['schemas']['Location'];
 export type Locations = components['schemas']['Locations'];
@@ -4791,6 +4871,7 @@ export type RowProblem = components['schemas']['RowProblem'];
 export type SalesReport = components['schemas']['SalesReport'];
 export type SalesRow = components['schemas']['SalesRow'];
 export type Scope = components['schemas']['Scope'];
+export type SharedCode = components['schemas']['SharedCode'];
 export type ShipOrder = components['schemas']['ShipOrder'];
 export type StockPaper = components['schemas']['StockPaper'];
 export type StockPaperLine = components['schemas']['StockPaperLine'];
@@ -5606,7 +5687,7 @@ export interface operations {
                 ids?: string;
                 /** @description Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`. */
                 skus?: string;
-                /** @description The item with this SKU, or else with this code. Like `ids`. */
+                /** @description The item that this text means, as its SKU, a code or a former SKU. Like `ids`. */
                 code?: string;
                 /** @description Only items that are for sale, or only the others. */
                 active?: boolean;
@@ -5616,6 +5697,8 @@ export interface operations {
                 reorder?: boolean;
                 /** @description Only items with a shelf below zero or with withheld units, or only the others. */
                 below_zero?: boolean;
+                /** @description Only items with a SKU or a code that another item has, too, or only the others. */
+                shared_codes?: boolean;
                 /** @description Only items with units or a safety stock at this location. With `in_stock`, `available_below` or `reorder`, these judge the units that are available there. */
                 location?: string;
                 /** @description With `location`: only items that are sold out or low there, and that this location can send; `*` for any. Their `locations` have the units as `refill`. */
@@ -5656,7 +5739,10 @@ export interface operations {
     };
     create_item: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                take?: boolean;
+            };
             header?: never;
             path?: never;
             cookie?: never;
@@ -5713,7 +5799,10 @@ export interface operations {
     };
     put_item: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                take?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -5776,7 +5865,10 @@ export interface operations {
     };
     patch_item: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                take?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -5840,7 +5932,10 @@ export interface operations {
     };
     add_item_codes: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                take?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -7212,7 +7307,10 @@ export interface operations {
     };
     patch_item_of_sku: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                take?: boolean;
+            };
             header?: never;
             path: {
                 /**
@@ -7452,6 +7550,31 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["StockReport"];
+                };
+            };
+        };
+    };
+    dismiss_unknown_skus: {
+        parameters: {
+            query?: {
+                /** @description Their SKU; required. With a `*` at its end, all unknown SKUs that begin with the text before it. */
+                sku?: string;
+                /** @description Only the sales that the token with this name has reported. */
+                token?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description They no longer wait */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DismissedSales"];
                 };
             };
         };

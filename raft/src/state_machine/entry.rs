@@ -109,6 +109,7 @@ impl Head {
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::ReportIgnored(_)
+            | Outcome::SkusDismissed(_)
             | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => Vec::new(),
         }

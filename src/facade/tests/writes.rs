@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 56] = [
+pub(super) const ALL: [Write; 57] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -112,6 +112,7 @@ pub(super) const ALL: [Write; 56] = [
     },
     |_, n| request("POST", "/v1/items/2/codes", &json!({ "codes": [format!("c{n}")] })),
     |_, _| request("DELETE", "/v1/items/2/withheld", &Value::Null),
+    |_, _| request("DELETE", "/v1/unknown-skus?sku=*", &Value::Null),
     |_, _| request("POST", "/v1/items/2/stock", &json!({ "delta": 1, "reason": "received" })),
     |net, _| {
         send(net, "PATCH", "/v1/items/2", &json!({ "sku": "shop" }));

@@ -146,6 +146,7 @@ table! {
         write("PUT", &[Order, Channel], All, WithKey, &[]);
 
     CHANNELS = "/v1/channels": read(&[Read], ORDER, NO, &[]);
+    UNKNOWN_SKUS = "/v1/unknown-skus": write("DELETE", &[Stock], NO, WithKey, &[]);
 
     // A narrow token gets only the changes of items.
     CHANGES = "/v1/changes":

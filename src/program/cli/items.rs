@@ -19,7 +19,7 @@ use crate::{
     api::{self, Consistency, ItemDetailsPage},
     client::{
         ItemFilter, ItemQuery, LedgerQuery, Precondition, SearchReply,
-        request::{self, GetItem, GetPrices, ListItems, ListTopics},
+        request::{self, GetItem, GetPrices, ListItems, ListTopics, Take},
     },
 };
 
@@ -38,6 +38,7 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     (filter.active, filter.reorder) = (args.active, args.reorder.then_some(true));
     (filter.location, filter.below_zero) = (args.location, args.below_zero.then_some(true));
     filter.refill_from = args.refill_from;
+    filter.shared_codes = args.shared_codes.then_some(true);
     let client = args.reading.remote.client()?;
     if args.as_transfer {
         return super::refill::as_transfer(&client, filter).await;
@@ -51,10 +52,32 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
                       `Reorder at`, or run: pygmy patch-item ITEM --reorder-point UNITS";
         (args.reorder && page.items.is_empty()).then(|| advice.to_owned())
     });
+    if args.shared_codes {
+        return Ok(shared_codes(&page.items, note));
+    }
     let note = remedies(&page.items).into_iter().chain(note).reduce(|a, b| format!("{a}\n{b}"));
     let decimals = amounts::decimals(&client).await?;
     let text = show::items(&page.items, filter.location.as_deref(), decimals);
     Ok(CommandOutput { text, note, exit: Exit::Ok })
+}
+
+/// A row for each text that two items have.
+fn shared_codes(items: &[api::ItemDetails], more: Option<String>) -> CommandOutput {
+    const ADVICE: &str = "To leave a text to one item, run: pygmy patch-item ITEM --add-code TEXT \
+                          --take\nIf it is the SKU of the other item, change that SKU first. \
+                          Then count both items.";
+    if items.is_empty() {
+        return CommandOutput::ok("No two items share a SKU or a code.");
+    }
+    let rows = items.iter().flat_map(|item| {
+        item.shared_codes.iter().map(|one| {
+            let [id, with, means] = [item.id, one.with, one.means].map(|id| id.to_string());
+            vec![id, item.title.clone(), one.code.clone(), with, means]
+        })
+    });
+    let text = show::table(&["#item", "title", "text", "#other item", "#sells item"], rows);
+    let note = more.map_or_else(|| ADVICE.to_owned(), |more| format!("{ADVICE}\n{more}"));
+    CommandOutput { text, note: Some(note), exit: Exit::Ok }
 }
 
 pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
@@ -163,7 +186,7 @@ pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, Comma
     item.stock = args.stock;
     item.sku = args.sku;
     item.replace_optional(args.optional.into());
-    let item = write.execute(request::CreateItem::new(&item)).await?;
+    let item = write.execute(Take::new(request::CreateItem::new(&item), args.take)).await?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
@@ -178,7 +201,9 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
     (item.stock, item.sku) = (args.stock, args.sku);
     item.replace_optional(args.optional.into());
-    let item = write.execute(request::SetItem::new(args.number, &item, condition)).await?;
+    let item = write
+        .execute(Take::new(request::SetItem::new(args.number, &item, condition), args.take))
+        .await?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
@@ -194,9 +219,10 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     let number = named_items::number(&write.client, &args.item).await?;
     let item = match api::ItemCodes::new(args.add_code) {
         new if new.codes.is_empty() => {
-            write.execute_if(args.if_version, request::UpdateItem::new(number, &patch)).await
+            let update = Take::new(request::UpdateItem::new(number, &patch), args.take);
+            write.execute_if(args.if_version, update).await
         }
-        new => write.execute(request::AddCodes::new(number, &new)).await,
+        new => write.execute(Take::new(request::AddCodes::new(number, &new), args.take)).await,
     };
     let item = item.map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
     Ok(show_item(&item, decimals, args.writing.reading.json))

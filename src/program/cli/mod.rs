@@ -289,7 +289,7 @@ async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
         Command::Unship(args) => amend::unship(args).await,
         Command::Refund(args) => amend::refund(args).await,
         Command::Journal(args) => journal::journal(args).await,
-        Command::Channels(reading) => channels::run(reading).await,
+        Command::Channels(args) => channels::run(args).await,
         Command::Sales(args) => sales::sales(args).await,
         Command::Return(args) => amend::return_units(args).await,
         Command::PatchOrder(args) => amend::patch_order(args).await,

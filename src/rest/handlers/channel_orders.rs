@@ -9,7 +9,7 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
     self, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
-    RESERVATION_TTL_SECONDS_DEFAULT, SKU_BYTES_MAX,
+    RESERVATION_TTL_SECONDS_DEFAULT,
 };
 use pygmy_http::{
     endpoints::paths,
@@ -165,25 +165,9 @@ pub(super) async fn get(
     })
 }
 
-/// A call that meets a foreign reference is never a repetition.
 fn refused(reply: &Reply) -> Response {
-    let owner = match &reply.applied.outcome {
-        Outcome::Rejected(Rejection::ReferenceTaken { order }) => {
-            &format!("Order {order}, which is no channel order,")
-        }
-        Outcome::Rejected(Rejection::AlreadyBooked(()) | Rejection::OtherChannel(())) => {
-            "Another channel"
-        }
-        Outcome::Rejected(Rejection::ReferenceReused(())) => "An order with another `created_at`",
-        _ => return errors::refused(reply),
-    };
-    let detail = format!(
-        "{owner} uses this reference. Nothing was changed. Give this order a reference of its own, \
-         which begins with the name of its till or shop."
-    );
-    let error = ApiError::new(Code::ReferenceReused, detail);
-    let error = not_applied(error).recorded(true);
-    with_write_headers(reply, error.into_response())
+    let Outcome::Rejected(why) = &reply.applied.outcome else { return errors::refused(reply) };
+    with_write_headers(reply, errors::channel_rejection(why).into_response())
 }
 
 fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
@@ -226,7 +210,7 @@ fn check<'a>(
         format_args!("must have at most {LINES_MAX} lines, not {count}"),
     );
     for (n, (sku, numbers)) in lines.enumerate().take(LINES_MAX) {
-        validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("/lines/{n}/sku"));
+        validator.check_scan(sku, format_args!("/lines/{n}/sku"));
         for (units, name) in numbers.into_iter().zip(["quantity", "shipped", "restocked"]) {
             validator.check(
                 units <= QUANTITY_MAX,

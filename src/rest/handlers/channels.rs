@@ -1,26 +1,28 @@
-//! `GET /v1/channels`: what the store has heard from each system that sells, also as metrics.
+//! `GET /v1/channels`: what the store has heard from each system that sells, also as metrics, and
+//! the dismissal of its unknown SKUs.
 
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 use axum::{extract::State, response::Response};
-use http::HeaderMap;
+use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, metrics::Scrape, problem::ApiError};
 use pygmy_storage::{
-    model::{LogTimeMs, RefusalRun, Sender, Token, UnknownSale},
+    model::{Command, DismissedSkus, LogTimeMs, Outcome, RefusalRun, Sender, Token, UnknownSale},
     query::View,
 };
 
 use crate::{
     blocking::read_blocking,
-    extract::Params,
+    errors,
+    extract::{Params, parse_write},
     node_api::{Api, clients::has_expired},
     openapi,
+    query::{Text, query_parameters, text},
     refusal_log::has_sales_channel,
-    render::time,
+    render::{json_reply, time, with_write_headers},
 };
 
-const REFUSALS_SHOWN_MS: u64 = 7 * 86_400_000;
 const SKUS_SHOWN_MAX: usize = 100;
 
 /// `GET /v1/channels`
@@ -49,7 +51,7 @@ pub(super) async fn list(
         // Log time stands still while the store is idle.
         let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
         let mut all = api::ChannelList::default();
-        all.channels = rows(&view).iter().filter_map(|row| row.shown(now_ms)).collect();
+        all.channels = rows(&view).iter().filter_map(|row| row.shown(&view, now_ms)).collect();
         if view.state.locations().are_several() {
             let valid = all.channels.iter_mut().filter(|row| !row.token_ended);
             for row in valid.filter(|row| row.token.is_some()) {
@@ -60,6 +62,55 @@ pub(super) async fn list(
         Ok(all)
     };
     Ok(reply.json(&read_blocking(read).await?))
+}
+
+query_parameters! {
+    /// The waiting sales that are dismissed.
+    WhichSales {
+        /// Their SKU; required. With a `*` at its end, all unknown SKUs that begin with the text
+        /// before it.
+        SKU: Text = text("sku");
+        /// Only the sales that the token with this name has reported.
+        TOKEN: Text = text("token");
+    }
+}
+
+/// `DELETE /v1/unknown-skus`
+#[utoipa::path(
+    delete,
+    path = paths::UNKNOWN_SKUS,
+    operation_id = "dismiss_unknown_skus",
+    tag = "orders",
+    summary = "Drops the sales that wait for an item with their SKU",
+    description = "For lines that are no goods, such as gift cards. Their orders stay, and no \
+        stock moves. If an item gets such a SKU later, only another report books these sales.",
+    params(WhichSales, openapi::Write),
+    responses(
+        (status = 200, description = "They no longer wait", body = api::DismissedSales),
+        openapi::WrongStateErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn dismiss_unknown(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let (sku, token) = (params.get(&WhichSales::SKU), params.get(&WhichSales::TOKEN));
+    let sku = sku.unwrap_or_default();
+    if !(1..=api::SKU_BYTES_MAX).contains(&sku.len()) {
+        let why = format!("must have 1 to {} bytes; `*` is any SKU", api::SKU_BYTES_MAX);
+        params.refuse(&WhichSales::SKU, why);
+    }
+    parse_write(|| params.finish())?;
+    let command = Command::DismissUnknownSkus(DismissedSkus { sku, token });
+    let reply = api.write(&headers, command).await?;
+    let Outcome::SkusDismissed(orders) = reply.applied.outcome else {
+        return Ok(errors::refused(&reply));
+    };
+    let mut shown = api::DismissedSales::default();
+    shown.orders = orders;
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
 }
 
 /// All that the state has under the name of one token.
@@ -108,7 +159,7 @@ impl<'a> Row<'a> {
     }
 
     /// `None` for a revoked token that has left no work.
-    fn shown(&self, now_ms: LogTimeMs) -> Option<api::ChannelStatus> {
+    fn shown(&self, view: &View, now_ms: LogTimeMs) -> Option<api::ChannelStatus> {
         let mut shown = api::ChannelStatus::default();
         shown.channel = self.channel.map(str::to_owned);
         shown.token = (!self.name.is_empty()).then(|| self.name.to_owned());
@@ -116,22 +167,32 @@ impl<'a> Row<'a> {
         shown.token_ended = self.has_ended();
         shown.last_report_at = self.sender.and_then(|sender| sender.reported_ms).map(time);
         let runs = self.sender.iter().flat_map(|sender| &sender.refusals);
-        let recent = runs.filter(|run| now_ms.saturating_sub(run.last_ms) < REFUSALS_SHOWN_MS);
+        let recent = runs.filter(|run| now_ms.saturating_sub(run.last_ms) < Sender::SHOWN_MS);
         shown.refusals = recent.map(refusal).collect();
         let ignored = self.sender.and_then(|sender| sender.ignored);
-        let ignored = ignored.filter(|run| now_ms.saturating_sub(run.last_ms) < REFUSALS_SHOWN_MS);
+        let ignored = ignored.filter(|run| now_ms.saturating_sub(run.last_ms) < Sender::SHOWN_MS);
         shown.ignored_reports = ignored.map(|run| {
             let mut shown = api::IgnoredReports::default();
             shown.count = run.count;
             shown.last_at = time(run.last_ms);
             shown
         });
-        (shown.unknown_orders, shown.unknown_skus) = (self.unknown.len() as u64, self.skus());
+        (shown.unknown_orders, shown.unknown_skus) = (self.unknown.len() as u64, self.skus(view));
+        let left_out = self.sender.and_then(|sender| sender.left_out);
+        let left_out = left_out.filter(|run| now_ms.saturating_sub(run.last_ms) < Sender::SHOWN_MS);
+        shown.left_out = left_out.map(|run| {
+            let mut shown = api::LeftOutOrders::default();
+            (shown.first_order, shown.last_order) = (run.first_order, run.last_order);
+            (shown.count, shown.last_at) = (run.count, time(run.last_ms));
+            shown
+        });
         let is_revoked = shown.token_ended && self.token.is_none();
-        (!is_revoked || !shown.refusals.is_empty() || shown.unknown_orders > 0).then_some(shown)
+        let has_work =
+            !shown.refusals.is_empty() || shown.unknown_orders > 0 || shown.left_out.is_some();
+        (!is_revoked || has_work).then_some(shown)
     }
 
-    fn skus(&self) -> Vec<api::UnknownSku> {
+    fn skus(&self, View { state, .. }: &View) -> Vec<api::UnknownSku> {
         // The orders, the units and the oldest time.
         let mut sums: BTreeMap<&str, (u64, u64, LogTimeMs)> = BTreeMap::new();
         for sale in &self.unknown {
@@ -149,6 +210,8 @@ impl<'a> Row<'a> {
                 let mut shown = api::UnknownSku::default();
                 (shown.sku, shown.orders) = (sku.to_owned(), orders);
                 (shown.units, shown.first_at) = (units, time(first_ms));
+                shown.item = state.item_of_reported(sku).map(|item| item.id);
+                shown.case_of = state.item_in_case(sku).map(|item| item.id);
                 shown
             });
         shown.collect()
@@ -178,6 +241,11 @@ pub(super) fn collect(view: &View, scrape: &Scrape) {
     let unknown = rows.iter().map(|row| (row.labels(), row.unknown.len() as f64));
     let help = "Orders whose sales wait for an item with their SKU.";
     scrape.gauges("pygmy_channel_unknown_orders", help, LABELS, unknown);
+    let left_out = rows
+        .iter()
+        .filter_map(|row| Some((row.labels(), (row.sender?.left_out?.last_ms / 1000) as f64)));
+    let help = "The time of the last sale of an unknown SKU that the store had no room to keep.";
+    scrape.gauges("pygmy_channel_last_left_out_timestamp_seconds", help, LABELS, left_out);
     let help = "Items with a shelf below zero.";
     scrape.gauge("pygmy_items_below_zero", help, view.items_below_zero() as f64);
 }

@@ -1,14 +1,15 @@
 //! `/v1/items`, `/v1/topics`.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{self, Consistency, SKU_BYTES_MAX};
+use pygmy_client::api::{self, Consistency, SKU_BYTES_MAX, Scope};
 use pygmy_http::{
+    access::sends_token,
     endpoints::paths,
     problem::{ApiError, Code},
 };
@@ -19,6 +20,7 @@ use pygmy_storage::{
 };
 
 use crate::{
+    authentication::has_scope,
     blocking::compute,
     errors,
     extract::{Id, Json, MergePatch, Params, PathText, parse_write},
@@ -27,6 +29,7 @@ use crate::{
     listing::{self, Cart, ItemQuery},
     node_api::Api,
     openapi,
+    query::{Switch, query_parameters, switch},
     render::{self, versioned_reply, with_location, with_write_headers},
     shelf_filter::ShelfFilter,
 };
@@ -59,7 +62,9 @@ pub(crate) async fn list(
     let is_active = params.get(&ItemQuery::ACTIVE);
     let is_low = params.get(&ItemQuery::REORDER);
     let is_below_zero = params.get(&ItemQuery::BELOW_ZERO);
-    let is_narrowed = is_active.or(is_low).or(is_below_zero).is_some() || shelf.is_some();
+    let shares = params.get(&ItemQuery::SHARED_CODES);
+    let is_narrowed =
+        is_active.or(is_low).or(is_below_zero).or(shares).is_some() || shelf.is_some();
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
@@ -72,6 +77,8 @@ pub(crate) async fn list(
                 is_active != Some(item.is_inactive)
                     && is_low.is_none_or(|wanted| wanted == item.needs_reorder())
                     && is_below_zero != Some(item.below_zero() == 0 && item.withheld() == 0)
+                    && shares
+                        .is_none_or(|wanted| wanted == view.state.shared_names(item).any(|_| true))
                     && shelf.as_ref().is_none_or(|filter| filter.matches(item))
             };
             let condition = is_narrowed.then_some(&holds as _);
@@ -91,6 +98,7 @@ pub(crate) async fn list(
     };
     let items = page.rows.iter().map(|item| {
         let mut details = item_fields::details(item);
+        details.shared_codes = item_fields::shared_codes(&reply.view.state, item);
         shelf.iter().for_each(|filter| filter.add_refills(item, &mut details));
         details
     });
@@ -101,19 +109,24 @@ pub(crate) async fn list(
 
 /// The existing items of a cart, each once.
 async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Response, ApiError> {
-    let found = api.peek(freshness, |state| -> Vec<_> {
-        match cart {
-            Cart::Ids(ids) => ids.iter().filter_map(|id| state.item(*id)).cloned().collect(),
-            Cart::Skus(skus) => {
-                skus.iter().filter_map(|sku| state.item_with_sku(sku)).cloned().collect()
-            }
-            Cart::Code(code) => state.item_with_code(code).into_iter().cloned().collect(),
-        }
+    let found = api.peek(freshness, |state| {
+        let items: Vec<_> = match cart {
+            Cart::Ids(ids) => ids.iter().filter_map(|id| state.item(*id)).collect(),
+            Cart::Skus(skus) => skus.iter().filter_map(|sku| state.item_with_sku(sku)).collect(),
+            Cart::Code(code) => state.item_with_code(code).into_iter().collect(),
+        };
+        let with_shared = |item: &Arc<Item>| (item.clone(), item_fields::shared_codes(state, item));
+        Vec::from_iter(items.into_iter().map(with_shared))
     });
     let (reply, found) = found.await?;
     let mut seen = BTreeSet::new();
-    let items = found.iter().filter(|item| seen.insert(item.id));
-    let items = items.map(|item| item_fields::details(item)).collect();
+    let items = found.into_iter().filter(|(item, _)| seen.insert(item.id));
+    let items = items.map(|(item, shared_codes)| {
+        let mut details = item_fields::details(&item);
+        details.shared_codes = shared_codes;
+        details
+    });
+    let items = items.collect();
     Ok(reply.json(&api::ItemDetailsPage::new(items, None)))
 }
 
@@ -210,6 +223,27 @@ pub(super) fn no_such_item(id: u64) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no item {id}.")).item(id)
 }
 
+query_parameters! {
+    /// How a write treats a text that another item has.
+    Taking {
+        /// `true`: other items lose the SKU and the codes of this request, if they have them as
+        /// codes or as former SKUs. It needs the scope `stock`.
+        TAKE: Switch = switch("take", false);
+    }
+}
+
+/// Ends the parameters of a write, and returns its `take`. Only the office may redirect sales.
+fn takes(api: &Api, headers: &HeaderMap, mut params: Params) -> Result<bool, ApiError> {
+    let takes = params.get(&Taking::TAKE) == Some(true);
+    params.finish()?;
+    if takes && sends_token(headers) && !has_scope(api, headers, Scope::Stock) {
+        let detail = "Moving a SKU or a code to another item needs the scope stock, because it \
+                      changes what all channels sell. Nothing was changed. Ask the office.";
+        return Err(ApiError::new(Code::Forbidden, detail));
+    }
+    Ok(takes)
+}
+
 /// `POST /v1/items`
 #[utoipa::path(
     post,
@@ -217,7 +251,7 @@ pub(super) fn no_such_item(id: u64) -> ApiError {
     operation_id = "create_item",
     tag = "items",
     summary = "Creates an item; the store assigns its number",
-    params(openapi::Write),
+    params(Taking, openapi::Write),
     request_body = api::NewItemBody,
     responses(
         (status = 201, description = "Created", body = api::ItemDetails,
@@ -237,9 +271,9 @@ pub(super) async fn create(
     body: Result<Json<api::NewItemBody>, ApiError>,
 ) -> Result<Response, ApiError> {
     let command = parse_write(|| {
-        params.finish()?;
+        let takes = takes(&api, &headers, params)?;
         let Json(body) = body?;
-        item_fields::create(body, api.node.level())
+        item_fields::create(body, api.node.level(), takes)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&headers, &reply))
@@ -260,6 +294,7 @@ pub(super) async fn create(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
         openapi::IfAbsent,
+        Taking,
         openapi::Write,
     ),
     request_body = api::PutItemBody,
@@ -288,9 +323,9 @@ pub(crate) async fn put(
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, true, version).await;
     let command = parse_write(|| {
-        params.finish()?;
+        let takes = takes(&api, &headers, params)?;
         let Json(body) = body?;
-        item_fields::put(id, body, precondition)
+        item_fields::put(id, body, precondition, takes)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&headers, &reply))
@@ -336,6 +371,7 @@ pub(super) fn changed_reply(headers: &HeaderMap, reply: &Reply) -> Response {
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
+        Taking,
         openapi::Write,
     ),
     request_body(content(
@@ -362,9 +398,9 @@ pub(super) async fn patch(
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let command = parse_write(|| {
-        params.finish()?;
+        let takes = takes(&api, &headers, params)?;
         let MergePatch(body) = body?;
-        item_fields::patch(Some(id), body, precondition).map(Command::PatchItem)
+        item_fields::patch(Some(id), body, precondition, takes).map(Command::PatchItem)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&headers, &reply))
@@ -381,6 +417,7 @@ pub(super) async fn patch(
     params(
         ("sku" = String, Path, description = "The SKU"),
         openapi::IfMatch,
+        Taking,
         openapi::Write,
     ),
     request_body(content(
@@ -407,10 +444,10 @@ pub(super) async fn patch_of_sku(
     let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let command = parse_write(|| {
-        params.finish()?;
+        let takes = takes(&api, &headers, params)?;
         let MergePatch(body) = body?;
         check_sku_in_path(&sku)?;
-        let patch = Box::new(item_fields::patch(None, body, precondition)?);
+        let patch = Box::new(item_fields::patch(None, body, precondition, takes)?);
         Ok(Command::PatchItemOfSku { sku, patch })
     })?;
     let reply = api.write(&headers, command).await?;
@@ -425,8 +462,8 @@ pub(super) async fn patch_of_sku(
     tag = "items",
     summary = "Gives an item further barcodes, or numbers of its suppliers",
     description = "The item keeps the codes that it has. A code that another item has, also as \
-        its SKU, is refused.",
-    params(("id" = u64, Path, description = "The item number"), openapi::Write),
+        its SKU or a former one, is refused.",
+    params(("id" = u64, Path, description = "The item number"), Taking, openapi::Write),
     request_body = api::ItemCodes,
     responses(
         (status = 200, description = "The item after the change", body = api::ItemDetails,
@@ -445,8 +482,8 @@ pub(super) async fn add_codes(
     body: Result<Json<api::ItemCodes>, ApiError>,
 ) -> Result<Response, ApiError> {
     let command = parse_write(|| {
-        params.finish()?;
-        item_fields::add_codes(id, body?.0)
+        let takes = takes(&api, &headers, params)?;
+        item_fields::add_codes(id, body?.0, takes)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&headers, &reply))

@@ -111,7 +111,7 @@ handlers! {
     amendments: patch, cancel, ship, unship, return_units, refund;
     edits: edit;
     channel_orders: get, report, hold;
-    channels: list;
+    channels: list, dismiss_unknown;
     availability: get;
     papers: deliveries, counts, transfers;
     past_orders: import;

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Instant};
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
-    self, AMOUNT_MAX, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
+    self, AMOUNT_MAX, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
 };
 use pygmy_http::{
     endpoints::paths,
@@ -221,7 +221,7 @@ pub(super) fn check_lines(lines: &[api::NewOrderLineBody], place: &str, validato
             "needs either `item` or `sku`",
         );
         if let Some(sku) = &line.sku {
-            validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("{place}/lines/{n}/sku"));
+            validator.check_scan(sku, format_args!("{place}/lines/{n}/sku"));
         }
         validator.check(
             (1..=QUANTITY_MAX).contains(&line.quantity),

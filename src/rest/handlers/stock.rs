@@ -104,7 +104,7 @@ pub(super) async fn change_of_sku(
     body: Result<Json<api::ChangeStockBody>, ApiError>,
 ) -> Result<Response, ApiError> {
     let unique_reference = body.as_ref().ok().and_then(|Json(body)| body.unique_reference);
-    let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
+    let version = |view: &View| view.state.item_with_sku_or_barcode(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
     let change = parse_write(|| {
         check_sku_in_path(&sku)?;
@@ -122,7 +122,8 @@ async fn book(
 ) -> Result<Response, ApiError> {
     let is_unique = unique_reference.unwrap_or(change.reference.is_some());
     let before = api.node.peek(|state| {
-        let item = sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku(sku));
+        let item =
+            sku.as_ref().map_or(state.item(change.item), |sku| state.item_with_sku_or_barcode(sku));
         let is_note = change.reason == StockReason::Received && is_unique;
         let may_double = is_note || state.locations().are_several();
         item.filter(|_| may_double && !prefer::is_minimal(headers)).cloned()

@@ -57,6 +57,70 @@ async fn faults_are_shown_and_answers_are_not() {
     assert!(metrics.text().contains(r#"refusals_total{channel="town",token="till"} 2"#));
 }
 
+fn receipt(sku: &str, minutes: i64) -> Value {
+    let lines = json!([{ "sku": sku, "quantity": 1 }]);
+    json!({ "lines": lines, "already_sold": true, "happened_at": minutes_ago(minutes) })
+}
+
+fn batch(orders: &[Value]) -> TestRequest {
+    post("/v1/orders/batch", &json!({ "orders": orders, "atomic": false }))
+}
+
+#[tokio::test]
+async fn each_refused_receipt_counts() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    let office = token(&store, "unnamed", "order", None).await;
+    let mut repeated = receipt("L", 1);
+    repeated["reference"] = "r".into();
+    assert_eq!(store.send(till(post("/v1/orders", &receipt("X", 1)))).await.status, 404);
+    let reset_clock = receipt("L", 600_000);
+    let orders = [receipt("X", 1), receipt("Y", 1), reset_clock, repeated.clone(), repeated];
+    ok(&store, till(batch(&orders))).await;
+    let back = json!({ "lines": [{ "sku": "L", "quantity": 9 }], "restock": true });
+    assert_eq!(store.send(till(post("/v1/orders/1/return", &back))).await.status, 409);
+    ok(&store, office(batch(&[receipt("X", 1)]))).await;
+    let rows = channels(&store, |rows| rows[0]["token"] == "unnamed").await;
+    let mut refusals = table(&rows[1]["refusals"], "code count");
+    refusals.sort();
+    assert_eq!(refusals, ["invalid 1", "not_found 3", "wrong_state 1"]);
+    assert!(rows[1]["refusals"].to_string().contains(r#"SKU \"Y\""#), "{rows}");
+}
+
+#[tokio::test]
+async fn refused_late_booking_says_why() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    let policy = json!({ "commit_until_shipped": true, "open_order_limit": 1 });
+    let report = json!({ "revision": 1, "lines": [{ "sku": "L1", "quantity": 1 }] });
+    let code = post("/v1/items/1/codes", &json!({ "codes": ["L1"] }));
+    let report = till(put("/v1/channel-orders/till:1", &report));
+    for request in [put("/v1/policy/stock", &policy), buy(1, 1), report, code] {
+        ok(&store, request).await;
+    }
+    let rows = channels(&store, |rows| rows[0]["refusals"][0].is_object()).await;
+    assert_eq!(table(&rows[0]["unknown_skus"], "sku item"), ["L1 1"]);
+    assert_eq!(rows[0]["refusals"][0]["code"], "late_booking");
+    assert!(rows[0]["refusals"][0]["detail"].to_string().contains("order 2"), "{rows}");
+}
+
+#[tokio::test]
+async fn office_dismisses_waiting_sales() {
+    let store = lamps().await;
+    let till = token(&store, "till", "channel", Some("town")).await;
+    for (number, sku) in [(1, "GIFT-1"), (2, "GIFT-2"), (3, "TYPO"), (4, "MUG ")] {
+        ok(&store, till(sale(number, sku, 1))).await;
+    }
+    let dismiss = |query: &str| request("DELETE", &format!("/v1/unknown-skus?{query}"));
+    assert_eq!(store.send(till(dismiss("sku=*"))).await.status, 403);
+    assert_eq!(store.send(dismiss("token=till")).await.status, 400);
+    for (query, orders) in [("sku=*&token=web", 0), ("sku=GIFT-*&token=till", 2), ("sku=MUG", 1)] {
+        assert_eq!(ok(&store, dismiss(query)).await["orders"], orders, "{query}");
+    }
+    assert_eq!(ids(&store, "/v1/orders?unknown_sku=*").await, [3]);
+    assert_consistent(&store);
+}
+
 #[tokio::test]
 async fn stored_refusal_quotes_nothing_personal() {
     let store = lamps().await;

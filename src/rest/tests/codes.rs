@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{
     edits::assert_consistent,
-    facts::table,
+    facts::{table, token},
     locations::refused,
     shipping::{ok, patch},
     stock_sheets::{book, file, shelf},
@@ -42,20 +42,99 @@ async fn code_names_its_item_everywhere() {
 }
 
 #[tokio::test]
-async fn sku_wins_and_no_code_is_shared() {
+async fn no_code_is_shared() {
     let store = shelf().await;
     ok(&store, add(1, UPC)).await;
     for code in [&format!("0{UPC}"), "S1"] {
         assert!(refused(&store, add(2, code), Code::SkuTaken).await.contains("belongs to S1"));
     }
     assert!(refused(&store, add(2, "4.0123E+12"), Code::Invalid).await.contains("spreadsheet"));
-    ok(&store, patch("/v1/items/2", &json!({ "sku": UPC }))).await;
-    assert_eq!(found(&store, &format!("code={UPC}")).await, [UPC]);
     ok(&store, patch("/v1/items/1", &json!({ "codes": null }))).await;
     let many: Vec<_> = (0..16).map(|n| format!("c{n}")).collect();
     ok(&store, patch("/v1/items/3", &json!({ "codes": many }))).await;
     assert!(refused(&store, add(3, "more"), Code::WrongState).await.contains("at most 16"));
     assert_consistent(&store);
+}
+
+fn new_item(query: &str, sku: &str) -> TestRequest {
+    let item = json!({ "title": "Twin", "topic": "A", "price_cents": 1, "sku": sku, "stock": 10 });
+    post(&format!("/v1/items{query}"), &item)
+}
+
+#[tokio::test]
+async fn only_the_office_moves_a_text() {
+    let store = shelf().await;
+    let shop = token(&store, "north", "shop", Some("north")).await;
+    ok(&store, add(1, UPC)).await;
+    ok(&store, patch("/v1/items/1", &json!({ "sku": "VASE" }))).await;
+    for (sku, kind) in [(&*format!("0{UPC}"), "code"), ("S1", "former SKU"), ("VASE ", "SKU")] {
+        let reply = store.send(shop(new_item("", sku))).await.json();
+        assert_eq!((&reply["code"], &reply["item"]), (&json!("sku_taken"), &json!(1)));
+        assert!(reply["detail"].to_string().contains(&format!("VASE, which has the {kind}")));
+        assert_eq!(store.send(shop(add(2, sku))).await.json()["code"], "sku_taken");
+        assert_eq!(store.send(shop(new_item("?take=true", sku))).await.status, 403);
+    }
+    refused(&store, new_item("?take=true", "VASE "), Code::SkuTaken).await;
+    ok(&store, new_item("?take=true", "S1")).await;
+    ok(&store, post("/v1/items/2/codes?take=true", &json!({ "codes": [UPC] }))).await;
+    assert_eq!(found(&store, &format!("code={UPC}")).await, ["S2"]);
+    let vase = store.item(1).await;
+    assert!(vase["codes"].is_null() && vase["former_skus"].is_null(), "{vase}");
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn each_form_of_a_barcode_sells_its_item() {
+    let store = shelf().await;
+    let codes = ["978-3-16-148410-0", "0306406152", "042100005264", "(01)04006381333931(10)L1"];
+    let stored = ok(&store, patch("/v1/items/1", &json!({ "codes": codes }))).await;
+    assert_eq!(stored["codes"][3], "04006381333931");
+    let label = "010400638133393110L2\u{1d}17271231";
+    let scans = ["9783161484100", "978030640615751995", "04252614", "]E04006381333931", label];
+    for (number, sku) in scans.into_iter().enumerate() {
+        let lines = json!([{ "sku": sku, "quantity": 1 }]);
+        let report = json!({ "revision": 1, "lines": lines });
+        ok(&store, put(&format!("/v1/channel-orders/till:{number}"), &report)).await;
+        ok(&store, post("/v1/orders", &json!({ "lines": lines }))).await;
+    }
+    assert_eq!(store.item(1).await["available"], 0);
+    ok(&store, new_item("", "36000291452")).await;
+    assert_eq!(found(&store, &format!("code={UPC}")).await, ["36000291452"]);
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn supplier_number_books_facts_but_no_promise() {
+    let store = shelf().await;
+    ok(&store, add(1, "2040")).await;
+    let mut order = json!({ "lines": [{ "sku": "2040", "quantity": 1 }] });
+    refused(&store, post("/v1/orders", &order), Code::NotFound).await;
+    order["already_sold"] = true.into();
+    assert_eq!(ok(&store, post("/v1/orders", &order)).await["lines"][0]["item"], 1);
+}
+
+#[tokio::test]
+async fn outer_spaces_do_not_count() {
+    let store = shelf().await;
+    ok(&store, new_item("", "TC ")).await;
+    assert_eq!(book(&store, "/v1/counts?reference=a", "TC,4").await, ["TC  booked -6 4"]);
+    assert_eq!(found(&store, "skus=TC,S1%20").await, ["TC ", "S1"]);
+    let report = json!({ "revision": 1, "lines": [{ "sku": "S1 ", "quantity": 1 }] });
+    assert_eq!(ok(&store, put("/v1/channel-orders/r", &report)).await["unknown_skus"], json!([]));
+    assert_eq!(ok(&store, add(1, " MUG ")).await["codes"], json!(["MUG"]));
+}
+
+#[tokio::test]
+async fn barcode_of_a_case_is_no_unit() {
+    let (store, case) = (shelf().await, "12000000000012");
+    ok(&store, add(1, "2000000000015")).await;
+    let report = json!({ "revision": 1, "lines": [{ "sku": case, "quantity": 1 }] });
+    ok(&store, put("/v1/channel-orders/r", &report)).await;
+    let channels = ok(&store, get("/v1/channels")).await;
+    assert_eq!(channels["channels"][0]["unknown_skus"][0]["case_of"], 1);
+    assert!(refused(&store, add(1, case), Code::WrongState).await.contains("barcode of a case"));
+    // A case can be an item of its own.
+    ok(&store, add(2, case)).await;
 }
 
 const CATALOG: &str = "SKU,Name,Price,Barcode,EAN\nA,Vase,1.00,'2000000000015,x-1\n\

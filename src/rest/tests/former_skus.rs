@@ -44,7 +44,7 @@ async fn facts_find_renamed_item() {
 async fn sku_belongs_to_its_last_owner() {
     let store = clothes().await;
     for (item, sku) in [(1, "N"), (1, "M"), (1, "N"), (2, "M"), (2, "O")] {
-        ok(&store, rename(item, sku)).await;
+        ok(&store, patch(&format!("/v1/items/{item}?take=true"), &json!({ "sku": sku }))).await;
         assert_eq!(sold_item(&store, "M").await, Some(item));
         assert_consistent(&store);
     }

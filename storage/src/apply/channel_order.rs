@@ -163,7 +163,7 @@ fn report(
     facts::check_time(state, newest, u64::MAX)?;
     let (order, has_unknown) = book(state, request, known, reported)?;
     if has_unknown || !last.unknown.is_empty() {
-        unknown::keep(state, order, request);
+        unknown::keep(state, order, last, request);
     }
     Ok(Outcome::Amended(order))
 }

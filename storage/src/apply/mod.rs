@@ -192,9 +192,8 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::PutItem(put) => items::put(state, put, author),
         Command::CreateItem(create) => items::create(state, create, author),
         Command::PatchItem(patch) => items::patch(state, patch.id, patch, author),
-        Command::PatchItemOfSku { sku, patch } => {
-            with_sku(state, sku).and_then(|id| items::patch(state, id, patch, author))
-        }
+        Command::PatchItemOfSku { sku, patch } => with_sku(state.item_with_sku(sku), sku)
+            .and_then(|id| items::patch(state, id, patch, author)),
         Command::DeleteItem(delete) => items::delete(state, delete),
         Command::PutItems(import) => Ok(items::put_many(state, import, author)),
         Command::ChangeStock(change) => book_stock::one(state, change.item, change, stock_search()),
@@ -202,7 +201,8 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
             book_stock::many(state, request, stock_search()).map(Arc::new).map(Outcome::StockBooked)
         }
         Command::ChangeStockOfSku { sku, change } => {
-            with_sku(state, sku).and_then(|id| book_stock::one(state, id, change, stock_search()))
+            with_sku(state.item_with_sku_or_barcode(sku), sku)
+                .and_then(|id| book_stock::one(state, id, change, stock_search()))
         }
         Command::ChannelOrder(request) => channel_order::call(state, request, author, fetched),
         Command::DismissWithheld(which) => existing(state, which.item)
@@ -211,6 +211,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::BookUnknownSkus(_) => {
             channel_order::unknown::book(state, fetched.and_then(|it| it.channel_order.as_ref()))
         }
+        Command::DismissUnknownSkus(which) => Ok(channel_order::unknown::dismiss(state, which)),
         Command::NoteRefusals(refusals) => Ok(senders::note_refusals(state, refusals)),
         Command::Restock => Ok(restock::restock(state)),
         Command::ChangeOrder(change) => {
@@ -285,6 +286,7 @@ fn execute(target: &mut ApplyState, proposal: &Proposal, fetched: Option<&Fetche
         Command::SkipDowntime(to_ms) => Ok(skip_time::skip_downtime(state, *to_ms)),
         Command::Tick => {
             stock::sweep(state);
+            count_parts::end_outdated(state);
             Ok(Outcome::Ticked)
         }
         Command::RaiseLevel(level) => Ok(raise_level(state, *level, fetched)),

@@ -259,13 +259,13 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
     Ok(order)
 }
 
-/// A line has the item with its SKU, or else that with its number, unless that has another SKU.
+/// A line has the item that its SKU means, or else that with its number, unless that has a SKU.
 /// Without any it has the number 0.
 fn line(state: &State, past: &PastLine) -> OrderLine {
     let sku = past.sku.as_deref();
     let is_other =
         |id: &u64| sku.is_some() && state.item(*id).is_some_and(|item| item.sku.is_some());
-    let id = sku.and_then(|sku| state.catalog.skus().get(sku).copied());
+    let id = sku.and_then(|sku| state.item_of_line(sku)).map(|item| item.id);
     let id = id.or(past.item.filter(|id| !is_other(id)));
     let item = id.and_then(|id| state.item(id));
     let title = match (past.title.as_deref(), item) {

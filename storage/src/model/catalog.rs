@@ -439,7 +439,8 @@ impl Item {
         self.codes.as_deref().map_or(&[], |all| &all.codes)
     }
 
-    pub(crate) fn former_skus(&self) -> &[Arc<str>] {
+    /// The SKUs that it has had, oldest first.
+    pub fn former_skus(&self) -> &[Arc<str>] {
         self.codes.as_deref().map_or(&[], ItemCodes::former_skus)
     }
 

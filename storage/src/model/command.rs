@@ -91,7 +91,7 @@ pub enum Command {
     /// Switches maintenance on or off. During maintenance, clients' commands are refused.
     SetMaintenance(bool),
     /// Advances log time and expires reservations, also without other writes.
-    /// Continues the change of a location.
+    /// Continues the change of a location, and ends outdated counts.
     Tick,
     /// Replaces the policy if it was not changed in the meantime.
     SetPolicyIf {
@@ -193,6 +193,8 @@ pub enum Command {
     /// Moves log time forward to this time, at which the leader has started. Reservations age by
     /// that, and idempotency keys do not.
     SkipDowntime(#[serde(with = "Added::<16>")] LogTimeMs),
+    /// Drops sales that wait for an item with their SKU.
+    DismissUnknownSkus(#[serde(with = "Added::<17>")] super::DismissedSkus),
 }
 
 impl Command {
@@ -240,6 +242,7 @@ impl Command {
             | Self::DismissWithheld(_)
             | Self::SetCountPart(_)
             | Self::BookUnknownSkus(_)
+            | Self::DismissUnknownSkus(_)
             | Self::SetLocation { .. }
             | Self::ChannelOrder(_)
             | Self::ImportOrders(_)
@@ -262,6 +265,23 @@ impl Command {
             | Self::ConfirmReservation { .. }
             | Self::ConfirmCharged(_)
             | Self::ChangeOrder(_) => true,
+            _ => false,
+        }
+    }
+
+    /// Whether it tells of a sale, a parcel, a return or a refund that has happened already.
+    #[inline]
+    pub fn is_fact_of_sale(&self) -> bool {
+        match self {
+            Self::ChannelOrder(request) => matches!(request.call, ChannelCall::Report { .. }),
+            Self::PlaceOrder(order) | Self::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. }) => {
+                order.recorded.is_some() || order.credit.is_some()
+            }
+            Self::ChangeOrder(ChangeOrder { change, happened_ms, .. }) => {
+                use OrderChange::{RecordShipment, Refund, Return};
+                happened_ms.is_some()
+                    || matches!(change, RecordShipment { .. } | Return { .. } | Refund { .. })
+            }
             _ => false,
         }
     }

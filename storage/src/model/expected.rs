@@ -6,10 +6,12 @@
 
 use std::sync::Arc;
 
-use super::{ExpectedLine, Item, LogTimeMs, NAMING_DELIVERIES_MAX, StockroomRefusal};
+use super::{ExpectedLine, Item, LogTimeMs, NAMING_DELIVERIES_MAX, Room, StockroomRefusal};
+use crate::disk::{Level, level::OWN_ROOM};
 
-/// The most lines of an item that are still short. Part of the effect of commands.
-const OPEN_LINES_MAX: usize = 64;
+/// The room of the locations for lines of an item that are still short. Part of the effect of
+/// commands.
+const OPEN_LINES: Room = Room { shared: 64, own: 16 };
 /// The complete lines that an item keeps, for a correction of their deliveries.
 const COMPLETE_LINES_MAX: usize = 4;
 
@@ -123,6 +125,7 @@ impl Item {
         &mut self,
         reference: &str,
         mut new: Vec<ExpectedLine>,
+        level: Level,
     ) -> Result<(), StockroomRefusal> {
         let sum = |sum: u64, line: &ExpectedLine| sum.saturating_add(line.arrived);
         let old = self.expected_lines().iter().filter(|line| *line.reference == *reference);
@@ -134,11 +137,20 @@ impl Item {
         let complete = lines.iter().filter(|line| line.incoming() == 0).count();
         let mut surplus = 0..complete.saturating_sub(COMPLETE_LINES_MAX);
         lines.retain(|line| line.incoming() > 0 || surplus.next().is_none());
-        let is_growing = !new.is_empty();
+        let kept = lines.len();
         lines.extend(new);
-        if is_growing && lines.iter().filter(|line| line.incoming() > 0).count() > OPEN_LINES_MAX {
-            let limit = OPEN_LINES_MAX as u64;
-            return Err(StockroomRefusal::TooManyExpected { name: self.name(), limit });
+        let open = || lines.iter().filter(|line| line.incoming() > 0);
+        let total = open().count() as u64;
+        for ExpectedLine { location, .. } in &lines[kept..] {
+            let own = || open().filter(|line| line.location == *location).count() as u64;
+            if OPEN_LINES.admits(level, total, own) {
+                continue;
+            }
+            let (name, location) = (self.name(), location.to_string());
+            return Err(match level >= OWN_ROOM {
+                true => StockroomRefusal::NoRoomToExpect { name, location, total, own: own() },
+                false => StockroomRefusal::TooManyExpected { name, limit: OPEN_LINES.shared },
+            });
         }
         self.expected = (!lines.is_empty()).then(|| Arc::new(lines));
         Ok(())

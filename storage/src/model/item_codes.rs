@@ -1,9 +1,11 @@
 //! The codes besides its SKU by which an item can be found: barcodes, the numbers of its suppliers,
 //! and its former SKUs.
 
-use std::{borrow::Cow, sync::Arc};
+use std::{borrow::Cow, fmt, sync::Arc};
 
 use serde::{Deserialize, Serialize};
+
+use super::{Item, barcode::has_check_digit};
 
 /// The SKUs that an item remembers. Part of the effect of commands, so it never changes.
 const FORMER_SKUS_MAX: usize = 4;
@@ -17,7 +19,7 @@ const GTIN_DIGITS: [usize; 4] = [8, 12, 13, 14];
 pub struct ItemCodes {
     /// Oldest first. No item has had one of them since.
     former_skus: Vec<Arc<str>>,
-    /// As they were entered. No two codes in a store have the same [`code_key`].
+    /// As they were entered.
     pub(crate) codes: Vec<Arc<str>>,
 }
 
@@ -37,6 +39,12 @@ impl ItemCodes {
             self.former_skus.remove(0);
         }
         self.former_skus.push(sku.into());
+    }
+
+    /// Removes the codes and the former SKUs that another item gets.
+    pub(crate) fn give_up(&mut self, is_taken: impl Fn(&str) -> bool) {
+        self.codes.retain(|code| !is_taken(code));
+        self.former_skus.retain(|sku| !is_taken(sku));
     }
 
     pub(crate) fn forget_sku(&mut self, sku: &str) {
@@ -61,39 +69,41 @@ impl NewCodes {
     }
 }
 
-/// Whether a text is a barcode with a right check digit. A spreadsheet may have cut its zeros.
-fn is_gtin(code: &str) -> bool {
-    let weighted = |(digit, weight): (u8, u32)| u32::from(digit - b'0') * weight;
-    (8..=14).contains(&code.len())
-        && code.bytes().all(|byte| byte.is_ascii_digit())
-        && code.bytes().rev().zip([1, 3].into_iter().cycle()).map(weighted).sum::<u32>() % 10 == 0
+/// What a text is to an item.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NameKind {
+    Sku,
+    Code,
+    FormerSku,
 }
 
-/// The text by which codes are compared. A scanner may send the UPC `036000291452` as the EAN
-/// `0036000291452`, so the zeros before a barcode do not count.
-pub fn code_key(code: &str) -> Cow<'_, str> {
-    if is_gtin(code) { format!("{code:0>14}").into() } else { code.into() }
-}
-
-/// The usual ways to write a barcode. None for another code.
-pub(crate) fn gtin_forms(code: &str) -> impl Iterator<Item = String> {
-    let digits = code.trim_start_matches('0');
-    let lengths = GTIN_DIGITS.into_iter().filter(move |it| *it >= digits.len() && is_gtin(code));
-    lengths.map(move |length| format!("{digits:0>length$}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_barcodes_ignore_leading_zeros() {
-        for upc in ["36000291452", "036000291452", "0036000291452"] {
-            assert_eq!(code_key(upc), "00036000291452");
-            assert!(gtin_forms(upc).eq(["036000291452", "0036000291452", "00036000291452"]));
-        }
-        for other in ["036000291453", "0042", "A36000291452", "", "000036000291452"] {
-            assert_eq!((&*code_key(other), gtin_forms(other).count()), (other, 0));
-        }
+impl fmt::Display for NameKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Sku => "SKU",
+            Self::Code => "code",
+            Self::FormerSku => "former SKU",
+        })
     }
+}
+
+impl Item {
+    /// All texts that name it: its SKU, its codes and its former SKUs.
+    pub fn names(&self) -> impl Iterator<Item = (NameKind, &Arc<str>)> {
+        let sku = self.sku.iter().map(|sku| (NameKind::Sku, sku));
+        let codes = self.further_codes().iter().map(|code| (NameKind::Code, code));
+        sku.chain(codes).chain(self.former_skus().iter().map(|sku| (NameKind::FormerSku, sku)))
+    }
+}
+
+/// The text by which level 16 compares codes: only the zeros before a barcode do not count.
+pub(crate) fn padded(code: &str) -> Cow<'_, str> {
+    if has_check_digit(code) { format!("{code:0>14}").into() } else { code.into() }
+}
+
+/// The SKUs that level 16 takes for a barcode. None for another code.
+pub(crate) fn padded_forms(code: &str) -> impl Iterator<Item = String> {
+    let digits = code.trim_start_matches('0');
+    let fits = move |length: &usize| *length >= digits.len() && has_check_digit(code);
+    GTIN_DIGITS.into_iter().filter(fits).map(move |length| format!("{digits:0>length$}"))
 }

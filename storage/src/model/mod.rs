@@ -2,6 +2,7 @@
 //! reads no disk.
 
 mod amendments;
+pub mod barcode;
 mod bound;
 mod catalog;
 mod changes;
@@ -43,6 +44,7 @@ mod registry;
 mod rejection;
 mod reports;
 mod reservations;
+mod room;
 mod senders;
 mod shelves;
 mod source;
@@ -65,7 +67,7 @@ pub(crate) use self::{
     growth::*,
     idempotency::*,
     imported::*,
-    item_codes::gtin_forms,
+    item_codes::{padded, padded_forms},
     lines::*,
     locations::FullCount,
     money::proportion,
@@ -74,6 +76,7 @@ pub(crate) use self::{
     refunds::*,
     rejection::describe_item,
     reports::*,
+    room::Room,
     shelves::*,
     source::*,
     state_hash::*,
@@ -82,6 +85,7 @@ pub(crate) use self::{
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
+    barcode::code_key,
     bound::Pickup,
     catalog::Item,
     changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},
@@ -108,7 +112,7 @@ pub use self::{
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     imported::Imported,
-    item_codes::{CODES_MAX, ItemCodes, NewCodes, code_key},
+    item_codes::{CODES_MAX, ItemCodes, NameKind, NewCodes},
     ledger::{LedgerRow, StockReason},
     lines::{LineSku, OrderLine},
     locations::{Location, LocationRefusal, Locations, MAIN},
@@ -125,12 +129,12 @@ pub use self::{
     rejection::{RefusedLine, Rejection, TOKENS_MAX, TimeRefusal, TokenRefusal, WrongState},
     reports::{GoneUnits, Report, ReportedLine, ReportedUnits},
     reservations::{MissingUnits, Reservation, ReservationStatus},
-    senders::{IgnoredReports, NotedRefusal, RefusalRun, Sender, Senders},
+    senders::{IgnoredReports, LeftOut, NotedRefusal, RefusalRun, Sender, Senders},
     shelves::{Shelf, Shelves},
     source::{Author, Source, SourceFilter},
     state_hash::StateHash,
     stockroom_refusal::StockroomRefusal,
     tokens::{Token, TokenChange, TokenHash, Tokens},
-    unknown_sales::UnknownSale,
+    unknown_sales::{DismissedSkus, UnknownSale},
     used_fields::UsedFields,
 };

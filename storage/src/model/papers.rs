@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LedgerRow, LogTimeMs};
+use super::{COUNT_AGE_DAYS, DAY_MS, ItemId, LedgerRow, LogTimeMs};
 use crate::disk::{Added, Since};
 
 /// An item and its location, and for a transfer also its destination.
@@ -57,4 +57,11 @@ pub struct CountPart {
     pub name: String,
     /// The units of each item and the time of its first scan, or 0 for the time of the entry.
     pub lines: Vec<(ItemId, u64, LogTimeMs)>,
+}
+
+impl CountPart {
+    /// For each line, whether it is too old to be booked.
+    pub fn outdated_lines(&self, now_ms: LogTimeMs) -> impl Iterator<Item = bool> {
+        self.lines.iter().map(move |(.., ms)| now_ms.saturating_sub(*ms) / DAY_MS > COUNT_AGE_DAYS)
+    }
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogTimeMs, TOKENS_MAX};
+use super::{LogTimeMs, OrderId, TOKENS_MAX};
 use crate::disk::Since;
 
 /// A report is noted only if the last noted one is this old, so that few sales pay for it.
@@ -29,6 +29,19 @@ pub struct Sender {
     pub refusals: Vec<RefusalRun>,
     #[serde(with = "Since::<17>")]
     pub ignored: Option<IgnoredReports>,
+    #[serde(with = "Since::<17>")]
+    pub left_out: Option<LeftOut>,
+}
+
+/// The orders of one token whose sales of unknown SKUs were not kept, for lack of room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftOut {
+    /// Their number since the last week without any.
+    pub count: u64,
+    /// The lowest and the highest number of these orders.
+    pub first_order: OrderId,
+    pub last_order: OrderId,
+    pub last_ms: LogTimeMs,
 }
 
 /// The reports of one token that had a lower revision and other lines than their order.
@@ -61,8 +74,23 @@ pub struct NotedRefusal {
 }
 
 impl Sender {
+    /// How long a fault is shown.
+    pub const SHOWN_MS: u64 = 7 * QUIET_MS;
+
     fn active_ms(&self) -> Option<LogTimeMs> {
         self.reported_ms.max(self.refusals.first().map(|run| run.last_ms))
+    }
+}
+
+impl NotedRefusal {
+    /// The longest detail that is stored.
+    const DETAIL_BYTES_MAX: usize = 300;
+
+    /// Replaces the detail, of which it keeps the beginning.
+    pub fn set_detail(&mut self, mut detail: String) {
+        let end = (0..=Self::DETAIL_BYTES_MAX).rfind(|at| detail.is_char_boundary(*at));
+        detail.truncate(end.unwrap_or_default());
+        self.detail = detail;
     }
 }
 
@@ -91,6 +119,19 @@ impl Senders {
         let earlier = sender.ignored.filter(|run| now_ms.saturating_sub(run.last_ms) < QUIET_MS);
         let count = earlier.map_or(0, |run| run.count).saturating_add(1);
         sender.ignored = Some(IgnoredReports { count, last_ms: now_ms });
+    }
+
+    pub(crate) fn note_left_out(&mut self, token: &str, order: OrderId, now_ms: LogTimeMs) {
+        let sender = self.entry(token);
+        let is_recent = |run: &LeftOut| now_ms.saturating_sub(run.last_ms) < Sender::SHOWN_MS;
+        let none = LeftOut { count: 0, first_order: order, last_order: order, last_ms: now_ms };
+        let earlier = sender.left_out.filter(is_recent).unwrap_or(none);
+        sender.left_out = Some(LeftOut {
+            count: earlier.count.saturating_add(1),
+            first_order: earlier.first_order.min(order),
+            last_order: earlier.last_order.max(order),
+            last_ms: now_ms,
+        });
     }
 
     pub(crate) fn note_refusal(&mut self, noted: &NotedRefusal, now_ms: LogTimeMs) {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CODES_MAX, ItemId, LogTimeMs};
+use super::{CODES_MAX, ItemId, LogTimeMs, NameKind, Room};
 use crate::disk::Added;
 
 /// The most lines of a paper that one entry corrects or expects. Part of the effect of commands,
@@ -13,9 +13,9 @@ pub(crate) const NAMING_DELIVERIES_MAX: usize = 100;
 /// How long a delivery or a loss is *recent*: a new paper may repeat that delivery, and a recount
 /// may find the lost units.
 pub(crate) const RECENT_MS: u64 = 30 * super::DAY_MS;
-/// The limits of all open counts together.
-pub(crate) const COUNT_PARTS_MAX: usize = 1000;
-pub(crate) const COUNT_LINES_MAX: usize = 500_000;
+/// The room of the locations for the parts of open counts, and for their lines.
+pub(crate) const COUNT_PARTS: Room = Room { shared: 1000, own: 100 };
+pub(crate) const COUNT_LINES: Room = Room { shared: 500_000, own: 50_000 };
 
 /// Why the stockroom refuses a command. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -32,7 +32,7 @@ pub enum StockroomRefusal {
     TooManyExpected { name: String, limit: u64 },
     #[error("this reference expects {expected} units of {name}, not {requested}")]
     ExpectedOtherwise { name: String, expected: u64, requested: u64 },
-    #[error("open counts have at most {COUNT_PARTS_MAX} parts and {COUNT_LINES_MAX} lines")]
+    #[error("open counts have at most {} parts and {} lines", COUNT_PARTS.shared, COUNT_LINES.shared)]
     TooManyParts,
     #[error("the parts of this count have changed meanwhile")]
     CountChanged,
@@ -63,5 +63,37 @@ pub enum StockroomRefusal {
         #[serde(with = "Added::<17>")]
         name: String,
         at_ms: LogTimeMs,
+    },
+    #[error("{text:?} belongs to {name}, which has the {kind} {written:?}")]
+    NameTaken {
+        #[serde(with = "Added::<17>")]
+        text: String,
+        item: ItemId,
+        name: String,
+        kind: NameKind,
+        written: String,
+    },
+    #[error("{0:?} is the barcode of a case of this item, so each case would count as one unit")]
+    CodeOfCase(#[serde(with = "Added::<17>")] String),
+    #[error(
+        "the open counts of all locations are at their limit, of which {fullest} has {parts} parts \
+         with {lines} lines, and {location} cannot exceed its own {} parts or {} lines",
+        COUNT_PARTS.own,
+        COUNT_LINES.own
+    )]
+    NoRoomForPart {
+        #[serde(with = "Added::<17>")]
+        location: String,
+        fullest: String,
+        parts: u64,
+        lines: u64,
+    },
+    #[error("{name} expects {total} deliveries, {own} of them at {location}, which is too many")]
+    NoRoomToExpect {
+        #[serde(with = "Added::<17>")]
+        name: String,
+        location: String,
+        total: u64,
+        own: u64,
     },
 }

@@ -38,7 +38,22 @@ pub(crate) struct UnknownLine {
     pub(crate) dated: DatedLines,
 }
 
+/// See [`Command::DismissUnknownSkus`](super::Command::DismissUnknownSkus).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DismissedSkus {
+    /// A SKU, or the beginning of SKUs and a `*`.
+    pub sku: String,
+    /// Only the sales that this token has reported.
+    pub token: Option<String>,
+}
+
 impl UnknownSale {
+    /// Whose room it takes: that of its channel, or else that of its token.
+    pub(crate) fn owner(&self) -> Option<Arc<str>> {
+        let source = self.source()?;
+        source.channel.clone().or_else(|| source.actor.clone())
+    }
+
     /// Each SKU with its sold units.
     pub fn skus(&self) -> impl Iterator<Item = (&Arc<str>, u64)> {
         let lines = self.steps.last().into_iter().flat_map(|step| &step.lines);

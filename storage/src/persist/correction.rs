@@ -364,6 +364,7 @@ impl Dated for KeyRecord {
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::ReportIgnored(_)
+            | Outcome::SkusDismissed(_)
             | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => {}
         }

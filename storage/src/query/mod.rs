@@ -35,10 +35,10 @@ pub use self::{
 pub use crate::state::OrderLocation;
 use crate::{
     Result,
-    apply::catalog::codes,
+    apply::catalog::names,
     disk::Key,
     model::{
-        ChangePage, ChangeRow, Changes, Item, ItemId, LogIndex, NewCodes, Pool, Prices,
+        ChangePage, ChangeRow, Changes, Item, ItemId, LogIndex, NewCodes, Pool, Prices, Rejection,
         Reservation, ReservationId, StockroomRefusal,
     },
     packed::{CHUNK_ROWS, History, Pin},
@@ -83,8 +83,13 @@ impl View {
     /// cannot have.
     pub fn preview_codes(&self, item: &Item, new: &NewCodes) -> (Item, Vec<StockroomRefusal>) {
         let mut item = item.clone();
-        let refusals = codes::change(&self.state, &mut item, new);
+        let refusals = names::change_codes(&self.state, &mut item, new, false);
         (item, refusals)
+    }
+
+    /// The refusal that a write would get which gives a SKU to the item with a number.
+    pub fn preview_sku(&self, item: ItemId, sku: &str, takes: bool) -> Option<Rejection> {
+        names::check_sku(&self.state, item, sku, takes).err()
     }
 
     /// Items with numbers above `after`, sorted by number: those of one topic, or all.

@@ -4,6 +4,7 @@
 use std::{ops::RangeBounds, sync::Arc};
 
 use super::Entry;
+use super::channel_counts::ChannelCounts;
 use crate::model::{Amendment, Hashed, ItemId, LogIndex, OpenLine, OrderId, Queue, QueuePlace};
 
 /// The newest orders are searched one by one. Those that are shipped at once never enter the list
@@ -23,6 +24,7 @@ pub(crate) type Queued = (QueuePlace, OrderId);
 pub(crate) struct AmendmentSet {
     rows: imbl::OrdMap<OrderId, Entry<Amendment>>,
     open_count: u64,
+    open_by_channel: ChannelCounts,
     /// The orders below `swept_below` without unshipped units. The others need no list, because an
     /// eviction looks at each of them once.
     closed: imbl::OrdSet<OrderId>,
@@ -55,6 +57,10 @@ impl AmendmentSet {
     /// The number of orders with unshipped units.
     pub(crate) fn open_count(&self) -> u64 {
         self.open_count
+    }
+
+    pub(crate) fn open_count_of(&self, channel: &Option<Arc<str>>) -> u64 {
+        self.open_by_channel.get(channel)
     }
 
     /// The amendments of the closed orders with numbers below this one.
@@ -171,6 +177,12 @@ impl AmendmentSet {
         let rows = [before, after];
         let open = |row: Option<&Amendment>| u64::from(row.is_some_and(|row| !row.open.is_empty()));
         self.open_count = self.open_count + open(after) - open(before);
+        let [left, joined] =
+            rows.map(|row| row.filter(|row| !row.open.is_empty()).map(|row| &row.channel));
+        if left != joined {
+            left.inspect(|channel| self.open_by_channel.remove(channel));
+            joined.inspect(|channel| self.open_by_channel.add(channel));
+        }
         if order < self.swept_below {
             match after.is_some_and(|row| row.open.is_empty()) {
                 true => self.closed.insert(order),

@@ -1,6 +1,6 @@
 //! The items with their prices, the lists that find them, and the ledger of their stock.
 
-use std::{num::Wrapping, sync::Arc};
+use std::{collections::BTreeSet, num::Wrapping, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -9,13 +9,10 @@ use super::{
     table::RowLog, text_map::TextMap,
 };
 use crate::{
-    disk::{
-        Level, Since,
-        level::{REMEMBERED_SKUS, RETIRED_ITEM_IDS, STOCKROOM},
-    },
+    disk::{Level, Since, codec, level::RETIRED_ITEM_IDS},
     model::{
-        Item, ItemId, LedgerRow, LogIndex, PriceHistory, PriceSpan, RecordKind, Rejection,
-        StateHash, code_key, gtin_forms, record_hash,
+        Item, ItemId, LedgerRow, LogIndex, NameKind, PriceHistory, PriceSpan, RecordKind,
+        Rejection, StateHash, code_key, padded, record_hash,
     },
     packed::{Packed, Sequence},
 };
@@ -42,10 +39,8 @@ pub(crate) struct Catalog {
     topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
     /// Derived: the item of each SKU.
     skus: TextMap,
-    /// Derived: the item that remembers each former SKU.
-    former_skus: imbl::OrdMap<Arc<str>, ItemId>,
-    /// Derived: the item of each [`code_key`].
-    codes: TextMap,
+    /// Derived: the items by [`name_hashes`].
+    names: imbl::OrdSet<(u64, ItemId)>,
     /// Derived: the items of each expected delivery.
     expected: imbl::OrdSet<(Arc<str>, ItemId)>,
     /// Derived: the items without stock.
@@ -79,30 +74,6 @@ impl State {
         self.catalog.items.get(&id)
     }
 
-    /// The item with a SKU.
-    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item(*self.catalog.skus.get(sku)?)
-    }
-
-    /// The item that a scan means: the one with this SKU, or else the one with this code.
-    #[inline]
-    pub fn item_with_code(&self, code: &str) -> Option<&Arc<Item>> {
-        self.item_with_sku(code).or_else(|| self.item_with_further_code(code))
-    }
-
-    #[cold]
-    fn item_with_further_code(&self, code: &str) -> Option<&Arc<Item>> {
-        // Many shops have barcodes as their SKUs.
-        let forms = gtin_forms(code).filter(|_| self.level() >= STOCKROOM);
-        let by_sku = forms.filter_map(|sku| self.item_with_sku(&sku)).next();
-        by_sku.or_else(|| self.code_owner(code))
-    }
-
-    /// The item that has a code among its further ones.
-    pub(crate) fn code_owner(&self, code: &str) -> Option<&Arc<Item>> {
-        self.item(*self.catalog.codes.get(&code_key(code))?)
-    }
-
     /// The items that have a line of an expected delivery, also a complete one.
     pub fn items_expecting(&self, reference: &str) -> impl Iterator<Item = &Arc<Item>> + use<'_> {
         let reference = Arc::<str>::from(reference);
@@ -127,32 +98,6 @@ impl State {
         lines.find(|(reference, _)| **reference != *text).map(|(reference, _)| reference)
     }
 
-    /// The item that a fact means by a SKU. An offline till does not know that it was renamed.
-    pub(crate) fn item_of_fact(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item_with_sku(sku).or_else(|| self.item(*self.catalog.former_skus.get(sku)?))
-    }
-
-    /// The item that a SKU in a report means, unless its order has booked that SKU before.
-    pub(crate) fn item_of_reported(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item_with_code(sku).or_else(|| self.item_of_fact(sku))
-    }
-
-    /// Makes an item that is about to be stored remember the SKU that it loses. Its new SKU no
-    /// longer leads to an earlier owner, whose version stays, because no reader sees a change.
-    pub(crate) fn hand_over_skus(&mut self, item: &mut Item, lost: Option<&str>) {
-        if let Some(sku) = item.sku.clone()
-            && let Some(owner) = self.catalog.former_skus.get(&sku).and_then(|id| self.item(*id))
-        {
-            let mut owner = Item::clone(owner);
-            owner.change_codes(|codes| codes.forget_sku(&sku));
-            self.catalog.put(Arc::new(owner));
-            item.change_codes(|codes| codes.forget_sku(&sku));
-        }
-        if let Some(sku) = lost.filter(|_| self.level() >= REMEMBERED_SKUS) {
-            item.change_codes(|codes| codes.remember_sku(sku));
-        }
-    }
-
     /// The number of items.
     pub fn item_count(&self) -> usize {
         self.catalog.items.len()
@@ -162,6 +107,15 @@ impl State {
     pub fn has_sold_out(&self) -> bool {
         !self.catalog.sold_out.is_empty()
     }
+}
+
+/// The hashes of the [`code_key`]s of an item. A SKU that is its own key needs none, because the
+/// list of SKUs finds it.
+fn name_hashes(item: &Item) -> impl Iterator<Item = u64> {
+    item.names().filter_map(|(kind, text)| {
+        let key = code_key(text);
+        (kind != NameKind::Sku || *key != **text).then(|| codec::hash64(0, key.as_bytes()))
+    })
 }
 
 impl Catalog {
@@ -188,6 +142,18 @@ impl Catalog {
 
     pub(crate) fn skus(&self) -> &TextMap {
         &self.skus
+    }
+
+    /// The items that may have a name with this [`code_key`].
+    pub(super) fn named(&self, key: &str) -> impl Iterator<Item = ItemId> + use<'_> {
+        let (hash, by_sku) = (codec::hash64(0, key.as_bytes()), self.skus.get(key).copied());
+        let listed = self.names.range((hash, 0)..=(hash, ItemId::MAX)).map(|(_, id)| *id);
+        by_sku.into_iter().chain(listed.filter(move |id| Some(*id) != by_sku))
+    }
+
+    /// Whether any item has a name besides a SKU that has only one form.
+    pub(super) fn has_other_names(&self) -> bool {
+        !self.names.is_empty()
     }
 
     pub(crate) fn sold_out(&self) -> &imbl::OrdSet<ItemId> {
@@ -273,8 +239,11 @@ impl Catalog {
                 self.skus.insert(sku, id);
             }
         }
-        let (codes, expected) = before.as_ref().map_or((&None, &None), |b| (&b.codes, &b.expected));
-        if (codes, expected) != (&item.codes, &item.expected) {
+        let has_same_names = |before: &Item| {
+            (&before.sku, &before.codes, &before.expected)
+                == (&item.sku, &item.codes, &item.expected)
+        };
+        if !before.as_deref().is_some_and(has_same_names) {
             before.iter().for_each(|before| self.remove_names(before));
             self.add_names(&item);
         }
@@ -322,22 +291,16 @@ impl Catalog {
         }
     }
 
-    /// Lists an item under its former SKUs, its codes and its expected deliveries.
+    /// Lists an item under its names and its expected deliveries.
     fn add_names(&mut self, item: &Item) {
-        self.former_skus.extend(item.former_skus().iter().map(|sku| (Arc::clone(sku), item.id)));
-        for code in item.further_codes() {
-            self.codes.insert(&code_key(code).into(), item.id);
-        }
+        self.names.extend(name_hashes(item).map(|hash| (hash, item.id)));
         let lines = item.expected_lines().iter();
         self.expected.extend(lines.map(|line| (Arc::clone(&line.reference), item.id)));
     }
 
     fn remove_names(&mut self, item: &Item) {
-        for sku in item.former_skus() {
-            self.former_skus.remove(sku);
-        }
-        for code in item.further_codes() {
-            self.codes.remove(&code_key(code));
+        for hash in name_hashes(item) {
+            self.names.remove(&(hash, item.id));
         }
         for line in item.expected_lines() {
             self.expected.remove(&(Arc::clone(&line.reference), item.id));
@@ -445,16 +408,18 @@ impl Catalog {
         findings.expect(count == self.skus.len(), || {
             format!("{count} items have a SKU, {} are listed", self.skus.len())
         });
-        let (mut again, mut names) = (Self::default(), 0);
+        let (mut again, mut seen) = (Self::default(), BTreeSet::new());
         for item in self.items.values() {
             again.add_names(item);
-            names += item.former_skus().len() + item.further_codes().len();
+            let codes = item.further_codes().iter().map(|code| (true, padded(code)));
+            let former_skus = item.former_skus().iter().map(|sku| (false, (&**sku).into()));
+            for name in BTreeSet::from_iter(codes.chain(former_skus)) {
+                findings.expect(seen.insert(name), || {
+                    format!("item {} has a code or a former SKU of another item", item.id)
+                });
+            }
         }
-        findings.expect(names == again.former_skus.len() + again.codes.len(), || {
-            "two items have the same code or former SKU".to_owned()
-        });
-        let lists = (&self.former_skus, &self.codes, &self.expected);
-        findings.expect(lists == (&again.former_skus, &again.codes, &again.expected), || {
+        findings.expect((&self.names, &self.expected) == (&again.names, &again.expected), || {
             "the codes, former SKUs or expected deliveries do not match the items".to_owned()
         });
         findings.into_check("SKUs: unique", format!("{count} items"))

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Effects, Findings, State, Table, text_map::TextMap};
+use super::{Effects, Findings, State, Table, channel_counts::ChannelCounts, text_map::TextMap};
 use crate::model::{
     ChangeKind, Earmark, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
 };
@@ -46,6 +46,8 @@ pub(crate) struct Holds {
     count: ReservationId,
     /// Derived: the held reservations, by expiry time.
     expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
+    /// Derived: their number in each channel.
+    by_channel: ChannelCounts,
     /// Derived: the ended reservations, by the log index of their end.
     ended: imbl::OrdSet<(LogIndex, ReservationId)>,
     /// Derived: the reservations that wait in each queue, and the sum of their missing units.
@@ -98,6 +100,10 @@ impl Holds {
 
     pub(crate) fn expiries(&self) -> &imbl::OrdSet<(LogTimeMs, ReservationId)> {
         &self.expiries
+    }
+
+    pub(crate) fn held_count_of(&self, channel: &Option<Arc<str>>) -> u64 {
+        self.by_channel.get(channel)
     }
 
     pub(crate) fn ended(&self) -> &imbl::OrdSet<(LogIndex, ReservationId)> {
@@ -222,6 +228,9 @@ impl Holds {
         if let Some(reference) = listed_earmark(row) {
             self.by_earmark.insert(reference, row.id);
         }
+        if row.ended.is_none() {
+            self.by_channel.add(&row.source.channel);
+        }
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),
             Some((index, _)) => self.ended.insert((index, row.id)),
@@ -248,6 +257,9 @@ impl Holds {
         }
         if let Some(reference) = listed_earmark(row) {
             self.by_earmark.remove(reference);
+        }
+        if row.ended.is_none() {
+            self.by_channel.remove(&row.source.channel);
         }
         match row.ended {
             None => self.expiries.remove(&(row.expires_ms, row.id)),
@@ -282,6 +294,9 @@ impl Holds {
         });
         findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
+        });
+        findings.expect(derived.by_channel == self.by_channel, || {
+            "the numbers by channel do not match the reservations".to_owned()
         });
         let by_reference = (&derived.by_reference, &derived.by_earmark);
         findings.expect(by_reference == (&self.by_reference, &self.by_earmark), || {

@@ -11,11 +11,13 @@ mod amendment_set;
 mod catalog;
 mod changed_items;
 mod changes;
+mod channel_counts;
 mod check;
 mod cluster;
 mod customer_counts;
 mod holds;
 mod id_runs;
+mod item_names;
 mod keys;
 mod meta;
 mod open_counts;
@@ -38,6 +40,7 @@ pub(crate) use self::{
 pub use self::{
     catalog::ItemPage,
     check::Check,
+    item_names::ItemName,
     orders::{OrderLocation, RECENT_ORDERS},
 };
 pub use crate::packed::Packed;

@@ -1,9 +1,12 @@
 //! The parts of the counts that are not finished.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Effects, PAGE_IDS, Table};
-use crate::model::{CountPart, LogIndex};
+use super::{Effects, PAGE_IDS, State, Table};
+use crate::{
+    disk::level::OWN_ROOM,
+    model::{CountPart, LogIndex, LogTimeMs},
+};
 
 /// There are few parts, so each look-up reads the names of all.
 #[derive(Debug, Clone, Default)]
@@ -62,5 +65,21 @@ impl OpenCounts {
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
         self.parts.take_dirty(&mut effects.count_parts, |id| id);
+    }
+}
+
+impl State {
+    /// The references and the locations of the open counts that have only outdated lines. While a
+    /// count has a newer line, its old parts stay, because a full count without them would set
+    /// their items to 0.
+    pub fn outdated_counts(&self, now_ms: LogTimeMs) -> BTreeSet<(String, String)> {
+        let parts = self.open_counts.parts.values().filter(|_| self.level() >= OWN_ROOM);
+        let (old, recent): (Vec<_>, Vec<_>) =
+            parts.partition(|part| part.outdated_lines(now_ms).all(|is_outdated| is_outdated));
+        let mut counts = BTreeSet::from_iter(old.iter().map(|it| (&it.reference, &it.location)));
+        for part in recent {
+            counts.remove(&(&part.reference, &part.location));
+        }
+        counts.into_iter().map(|(reference, place)| (reference.clone(), place.clone())).collect()
     }
 }

@@ -4,21 +4,33 @@ use std::sync::Arc;
 
 use super::{Effects, State, Table};
 use crate::{
-    disk::codec,
-    model::{OrderId, UnknownSale},
+    disk::{Level, codec, level::OWN_ROOM},
+    model::{OrderId, Room, UnknownSale},
 };
 
-/// The limits of all records. Beyond them, a sale is booked only if its report is sent again.
-const ORDERS_MAX: usize = 20_000;
-const BYTES_MAX: usize = 16 << 20;
+/// The room of the channels. Beyond it, a sale is booked only if its report is sent again.
+const ORDERS: Room = Room { shared: 20_000, own: 1000 };
+const BYTES: Room = Room { shared: 16 << 20, own: 1 << 20 };
 /// With less room than this, even a short record may be left out.
-const ROOM_BYTES_MIN: usize = 16 << 10;
+const ROOM_BYTES_MIN: u64 = 16 << 10;
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Usage {
+    orders: u64,
+    /// The size of the encoded records.
+    bytes: u64,
+}
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct UnknownSales {
     by_order: Table<UnknownSale>,
-    /// Derived: the size of the encoded records.
-    bytes: usize,
+    /// Derived: the room that all records take, and those of each [`UnknownSale::owner`].
+    total: Usage,
+    by_owner: imbl::OrdMap<Option<Arc<str>>, Usage>,
+}
+
+fn bytes_of(row: &UnknownSale) -> u64 {
+    codec::encode(row).len() as u64
 }
 
 impl UnknownSales {
@@ -31,17 +43,39 @@ impl UnknownSales {
         let Some(row) = self.by_order.remove(order) else {
             return UnknownSale { order, ..UnknownSale::default() };
         };
-        self.bytes -= codec::encode(&*row).len();
+        let (bytes, own) = (bytes_of(&row), self.by_owner.entry(row.owner()).or_default());
+        for usage in [&mut self.total, &mut *own] {
+            (usage.orders, usage.bytes) = (usage.orders - 1, usage.bytes - bytes);
+        }
+        if own.orders == 0 {
+            self.by_owner.remove(&row.owner());
+        }
         Arc::unwrap_or_clone(row)
     }
 
-    /// Adds the record of an order that has none, unless it is empty or exceeds a limit.
+    /// Adds the record of an order that has none, unless it is empty.
     pub(crate) fn add(&mut self, row: UnknownSale) {
-        let bytes = self.bytes + codec::encode(&row).len();
-        if !row.steps.is_empty() && self.by_order.len() < ORDERS_MAX && bytes <= BYTES_MAX {
-            self.by_order.insert(row.order, Arc::new(row));
-            self.bytes = bytes;
+        if row.steps.is_empty() {
+            return;
         }
+        let bytes = bytes_of(&row);
+        for usage in [&mut self.total, self.by_owner.entry(row.owner()).or_default()] {
+            (usage.orders, usage.bytes) = (usage.orders + 1, usage.bytes + bytes);
+        }
+        self.by_order.insert(row.order, Arc::new(row));
+    }
+
+    /// Whether a record can be added. One that `was_kept` may grow until the bytes have doubled, so
+    /// that the next report of its order does not lose it.
+    pub(crate) fn has_room(&self, row: &UnknownSale, was_kept: bool, level: Level) -> bool {
+        let (own, bytes) = (self.by_owner.get(&row.owner()).copied(), bytes_of(row));
+        let (own, total) = (own.unwrap_or_default(), self.total);
+        if was_kept && level >= OWN_ROOM {
+            let doubled = Room { shared: 2 * BYTES.shared, own: 2 * BYTES.own };
+            return doubled.admits(level, total.bytes + bytes, || own.bytes + bytes);
+        }
+        ORDERS.admits(level, total.orders + 1, || own.orders + 1)
+            && BYTES.admits(level, total.bytes + bytes, || own.bytes + bytes)
     }
 
     pub(super) fn sum(&self) -> u128 {
@@ -59,17 +93,17 @@ impl State {
         self.unknown_sales.all().values()
     }
 
-    /// Whether further ones would not be kept.
+    /// Whether the channels have only their own room for further ones.
     pub fn are_unknown_sales_full(&self) -> bool {
-        let UnknownSales { by_order, bytes } = &self.unknown_sales;
-        by_order.len() >= ORDERS_MAX || bytes + ROOM_BYTES_MIN > BYTES_MAX
+        let Usage { orders, bytes } = self.unknown_sales.total;
+        orders >= ORDERS.shared || bytes + ROOM_BYTES_MIN > BYTES.shared
     }
 
     /// Those of them with a SKU that an item has now.
-    pub fn bookable_orders(&self) -> impl Iterator<Item = OrderId> {
+    pub fn bookable_sales(&self) -> impl Iterator<Item = &Arc<UnknownSale>> {
         let is_bookable = |row: &&Arc<UnknownSale>| {
             row.skus().any(|(sku, _)| self.item_of_reported(sku).is_some())
         };
-        self.unknown_sales().filter(is_bookable).map(|row| row.order)
+        self.unknown_sales().filter(is_bookable)
     }
 }

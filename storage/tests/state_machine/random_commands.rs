@@ -99,6 +99,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         flags,
         customer_limit,
         codes: None,
+        takes: false,
     };
     let state = m.state();
     match step.kind {
@@ -138,6 +139,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             on_hand: None,
             codes: None,
             customer_limit,
+            takes: state.level() == Level::LATEST && units > 2,
         }),
         4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
         5 => Command::PutItems(PutItems {
@@ -584,7 +586,9 @@ fn assert_backorders_keep_limit(before: &View, after: &View) {
 pub(super) fn books_kept_sales(m: &Machine, command: &Command) -> bool {
     let Command::ChannelOrder(request) = command else { return false };
     let own = m.view().channel_order(&request.reference).unwrap();
-    own.is_some_and(|row| m.state().bookable_orders().any(|order| order == row.order.id))
+    own.is_some_and(|row| {
+        m.state().bookable_sales().map(|sale| sale.order).any(|order| order == row.order.id)
+    })
 }
 
 proptest! {

@@ -164,7 +164,7 @@ fn upgrade_builds_index_in_steps_and_finds_orders_meanwhile() {
         }
         m.checkpoint();
     }
-    assert_eq!(listed(&m.view(), "wrong"), []);
+    assert_eq!(listed(&m.view(), "wrong"), [0; 0]);
     m.assert_consistent();
 }
 

@@ -1,7 +1,8 @@
 //! Sales of an unknown SKU are booked when an item gets it, as if the item had always had it.
 
 use pygmy_storage::model::{
-    ChannelCall, ChannelOrder, Command, NewCodes, Outcome, PatchItem, PutItem, ReportedUnits,
+    ChannelCall, ChannelOrder, Command, NewCodes, Outcome, PatchItem, PutItem, Rejection,
+    ReportedUnits, StockPolicy,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -30,7 +31,7 @@ fn give_code() -> Command {
 
 impl Lamps {
     fn book_unknown(&mut self) {
-        for order in Vec::from_iter(self.0.state().bookable_orders()) {
+        for order in Vec::from_iter(self.0.state().bookable_sales().map(|sale| sale.order)) {
             self.run(Command::BookUnknownSkus(order));
         }
     }
@@ -127,14 +128,24 @@ fn corrected_report_leaves_nothing_to_book() {
 }
 
 #[test]
+fn mistyped_location_is_refused_at_once() {
+    let mut lamps = Lamps::new();
+    let Command::ChannelOrder(mut sale) = report(1, (1, "town"), &[("TYPO", [2, 2, 0])]) else {
+        unreachable!()
+    };
+    sale.gone.entry("TYPO".into()).or_default().insert("twon".into(), 1);
+    let outcome = lamps.try_run(Command::ChannelOrder(sale));
+    assert!(matches!(outcome, Outcome::Rejected(Rejection::Location(_))), "{outcome:?}");
+}
+
+#[test]
 fn refused_booking_changes_nothing() {
     let mut lamps = Lamps::new();
     lamps.run(report(1, (1, "town"), &[("TYPO", [1, 1, 0])]));
-    let Command::ChannelOrder(mut second) = report(2, (2, "town"), &[("TYPO", [2, 2, 0])]) else {
-        unreachable!()
-    };
-    second.gone.entry("TYPO".into()).or_default().insert("nowhere".into(), 1);
-    lamps.run(Command::ChannelOrder(second));
+    lamps.run(report(2, (2, "town"), &[("TYPO", [2, 1, 0])]));
+    let policy = StockPolicy { commits: true, open_order_limit: 1, ..StockPolicy::default() };
+    lamps.run(Command::SetStockPolicy(policy));
+    lamps.run(super::order(&[(1, 1)]));
     lamps.run(give_code());
     assert!(matches!(lamps.try_run(Command::BookUnknownSkus(1)), Outcome::Rejected(_)));
     assert_eq!((lamps.shelves(), lamps.waiting_skus().len()), ([5, 3, 4], 1));

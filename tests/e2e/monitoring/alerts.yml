@@ -334,11 +334,16 @@ tests:
       - {series: 'pygmy_channel_refusals_total{channel="a",token="good"}', values: 0+0x14 1+0x15}
       - {series: 'pygmy_channel_unknown_orders{channel="a",token="bad"}', values: 1+0x30}
       - {series: 'pygmy_channel_unknown_orders{channel="a",token="good"}', values: 1+0x9 0+0x20}
+      - series: 'pygmy_channel_last_left_out_timestamp_seconds{channel="a",token="bad"}'
+        values: 0+0x30
+      - series: 'pygmy_channel_last_left_out_timestamp_seconds{channel="a",token="good"}'
+        values: -86400+0x30
     promql_expr_test:
       - expr: count by (alertname, token) (ALERTS{alertstate="firing",token!=""})
         eval_time: 24m
         exp_samples:
           - {labels: '{alertname="PygmyChannelRefused",token="bad"}', value: 1}
+          - {labels: '{alertname="PygmySalesLeftOut",token="bad"}', value: 1}
           - {labels: '{alertname="PygmyUnknownSkus",token="bad"}', value: 1}
   # Two tills are refused every 20 minutes, and only one of them has other reports accepted.
   - interval: 1m

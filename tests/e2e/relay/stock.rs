@@ -169,18 +169,18 @@ async fn outage_splits_no_batch() {
 }
 
 #[tokio::test]
-async fn deleted_inactive_and_renamed_items_are_withdrawn() {
+async fn deleted_and_inactive_items_are_withdrawn() {
     let (scene, _node) = Scene::new(6).await;
     let _process = scene.relay.spawn();
     scene.await_total(6).await;
     scene.write(Method::DELETE, "items/1", None).await;
     scene.patch(2, json!({ "active": false })).await;
     scene.patch(5, json!({ "sku": null })).await;
-    scene.patch(4, json!({ "sku": "S5" })).await;
+    scene.write(Method::PATCH, "items/4?take=true", Some(json!({ "sku": "S5" }))).await;
     scene.sell(4, 1).await;
     scene.patch(6, json!({ "backorder_limit": 1 })).await;
     scene.sell(6, 5).await;
-    for line in [deleted("S1"), offer("S2", 0), deleted("S4"), offer("S5", 4)] {
+    for line in [deleted("S1"), offer("S2", 0), offer("S4", 4), offer("S5", 4)] {
         scene.await_line(line).await;
     }
     scene.await_line(json!({ "id": 5, "available": 5, "orderable": true })).await;
@@ -245,12 +245,12 @@ async fn restore_and_pruned_feed_need_no_operator() {
 
     process.kill();
     pygmy_ok(&["policy", "set", "change_history=1", "--url", &store.url]).await;
-    scene.patch(2, json!({ "sku": "T2" })).await;
+    scene.write(Method::DELETE, "items/2", None).await;
     // The history is pruned in chunks of 1,024 changes.
     scene.import(10..1_110, 100, 5).await;
     scene.sell(1, 5).await;
     let _process = scene.relay.spawn();
-    for line in [offer("S1", 0), deleted("S2"), offer("T2", 5)] {
+    for line in [offer("S1", 0), deleted("S2"), offer("S10", 5)] {
         scene.await_line(line).await;
     }
 }
@@ -273,4 +273,21 @@ async fn transfer_reaches_receiver_with_locations() {
     scene.write(Method::POST, "transfers", Some(transfer)).await;
     line["locations"] = json!([at("main", 3), at("town", 2)]);
     scene.await_line(line).await;
+}
+
+#[tokio::test]
+async fn each_text_hears_the_item_that_it_means() {
+    let (scene, _node) = Scene::new(2).await;
+    scene.patch(1, json!({ "sku": "LAMP", "codes": ["LAMP-2024", "036000291452"] })).await;
+    let _relay = scene.relay.start().await;
+    scene.await_line(offer("LAMP-2024", 5)).await;
+    scene.sell(1, 5).await;
+    for text in ["LAMP", "LAMP-2024", "S1", "036000291452", "0036000291452"] {
+        scene.await_line(offer(text, 0)).await;
+    }
+    let code = Some(json!({ "codes": ["LAMP-2024"] }));
+    scene.write(Method::POST, "items/2/codes?take=true", code).await;
+    scene.patch(1, json!({ "codes": null })).await;
+    scene.await_line(deleted("0036000291452")).await;
+    scene.await_line(offer("LAMP-2024", 5)).await;
 }

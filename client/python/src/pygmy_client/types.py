@@ -127,7 +127,7 @@ class ChannelRefusal(TypedDict):
     """The requests of a token that were refused with one code."""
 
     code: str
-    """The `code` of the problem."""
+    """The `code` of the problem, or `late_booking` for a waiting sale that cannot be booked."""
     count: int
     """The number of requests since `first_at`."""
     detail: str
@@ -232,6 +232,13 @@ class CreatedToken(TypedDict):
     """Its name."""
     secret: str
     """The value for `Authorization: Bearer`. The store cannot show it again."""
+
+
+class DismissedSales(TypedDict):
+    """`DELETE /v1/unknown-skus`."""
+
+    orders: int
+    """The number of orders whose sales of these SKUs no longer wait."""
 
 
 class EraseCustomer(TypedDict):
@@ -501,6 +508,19 @@ class LedgerRow(TypedDict):
     """The reference in the request that changed the stock, or that of the order."""
     reservation: NotRequired[int | None]
     """`sold`: the reservation that was confirmed."""
+
+
+class LeftOutOrders(TypedDict):
+    """The orders of a token whose unknown SKUs are booked only if their reports are sent again."""
+
+    count: int
+    """Their number since the last week without any."""
+    first_order: int
+    """The lowest number of these orders."""
+    last_at: str
+    """The time of the newest one's report, RFC 3339 UTC."""
+    last_order: int
+    """The highest number of these orders."""
 
 
 class LineProblem(TypedDict):
@@ -1292,6 +1312,16 @@ Scope: TypeAlias = Literal['read', 'order', 'stock', 'admin']
 """A permission. Each one includes `read`, and `admin` includes all."""
 
 
+SharedCode = TypedDict(
+    'SharedCode',
+    {
+        'code': str,
+        'means': int,
+        'with': int,
+    },
+)
+
+
 class ShipOrder(TypedDict):
     """`POST /v1/orders/{id}/ship`."""
 
@@ -1483,8 +1513,12 @@ Transfer = TypedDict(
 class UnknownSku(TypedDict):
     """A reported SKU that no item has."""
 
+    case_of: NotRequired[int | None]
+    """The item of which the text is the barcode of a case. Do not give it that code."""
     first_at: str
     """The time of the oldest of these orders, RFC 3339 UTC."""
+    item: NotRequired[int | None]
+    """The item that has the text by now. If its sales stay in this list, `refusals` says why."""
     orders: int
     """The number of its orders."""
     sku: str
@@ -1684,6 +1718,7 @@ class ListItemsParametersQuery(TypedDict):
     """At most 200 bytes in UTF-8."""
     reorder: NotRequired[bool]
     below_zero: NotRequired[bool]
+    shared_codes: NotRequired[bool]
     location: NotRequired[str]
     refill_from: NotRequired[str]
     in_stock: NotRequired[bool]
@@ -1709,16 +1744,32 @@ class ListItemsParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class CreateItemParametersQuery(TypedDict):
+    take: NotRequired[bool]
+
+
 class GetItemParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
 
 
+class PatchItemParametersQuery(TypedDict):
+    take: NotRequired[bool]
+
+
+class PutItemParametersQuery(TypedDict):
+    take: NotRequired[bool]
+
+
 class GetItemAvailabilityParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
     max_staleness_ms: NotRequired[int]
+
+
+class AddItemCodesParametersQuery(TypedDict):
+    take: NotRequired[bool]
 
 
 class GetItemLedgerParametersQuery(TypedDict):
@@ -1906,6 +1957,10 @@ GetSalesParametersQuery = TypedDict(
 )
 
 
+class PatchItemOfSkuParametersQuery(TypedDict):
+    take: NotRequired[bool]
+
+
 class ListTokensParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
@@ -1944,6 +1999,11 @@ BookTransferParametersQuery = TypedDict(
         'replace': NotRequired[bool],
     },
 )
+
+
+class DismissUnknownSkusParametersQuery(TypedDict):
+    sku: NotRequired[str]
+    token: NotRequired[str]
 
 
 class VerifyParametersQuery(TypedDict):
@@ -2052,6 +2112,7 @@ class ChannelStatus(TypedDict):
     ignored_reports: NotRequired[IgnoredReports | None]
     last_report_at: NotRequired[str | None]
     """The time of its last accepted report or order, RFC 3339 UTC, up to 10 s too early. Missing if it has sent none."""
+    left_out: NotRequired[LeftOutOrders | None]
     location: NotRequired[str | None]
     """The token's location."""
     refusals: list[ChannelRefusal]
@@ -2283,6 +2344,8 @@ class Item(TypedDict):
     """When the item was created: log time, RFC 3339 UTC."""
     customer_limit: NotRequired[int]
     """The most units that one customer may have in orders and reservations. Missing if there is no limit."""
+    former_skus: NotRequired[list[str]]
+    """Its last four SKUs, which still name it, oldest first. Missing if it has had none."""
     id: int
     """The item number."""
     incoming: NotRequired[int]
@@ -2301,6 +2364,8 @@ class Item(TypedDict):
     """Whether sold units need a shipment. Missing if that follows `track_stock`."""
     reserved: int
     """Units held by reservations."""
+    shared_codes: NotRequired[list[SharedCode]]
+    """Only in a listing: its texts that another item has, too. Missing if there are none."""
     sku: NotRequired[str | None]
     """The shop's own stock keeping unit, unique among items. Missing if the item has none."""
     stock: int
@@ -2780,7 +2845,7 @@ class ChannelList(TypedDict):
     channels: list[ChannelStatus]
     """A row for each token that has a channel or has reported channel orders, sorted by channel."""
     unknown_skus_full: NotRequired[bool]
-    """`true` if so many sales wait for their SKUs that the store keeps no further ones. These are booked only if their reports are sent again."""
+    """`true` if so many sales wait for their SKUs that each channel has only its own room for further ones. A row then has `left_out` if that is full, too."""
 
 
 class Order(TypedDict):

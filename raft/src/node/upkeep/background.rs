@@ -174,8 +174,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// Proposes ticks while a reservation is due to expire, or the change of a location has not
-    /// reached all items. Each one does a part, and the writes of clients are applied between them.
+    /// Proposes ticks while a reservation is due to expire, an open count is outdated, or the
+    /// change of a location has not reached all items. Each one does a part, and the writes of
+    /// clients are applied between them.
     ///
     /// A tick has the time of an expiry, and announces no jump. So a clock that is wrong while no
     /// client writes leaves log time no further ahead than the reservations last.
@@ -183,8 +184,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let until = TypeConfig::<E>::now() + TICKING_MAX;
         while let Some(time) = self.log_time()
             && let Some(Some(due_ms)) = self.read_views.peek(|s| {
-                s.last_expiry_ms(time.before_jump_ms)
-                    .or(s.next_swept_item().map(|_| s.log_time_ms()))
+                let has_work =
+                    s.next_swept_item().is_some() || !s.outdated_counts(s.log_time_ms()).is_empty();
+                s.last_expiry_ms(time.before_jump_ms).or(has_work.then(|| s.log_time_ms()))
             })
             && TypeConfig::<E>::now() < until
             && self.check_disk_space().is_ok()

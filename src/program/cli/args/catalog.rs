@@ -76,6 +76,9 @@ pub(in crate::cli) struct Items {
     /// Only items with a shelf below zero or with withheld units
     #[arg(long)]
     pub(in crate::cli) below_zero: bool,
+    /// Only items with a SKU or a code that another item has, too
+    #[arg(long)]
+    pub(in crate::cli) shared_codes: bool,
     /// Only items with units or a safety stock at this location. With --in-stock, --sold-out,
     /// --available-below or --reorder, these judge the units that are available there
     #[arg(long, value_name = "NAME")]
@@ -154,6 +157,9 @@ pub(in crate::cli) struct PutItem {
     /// Your stock keeping unit, unique [default: unchanged]
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
+    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    #[arg(long)]
+    pub(in crate::cli) take: bool,
     #[command(flatten)]
     pub(in crate::cli) optional: OptionalFlags,
     /// Only create; an existing item stays unchanged
@@ -298,6 +304,9 @@ pub(in crate::cli) struct CreateItem {
     /// Your stock keeping unit, unique
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
+    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    #[arg(long)]
+    pub(in crate::cli) take: bool,
     #[command(flatten)]
     pub(in crate::cli) optional: OptionalFlags,
     #[command(flatten)]
@@ -348,6 +357,9 @@ pub(in crate::cli) struct PatchItem {
     /// A further barcode or number of a supplier, as the only change. Can be repeated
     #[arg(long, value_name = "CODE", conflicts_with = "if_version")]
     pub(in crate::cli) add_code: Vec<String>,
+    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    #[arg(long)]
+    pub(in crate::cli) take: bool,
     #[command(flatten)]
     pub(in crate::cli) switches: Switches,
     /// Only change the item if it has this version
@@ -471,4 +483,17 @@ pub(in crate::cli) struct Export {
     pub(in crate::cli) decimal: String,
     #[command(flatten)]
     pub(in crate::cli) remote: Remote,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Channels {
+    /// Drop the sales that wait for an item with this SKU, such as those of gift cards. With a * at
+    /// its end, those of all unknown SKUs that begin with the text before it
+    #[arg(long, value_name = "SKU")]
+    pub(in crate::cli) dismiss: Option<String>,
+    /// Only drop the sales that the token with this name has reported
+    #[arg(long, value_name = "NAME", requires = "dismiss")]
+    pub(in crate::cli) of_token: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Writing,
 }

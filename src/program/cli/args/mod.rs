@@ -28,8 +28,8 @@ use clap::{Args, Parser, Subcommand, builder::RangedU64ValueParser, value_parser
 
 pub(super) use self::{
     catalog::{
-        CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load, PatchItem,
-        PutItem, ReadItem, Search, Stock,
+        Channels, CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load,
+        PatchItem, PutItem, ReadItem, Search, Stock,
     },
     cluster_settings::Settings,
     facts::parse_happened_at,
@@ -203,8 +203,9 @@ Exits with 1 if one of them does not exist.")]
     /// Show the last report, the refusals and the unknown SKUs of each shop and till
     #[command(after_help = "Example:
   pygmy channels
+  pygmy channels --dismiss 'GIFT-*'
 It has a row for each token that has a channel or has reported channel orders.")]
-    Channels(Reading),
+    Channels(Channels),
     /// List the stock changes of an item, including sales, newest first
     #[command(after_help = "Example:
   pygmy ledger 5 --limit 20")]

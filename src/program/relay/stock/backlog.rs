@@ -57,7 +57,7 @@ impl Entry {
 pub(super) struct Backlog {
     pub(super) cluster_id: String,
     pub(super) queues: Queues,
-    keys: BTreeMap<u64, Key>,
+    keys: BTreeMap<u64, Vec<Key>>,
     entries: BTreeMap<Key, Entry>,
     terms: StockTerms,
 }
@@ -91,23 +91,26 @@ impl Backlog {
 
     /// Notes an item, or that it is deleted.
     pub(super) fn observe(&mut self, id: u64, item: Option<&ItemDetails>, news: News) {
-        let key = item.map(Key::of);
-        if let Some(former) = self.keys.remove(&id)
-            && Some(&former) != key.as_ref()
-            && self.entries.get(&former).is_some_and(|entry| entry.owner == id)
-        {
-            self.set(&former, Offer::DELETED, News::Moved);
+        let keys = item.map(Key::all_of).unwrap_or_default();
+        for former in self.keys.remove(&id).unwrap_or_default() {
+            if !keys.contains(&former)
+                && self.entries.get(&former).is_some_and(|entry| entry.owner == id)
+            {
+                self.set(&former, Offer::DELETED, News::Moved);
+            }
         }
-        if let Some((key, item)) = key.zip(item) {
+        let Some(item) = item else { return };
+        let offer = Offer::of(item, self.terms);
+        for key in &keys {
             let entry = self.entries.entry(key.clone()).or_default();
             // The feed does not tell what has happened before the pass.
             if news != News::None || entry.present.is_none() || entry.owner != id {
                 entry.moved_at = item.version;
             }
             entry.owner = id;
-            self.set(&key, Offer::of(item, self.terms), news);
-            self.keys.insert(id, key);
+            self.set(key, offer.clone(), news);
         }
+        self.keys.insert(id, keys);
     }
 
     fn set(&mut self, key: &Key, offer: Offer, news: News) {

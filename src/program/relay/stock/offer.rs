@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use pygmy_storage::model::barcode::usual_forms;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -9,17 +10,33 @@ use crate::{
     config::relay::StockTerms,
 };
 
-/// How a receiver finds an item. A SKU can move to another item, so it comes without a number.
+/// How a receiver finds an item. A text can move to another item, so it comes without a number.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Key {
+    /// Any text by which a channel can sell it.
     Sku(Arc<str>),
     Id(u64),
 }
 
 impl Key {
-    pub(super) fn of(item: &ItemDetails) -> Self {
-        item.sku.as_deref().map_or(Self::Id(item.id), |sku| Self::Sku(sku.into()))
+    /// The keys of an item, each once. A text that another item has, too, belongs to the item that
+    /// it sells, and has no further forms, because those may sell either item.
+    pub(super) fn all_of(item: &ItemDetails) -> Vec<Self> {
+        let mut keys = Vec::from_iter(item.sku.is_none().then_some(Self::Id(item.id)));
+        for text in item.sku.iter().chain(&item.codes).chain(&item.former_skus) {
+            let shared = item.shared_codes.iter().find(|shared| shared.code == *text);
+            if shared.is_none_or(|shared| shared.means == item.id) {
+                keys.push(Self::Sku(text.as_str().into()));
+            }
+            if shared.is_none() {
+                keys.extend(usual_forms(text).into_iter().map(|form| Self::Sku(form.into())));
+            }
+        }
+        keys.sort();
+        keys.dedup();
+        keys.shrink_to_fit();
+        keys
     }
 }
 
@@ -91,4 +108,23 @@ pub(super) struct Line {
     pub(super) key: Key,
     #[serde(flatten)]
     pub(super) offer: Offer,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn shared_text_is_a_key_of_one_item() {
+        let mut item = ItemDetails::default();
+        (item.id, item.codes) = (1, vec!["2040".into(), "036000291452".into()]);
+        let shared = json!([
+            { "code": "2040", "with": 2, "means": 2 },
+            { "code": "036000291452", "with": 3, "means": 1 },
+        ]);
+        item.shared_codes = serde_json::from_value(shared).unwrap();
+        assert_eq!(Key::all_of(&item), [Key::Sku("036000291452".into()), Key::Id(1)]);
+    }
 }

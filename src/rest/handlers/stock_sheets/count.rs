@@ -85,6 +85,18 @@ pub(super) fn complete(
         return refusal(Code::NotFound, detail);
     }
     let (mut count, now_ms) = (Stocktake::default(), wall_clock_ms().max(view.state.log_time_ms()));
+    let mut own =
+        view.count_parts().filter(|it| it.reference == reference && *it.location == *location);
+    if let Some(part) = own.find(|part| part.outdated_lines(now_ms).any(|is_outdated| is_outdated))
+    {
+        let detail = format!(
+            "The part {:?} of this count has lines that are more than a month old, so they cannot \
+             be booked. Nothing was changed. Remove that part with `undo` (pygmy count --part NAME \
+             --undo), and count its items again.",
+            part.name
+        );
+        return refusal(Code::WrongState, detail);
+    }
     counted(&sheet.request, now_ms).for_each(|(item, units, ms)| count.add(item, units, ms));
     let version = view.add_parts(&mut count, &reference, &location);
     let times = [count.first_ms(), earlier.first_ms(), sheet.request.fact.happened_ms];

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::body::{Body, Bytes};
 use http::request::Parts;
 use pygmy_client::api::{
-    IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, StockReport,
-    StockSheet, StockSheetLine, Transfer,
+    IMPORT_PROBLEMS_MAX, LINE_UNITS_MAX, REFERENCE_BYTES_MAX, StockReport, StockSheet,
+    StockSheetLine, Transfer,
 };
 use pygmy_http::{
     endpoints,
@@ -292,7 +292,7 @@ impl Sheet {
                 "needs either `item` or `sku`",
             );
             if let Some(sku) = &line.sku {
-                validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("/lines/{at}/sku"));
+                validator.check_scan(sku, format_args!("/lines/{at}/sku"));
             }
             if line.quantity > LINE_UNITS_MAX {
                 validator.check(

@@ -5,9 +5,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::checks::facts::check_time,
+    disk::level::OWN_ROOM,
     model::{
-        COUNT_AGE_DAYS, COUNT_LINES_MAX, COUNT_PARTS_MAX, CountPart, FinishCount, Outcome,
-        Rejection, StockroomRefusal,
+        COUNT_AGE_DAYS, COUNT_LINES, COUNT_PARTS, CountPart, FinishCount, Outcome, Rejection, Room,
+        StockroomRefusal,
     },
     state::State,
 };
@@ -49,11 +50,34 @@ fn check_new(state: &State, new: &CountPart) -> Result<(), Rejection> {
     let names = (&new.reference, &new.location, &new.name);
     let all = state.open_counts.all().values();
     let others = all.filter(|part| (&part.reference, &part.location, &part.name) != names);
-    let (parts, lines) = others
-        .fold((1, new.lines.len()), |(parts, lines), part| (parts + 1, lines + part.lines.len()));
-    match parts <= COUNT_PARTS_MAX && lines <= COUNT_LINES_MAX {
-        true => Ok(()),
-        false => Err(StockroomRefusal::TooManyParts.into()),
+    // The parts and the lines of each location.
+    let mut used: BTreeMap<&str, [u64; 2]> = BTreeMap::new();
+    for part in others {
+        let [parts, lines] = used.entry(&part.location).or_default();
+        (*parts, *lines) = (*parts + 1, *lines + part.lines.len() as u64);
+    }
+    let (added, own) = ([1, new.lines.len() as u64], used.get(&*new.location));
+    let is_exceeded = |(at, room): &(usize, Room)| {
+        let total: u64 = used.values().map(|one| one[*at]).sum();
+        let own = || own.map_or(0, |own| own[*at]) + added[*at];
+        !room.admits(state.level(), total + added[*at], own)
+    };
+    let Some((at, _)) = [COUNT_PARTS, COUNT_LINES].into_iter().enumerate().find(is_exceeded) else {
+        return Ok(());
+    };
+    let fullest = used.iter().max_by_key(|(_, one)| one[at]).filter(|_| state.level() >= OWN_ROOM);
+    Err(fullest
+        .map_or(StockroomRefusal::TooManyParts, |(fullest, &[parts, lines])| {
+            let (location, fullest) = (new.location.clone(), (*fullest).to_owned());
+            StockroomRefusal::NoRoomForPart { location, fullest, parts, lines }
+        })
+        .into())
+}
+
+/// Discards the counts that can no longer be booked.
+pub(crate) fn end_outdated(state: &mut State) {
+    for (reference, location) in state.outdated_counts(state.log_time_ms()) {
+        state.open_counts.remove(&reference, &location, None);
     }
 }
 

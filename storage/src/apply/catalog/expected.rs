@@ -68,7 +68,7 @@ pub(super) fn enter(
         let own = before.expected_lines().iter().filter(|line| line.reference == *reference);
         if !own.eq(&lines) {
             let mut item = Item::clone(&before);
-            item.expect(reference, lines)?;
+            item.expect(reference, lines, state.level())?;
             changed.push(item);
         }
     }

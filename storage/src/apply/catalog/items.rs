@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use super::{book_stock, codes};
+use super::{
+    book_stock,
+    names::{NewNames, hand_over_skus},
+};
 use crate::{
     apply::{
         checks::{
@@ -27,10 +30,12 @@ pub const IMPORT_REFUSALS_MAX: usize = 100;
 pub(crate) fn put(state: &mut State, put: &PutItem, by: &Author) -> Result<Outcome, Rejection> {
     let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
-    let mut item = edited(state, put.attributes(), put.id, before.as_deref())?;
+    let (mut item, names) = edited(state, put.attributes(), put.id, before.as_deref())?;
     item.lacks_first_stock |= lacks_first_stock(state, before.as_deref(), put.stock);
     let stock = changed_stock(put.stock, put.on_hand, &item);
-    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock, Shortage::Refused, by)?))
+    let item = replace(state, item, before.as_deref(), stock, Shortage::Refused, by)?;
+    names.take_from_others(state, item.id);
+    Ok(Outcome::Item(item))
 }
 
 /// Whether a request with this stock creates an item without one.
@@ -43,19 +48,19 @@ fn changed_stock(stock: Option<u64>, on_hand: Option<u64>, item: &Item) -> Optio
     on_hand.filter(|_| stock == Some(item.on_hand())).or(stock)
 }
 
-/// The item with these attributes, or a new one. Not stored yet.
-fn edited(
+/// The item with these attributes, or a new one, and the names among them. Not stored yet.
+fn edited<'a>(
     state: &State,
-    attributes: NewAttributes<'_>,
+    attributes: NewAttributes<'a>,
     id: ItemId,
     before: Option<&Item>,
-) -> Result<Item, Rejection> {
+) -> Result<(Item, NewNames<'a>), Rejection> {
     let (created_index, created_ms) = (state.index(), state.log_time_ms());
     let new = || Item { id, created_index, created_ms, ..Item::default() };
-    let new_codes = attributes.codes;
+    let names = NewNames::of(&attributes);
     let mut item = attributes.apply(before.map_or_else(new, Item::clone));
-    new_codes.map_or(Ok(()), |new| codes::set(state, &mut item, new))?;
-    Ok(item)
+    names.give(state, &mut item)?;
+    Ok((item, names))
 }
 
 /// Stores an item with new attributes, and sets its stock if one is given.
@@ -101,7 +106,7 @@ fn replace(
     }
     let renamed = before.filter(|before| before.sku != item.sku);
     let former_sku = renamed.and_then(|before| before.sku.as_deref());
-    state.hand_over_skus(&mut item, former_sku);
+    hand_over_skus(state, &mut item, former_sku);
     let item = update_renamed_item(state, item, event, former_sku);
     if before.is_none() {
         skip_used_ids(state);
@@ -115,11 +120,12 @@ pub(crate) fn create(
     by: &Author,
 ) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
-    let mut item = edited(state, create.attributes(), id, None)?;
+    let (mut item, names) = edited(state, create.attributes(), id, None)?;
     item.lacks_first_stock = create.is_stock_omitted;
     let deliveries = book_stock::plan_first(state, &item, &create.stock_at)?;
     let stock = deliveries.is_empty().then_some(create.stock);
     let item = replace(state, item, None, stock, Shortage::Refused, by)?;
+    names.take_from_others(state, id);
     state.catalog.skip_ids_below(id + 1);
     if deliveries.is_empty() {
         return Ok(Outcome::Item(item));
@@ -147,15 +153,15 @@ pub(crate) fn patch(
     let before = existing(state, id)?;
     check(patch.precondition, Some(&before))?;
     let metadata = patched_metadata(&before.metadata, patch.metadata.as_ref())?;
-    let item = edited(state, patch.attributes(metadata), id, Some(&before))?;
+    let (item, names) = edited(state, patch.attributes(metadata), id, Some(&before))?;
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
-    match item == *before && is_same_stock {
-        true => Ok(Outcome::Item(before)),
-        false => {
-            replace(state, item, Some(&before), stock, Shortage::Refused, by).map(Outcome::Item)
-        }
-    }
+    let item = match item == *before && is_same_stock {
+        true => before,
+        false => replace(state, item, Some(&before), stock, Shortage::Refused, by)?,
+    };
+    names.take_from_others(state, id);
+    Ok(Outcome::Item(item))
 }
 
 pub(crate) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, Rejection> {
@@ -206,7 +212,7 @@ fn put_row(
     stock: ImportStock,
     by: &Author,
 ) -> Result<Option<Event>, Rejection> {
-    let of_sku = row.sku.as_deref().and_then(|sku| state.catalog.skus().get(sku)).copied();
+    let of_sku = row.sku.as_deref().and_then(|sku| state.item_with_sku(sku)).map(|item| item.id);
     let id = match (row.by_sku, of_sku) {
         (false, _) => row.id,
         (true, Some(id)) => id,
@@ -219,7 +225,7 @@ fn put_row(
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
         });
     }
-    let mut item = edited(state, row.attributes(before.is_none()), id, before.as_deref())?;
+    let (mut item, names) = edited(state, row.attributes(before.is_none()), id, before.as_deref())?;
     item.lacks_first_stock |= lacks_first_stock(state, before.as_deref(), row.stock);
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
@@ -240,6 +246,7 @@ fn put_row(
     };
     let shortage = if state.level() >= TRUE_COUNTS { Shortage::Owed } else { Shortage::Refused };
     replace(state, item, before.as_deref(), stock, shortage, by)?;
+    names.take_from_others(state, id);
     if row.by_sku && of_sku.is_none() {
         state.catalog.skip_ids_below(id + 1);
     }

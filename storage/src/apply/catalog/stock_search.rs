@@ -62,7 +62,7 @@ impl<'a> Question<'a> {
                 (vec![((one.item, None), one.change)], one.reason, &one.reference)
             }
             Command::ChangeStockOfSku { sku, change: one } => (
-                vec![((state.item_with_sku(sku)?.id, None), one.change)],
+                vec![((state.item_with_sku_or_barcode(sku)?.id, None), one.change)],
                 one.reason,
                 &one.reference,
             ),

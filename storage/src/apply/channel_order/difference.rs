@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
-    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, STOCKROOM},
+    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, PLACED_UNKNOWN_SKUS, STOCKROOM},
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
         Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
@@ -138,6 +138,9 @@ impl Difference {
             return Err(Rejection::Overflow);
         }
         let (mut report, wanted) = resolve(state, last, held, reported, request, is_baseline);
+        if state.level() >= PLACED_UNKNOWN_SKUS {
+            check_places_of_unknown(state, &report, request)?;
+        }
         let now_ms = state.source().time(state.log_time_ms());
         let mut moves = Vec::with_capacity(wanted.len());
         for ((at, line), Wanted { units, gone, dated, is_new }) in
@@ -180,6 +183,21 @@ impl Difference {
         }
         Ok(Self { report, moves })
     }
+}
+
+/// Refuses a mistyped location while the sender still listens, and not when the SKU gets its item.
+fn check_places_of_unknown(
+    state: &State,
+    report: &Report,
+    request: &ChannelOrder,
+) -> Result<(), Rejection> {
+    let lines = report.unknown.keys().filter_map(|sku| request.gone.get(&**sku));
+    for name in lines.flat_map(GoneUnits::keys) {
+        if !state.locations().may_have_had(name) {
+            state.locations().find(name)?;
+        }
+    }
+    Ok(())
 }
 
 /// A report with a line for each item, still with its old numbers, and the new numbers of each.

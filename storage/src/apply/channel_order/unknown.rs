@@ -9,10 +9,10 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{Known, Reported, reuse::is_other_order};
 use crate::{
     apply::sales::reservations::still_held,
-    disk::level::{CORRECTED_UNKNOWN_SKUS, SENDERS},
+    disk::level::{CORRECTED_UNKNOWN_SKUS, OWN_ROOM, SENDERS},
     model::{
-        ChannelCall, ChannelOrder, Item, Order, OrderId, Outcome, Rejection, Report, ReportedUnits,
-        Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
+        ChannelCall, ChannelOrder, DismissedSkus, Item, Order, OrderId, Outcome, Rejection, Report,
+        ReportedUnits, Source, UnknownLine, UnknownSale, UnknownStep, UnknownUnits,
     },
     state::State,
 };
@@ -20,10 +20,18 @@ use crate::{
 type Lines = BTreeMap<Arc<str>, UnknownLine>;
 
 /// Follows a report that has unknown SKUs, or whose order has had some.
-pub(super) fn keep(state: &mut State, order: OrderId, request: &ChannelOrder) {
+pub(super) fn keep(state: &mut State, order: OrderId, last: &Report, request: &ChannelOrder) {
     let report = state.amendment(order).and_then(|row| row.report());
     let Some(report) = report.filter(|_| state.level() >= SENDERS) else { return };
-    let lines = report.unknown.iter().filter(|(_, one)| one.is_due()).map(|(sku, one)| {
+    let kept = state.unknown_sales.all().get(&order).and_then(|sale| sale.steps.last());
+    // A sale that was dismissed or left out comes back only with other units.
+    let is_dropped = |sku: &str, one: &UnknownUnits| {
+        state.level() >= OWN_ROOM
+            && last.unknown.get(sku) == Some(one)
+            && kept.is_none_or(|step| !step.lines.contains_key(sku))
+    };
+    let due = report.unknown.iter().filter(|(sku, one)| one.is_due() && !is_dropped(sku, one));
+    let lines = due.map(|(sku, one)| {
         let gone = request.gone.get(&**sku).cloned().unwrap_or_default();
         let dated = request.dated.get(&**sku).cloned().unwrap_or_default();
         (Arc::clone(sku), UnknownLine { units: one.units, gone, dated })
@@ -32,8 +40,41 @@ pub(super) fn keep(state: &mut State, order: OrderId, request: &ChannelOrder) {
     let source = Source { happened_ms, ..state.source().clone() };
     let step = UnknownStep { index: state.index(), source, lines: lines.collect() };
     let mut sale = state.unknown_sales.take(order);
+    let was_kept = !sale.steps.is_empty();
     sale.push(step);
-    state.unknown_sales.add(sale);
+    if sale.steps.is_empty() || state.unknown_sales.has_room(&sale, was_kept, state.level()) {
+        state.unknown_sales.add(sale);
+    } else if state.level() >= OWN_ROOM {
+        let (token, now_ms) = (state.source().actor.clone(), state.log_time_ms());
+        let token = token.as_deref().unwrap_or_default();
+        state.cluster.senders_mut().note_left_out(token, order, now_ms);
+    }
+}
+
+/// Drops waiting sales. A pattern spares the SKUs that have an item, and are about to be booked.
+pub(in crate::apply) fn dismiss(state: &mut State, which: &DismissedSkus) -> Outcome {
+    let is_dismissed = |sku: &str| {
+        let matches = which.sku.strip_suffix('*').is_some_and(|start| sku.starts_with(start));
+        sku.trim() == which.sku.trim() || matches && state.item_of_reported(sku).is_none()
+    };
+    let is_of_token = |sale: &&Arc<UnknownSale>| {
+        let actor = sale.source().and_then(|source| source.actor.as_deref());
+        which.token.as_deref().is_none_or(|token| actor == Some(token))
+    };
+    let mut changed = Vec::new();
+    for sale in state.unknown_sales().filter(is_of_token) {
+        if sale.skus().any(|(sku, _)| is_dismissed(sku)) {
+            let mut rest = UnknownSale::clone(sale);
+            rest.retain(|sku| !is_dismissed(sku));
+            changed.push(rest);
+        }
+    }
+    let orders = changed.len() as u64;
+    for rest in changed {
+        state.unknown_sales.take(rest.order);
+        state.unknown_sales.add(rest);
+    }
+    Outcome::SkusDismissed(orders)
 }
 
 /// Precedes a new report, which would book the kept ones at its own time, and a hold, whose units

@@ -15,7 +15,7 @@ pub(crate) fn find_line(
     name: &LineName,
 ) -> Result<usize, Rejection> {
     let owner = match name {
-        LineName::Sku(sku) => state.catalog.skus().get(sku.as_str()).copied(),
+        LineName::Sku(sku) => state.item_of_line(sku).map(|item| item.id),
         LineName::Item(_) | LineName::Position(_) => None,
     };
     let is_new_sku = |sku: &str| {

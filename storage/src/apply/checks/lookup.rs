@@ -13,14 +13,10 @@ pub(crate) fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection
     item.ok_or(Rejection::UnknownItem { line: 0, item: id })
 }
 
-/// The number of the item with a SKU, or a rejection.
-pub(crate) fn with_sku(state: &State, sku: &str) -> Result<ItemId, Rejection> {
-    state
-        .catalog
-        .skus()
-        .get(sku)
-        .copied()
-        .ok_or_else(|| Rejection::UnknownSku { line: 0, sku: sku.into() })
+/// The number of the item that was found by a SKU, or a rejection.
+pub(crate) fn with_sku(found: Option<&Arc<Item>>, sku: &str) -> Result<ItemId, Rejection> {
+    let id = found.map(|item| item.id);
+    id.ok_or_else(|| Rejection::UnknownSku { line: 0, sku: sku.into() })
 }
 
 pub(crate) fn check(precondition: Precondition, item: Option<&Item>) -> Result<(), Rejection> {

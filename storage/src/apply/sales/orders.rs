@@ -14,8 +14,8 @@ use crate::{
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Held, Item, ItemId, LineSku,
         Order, OrderCharge, OrderId, OrderLine, Outcome, Pickup, PlaceOrder, PlaceOrderLine, Queue,
-        RecordedSale, RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes,
-        units_of,
+        RecordedSale, RefusedLine, Rejection, Room, SaleTerms, check_total, text_bytes,
+        title_bytes, units_of,
     },
     state::{Owner, State},
 };
@@ -128,7 +128,9 @@ pub(crate) fn sale_terms(state: &State) -> SaleTerms {
 }
 
 fn is_full(state: &State) -> bool {
-    state.open_order_count() >= state.stock_policy().open_order_limit
+    let own = || state.orders.amendments().open_count_of(&state.source().channel) + 1;
+    let (limit, total) = (state.stock_policy().open_order_limit, state.open_order_count() + 1);
+    !Room::admits_channel(limit, state.level(), total, own)
 }
 
 /// Refuses a further open order at their limit.
@@ -357,16 +359,16 @@ fn merge_lines(
                     Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
                     None => sellable(item),
                 };
-                // The till will use the same SKU for a return or a repetition.
-                let former =
-                    item.former_skus().iter().find(|sku| requested.sku.as_deref() == Some(sku));
-                let sku = former.or(item.sku.as_ref()).filter(|_| state.level() >= LINE_SKUS);
+                // The till will use the same text for a return or a repetition.
+                let other =
+                    requested.sku.as_deref().filter(|text| item.sku.as_deref() != Some(text));
+                let sku = other.map(Arc::from).or_else(|| item.sku.clone());
                 let sum = OrderLine {
                     item: item.id,
                     title: item.title.clone(),
                     quantity: requested.quantity,
                     unit_price_cents: item.price_cents,
-                    sku: sku.cloned().map(LineSku::from),
+                    sku: sku.filter(|_| state.level() >= LINE_SKUS).map(LineSku::from),
                     is_untracked: item.is_untracked,
                     requires_shipping: item.unusual_shipping(),
                 };
@@ -397,7 +399,7 @@ fn find_item<'a>(
     is_fact: bool,
 ) -> Result<Option<&'a Arc<Item>>, Rejection> {
     let Some(sku) = &requested.sku else { return Ok(state.item(requested.item)) };
-    match if is_fact { state.item_of_fact(sku) } else { state.item_with_sku(sku) } {
+    match if is_fact { state.item_of_fact(sku) } else { state.item_with_sku_or_barcode(sku) } {
         Some(item) => Ok(Some(item)),
         None => Err(Rejection::UnknownSku { line, sku: sku.as_str().into() }),
     }

@@ -11,8 +11,8 @@ use crate::{
     },
     model::{
         Event, Held, Item, LocationRefusal, LogIndex, LogTimeMs, Outcome, PICKUP_TTL_MAX_MS,
-        Pickup, Queue, Rejection, Reservation, ReservationId, ReservationStatus, Reserve, Source,
-        WrongState,
+        Pickup, Queue, Rejection, Reservation, ReservationId, ReservationStatus, Reserve, Room,
+        Source, WrongState,
     },
     state::{Owner, State},
 };
@@ -40,7 +40,8 @@ pub(crate) fn reserve_as(
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms, pickup.is_some())?;
     let limit = state.policy().reservation_limit;
-    if state.held_count() >= limit {
+    let own = || state.holds.held_count_of(&state.source().channel) + 1;
+    if !Room::admits_channel(limit, state.level(), state.held_count() + 1, own) {
         return Err(Rejection::TooManyReservations { limit });
     }
     let expires_ms = expiry(state, request.ttl_ms)?;

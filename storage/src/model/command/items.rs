@@ -48,6 +48,9 @@ pub struct PutItem {
     /// Its further codes; `None` keeps the current ones.
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
+    /// Whether other items lose the texts that it gives to this one.
+    #[serde(with = "Since::<17>")]
+    pub takes: bool,
 }
 
 /// Switches of an item. `None` keeps the current one; a new item is active and tracked.
@@ -107,6 +110,9 @@ pub struct CreateItem {
     /// Whether the request has neither `stock` nor `stock_at`. The fingerprint leaves this out.
     #[serde(with = "Since::<17>")]
     pub is_stock_omitted: bool,
+    /// Whether other items lose the texts that it gives to this one.
+    #[serde(with = "Since::<17>")]
+    pub takes: bool,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
@@ -148,6 +154,9 @@ pub struct PatchItem {
     /// Its further codes; `None` keeps the current ones.
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
+    /// Whether other items lose the texts that it gives to this one.
+    #[serde(with = "Since::<17>")]
+    pub takes: bool,
 }
 
 /// See [`Command::DeleteItem`].
@@ -205,6 +214,9 @@ pub struct PutItemsRow {
     /// Its further codes; `None` keeps the current ones.
     #[serde(with = "Since::<16>")]
     pub codes: Option<NewCodes>,
+    /// Whether other items lose the texts that it gives to this one.
+    #[serde(with = "Since::<17>")]
+    pub takes: bool,
 }
 
 impl PutItemsRow {
@@ -263,13 +275,14 @@ pub(crate) struct NewAttributes<'a> {
     title: Option<&'a str>,
     topic: Option<&'a str>,
     price_cents: Option<u64>,
-    sku: Option<Option<&'a str>>,
+    pub(crate) sku: Option<Option<&'a str>>,
     metadata: Option<Metadata>,
     backorder_limit: Option<u64>,
     flags: ItemFlags,
     customer_limit: Option<u64>,
     /// They depend on those of other items, so [`Self::apply`] does not set them.
     pub(crate) codes: Option<&'a NewCodes>,
+    pub(crate) takes: bool,
 }
 
 impl NewAttributes<'_> {
@@ -308,6 +321,7 @@ impl PutItem {
             flags: self.flags,
             customer_limit: self.customer_limit,
             codes: self.codes.as_ref(),
+            takes: self.takes,
         }
     }
 }
@@ -324,6 +338,7 @@ impl CreateItem {
             flags: self.flags,
             customer_limit: Some(self.customer_limit),
             codes: self.codes.as_ref(),
+            takes: self.takes,
         }
     }
 }
@@ -341,6 +356,7 @@ impl PatchItem {
             flags: self.flags,
             customer_limit: self.customer_limit,
             codes: self.codes.as_ref(),
+            takes: self.takes,
         }
     }
 }
@@ -357,6 +373,7 @@ impl PutItemsRow {
             flags: self.flags,
             customer_limit: self.customer_limit,
             codes: self.codes.as_ref(),
+            takes: self.takes,
         }
     }
 }

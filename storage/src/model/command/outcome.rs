@@ -87,6 +87,8 @@ pub enum Outcome {
     NothingHeld(#[serde(with = "Added::<15>")] ()),
     /// A report of this order has a lower revision and other lines than the stored one.
     ReportIgnored(#[serde(with = "Added::<17>")] OrderId),
+    /// The waiting sales of this many orders were dropped.
+    SkusDismissed(#[serde(with = "Added::<17>")] u64),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

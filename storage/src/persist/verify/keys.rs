@@ -59,6 +59,7 @@ fn check_orders(state: &State, record: &KeyRecord, findings: &mut Findings) {
         | Outcome::TokenChanged(())
         | Outcome::StockBooked(_)
         | Outcome::NothingHeld(())
+        | Outcome::SkusDismissed(_)
         | Outcome::RegistryChanged(())
         | Outcome::NumbersSkipped(())
         | Outcome::Ticked

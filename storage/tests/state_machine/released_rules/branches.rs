@@ -31,7 +31,12 @@ pub(super) fn draw(m: &Machine, random: &mut ChaCha8Rng) -> Proposal {
         0 => set_location(some_location(random), random),
         1 => dismissal(item, random),
         2 => stockroom::random(m, item, units + 1, random.random_range(0..20)),
-        3 => m.state().bookable_orders().next().map_or(Command::Tick, Command::BookUnknownSkus),
+        3 => m
+            .state()
+            .bookable_sales()
+            .map(|sale| sale.order)
+            .next()
+            .map_or(Command::Tick, Command::BookUnknownSkus),
         4..8 => count_or_delivery(m, item, units, random),
         8..13 => channel_call(item, units, m.view().index(), random),
         _ => {

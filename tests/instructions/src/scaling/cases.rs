@@ -220,6 +220,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("unknown item", C::DismissWithheld(UNKNOWN.into())),
         ],
         BookUnknownSkus => [accepted("none due", C::BookUnknownSkus(OPEN))],
+        DismissUnknownSkus => [accepted("none waits", C::DismissUnknownSkus(Default::default()))],
         NoteRefusals => [accepted("one", C::NoteRefusals(vec![Default::default()]))],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
