@@ -1,8 +1,9 @@
 // The shops and tills: when each has last reported, what was refused, and which SKUs are unknown.
 
-import { get, url } from "./api.js";
+import { get, prepare, url } from "./api.js";
 import { giveCode } from "./codes.js";
-import { badge, button, card, empty, h, heading, link, patch, table } from "./dom.js";
+import { ask } from "./dialog.js";
+import { badge, button, card, empty, field, h, heading, link, patch, table } from "./dom.js";
 import { count, number, time } from "./format.js";
 import { poll } from "./live.js";
 import { titleOf } from "./locations.js";
@@ -14,9 +15,7 @@ const NONE = "No token has a channel, and no channel order was reported.";
 const UNKNOWN =
   "These sales have moved no stock. Giving the SKU to an item books them at once, so check the " +
   "item. Give a new item no stock and enter its deliveries, or give it what is left.";
-const FULL =
-  "The store keeps no further sales of unknown SKUs. " +
-  "Once the items exist, let the shops send their reports again.";
+const FULL = "So many sales wait that each channel has only its own room for further ones.";
 
 const tokenOf = (row) => row.token ?? "No token";
 const refusalsOf = (row) => row.refusals.reduce((sum, run) => sum + run.count, 0);
@@ -47,16 +46,50 @@ const REFUSALS = [
   ["Last", (run) => time(run.last_at)],
 ];
 
+/** Why a code would not book the sales of a SKU. */
+function remark({ item, case_of }) {
+  const named = (id) => link(`/items/${id}`, `item ${id}`);
+  if (item !== undefined) {
+    return h("p.muted", "It now means ", named(item), ". If it stays here, see the refusals.");
+  }
+  const advice = ". Report its units under that item's own code.";
+  return case_of !== undefined && h("p.muted", "A case of ", named(case_of), advice);
+}
+
+function dismiss(sku, token) {
+  ask({
+    action: "Dismiss",
+    subject: sku,
+    hint: "For lines that are no goods, such as gift cards. Their sales will never move stock.",
+    fields: [field("SKU, or the beginning of SKUs and *", "sku", { required: true, value: sku })],
+    request: (values) => prepare("DELETE", url("/v1/unknown-skus", { sku: values.sku, token })),
+    done: ({ orders }) => `The sales of ${count(orders, "order")} no longer wait.`,
+  });
+}
+
+function leftOut({ left_out: run, ...row }) {
+  const text =
+    `${tokenOf(row)}: the store had no room to keep the unknown SKUs of ${number(run.count)} of ` +
+    `the orders ${run.first_order} to ${run.last_order}. Once the items exist, let it send these ` +
+    "reports again.";
+  return h("p.note.warn", text);
+}
+
 const SKUS = [
-  ["SKU", ({ sku }) => sku, "wide"],
+  ["SKU", (row) => [row.sku, remark(row)], "wide"],
   ["Token", tokenOf],
   ["Orders", ({ sku, orders }) => link(url("/orders", { unknown_sku: sku }), number(orders))],
   ["Units", ({ units }) => number(units), "right"],
   ["Since", ({ first_at }) => time(first_at)],
   [
     "Actions",
-    ({ sku }) =>
-      can("stock") && button("Give it to an item", () => giveCode(sku, () => {}), { about: sku }),
+    ({ sku, token, item, case_of }) =>
+      can("stock") && [
+        item === undefined &&
+          case_of === undefined &&
+          button("Give it to an item", () => giveCode(sku, () => {}), { about: sku }),
+        button("Dismiss", () => dismiss(sku, token), { about: sku }),
+      ],
     "actions",
   ],
 ];
@@ -80,6 +113,7 @@ export function page({ signal }) {
     patch(
       view,
       h("div.card", overview),
+      rows.filter((row) => row.left_out).map(leftOut),
       refusals.length > 0 &&
         card("Refused in the last 7 days", table("Refusals", refusals, REFUSALS)),
       skus.length > 0 &&

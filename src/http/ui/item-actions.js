@@ -17,20 +17,23 @@ function shippingField({ requires_shipping: own }) {
   return select("Is packed and shipped", "ships", options, own?.toString());
 }
 
-/** A SKU wins over the same barcode of another item, which the store allows. */
+/** If the SKU means another item, the store refuses it unless the clerk takes it on purpose. */
 function skuField({ id, sku }) {
   const warning = h("p.note.warn", { hidden: true, role: "status" });
+  const take = h("div", { hidden: true }, checkbox("Take it from that item", "take", false));
   async function oninput({ target }) {
     const text = target.value;
     const { items = [] } = text ? await withCode(text).catch(() => ({})) : {};
     if (text !== target.value) return;
-    const other = items.find((one) => one.id !== id && one.sku !== text);
-    warning.hidden = !other;
-    warning.textContent =
-      other && `This is a code of “${other.title}”. Its scans would then mean this item.`;
+    const other = items.find((one) => one.id !== id && one.sku?.trim() !== text.trim());
+    warning.hidden = take.hidden = !other;
+    take.querySelector("input").checked = false;
+    warning.textContent = other && `In all channels, this text sells “${other.title}”.`;
   }
-  return [field("SKU (optional)", "sku", { value: sku, oninput }), warning];
+  return [field("SKU (optional)", "sku", { value: sku, oninput }), warning, take];
 }
+
+const taking = (path, { take }) => (take ? `${path}?take=true` : path);
 
 const fieldsOf = (item, currency, topics = []) => [
   field("Title", "title", { required: true, value: item.title }),
@@ -82,7 +85,7 @@ function changes(
   const after = {
     title,
     topic,
-    sku: sku ?? null,
+    sku: sku === item.sku ? (sku ?? null) : sku?.trim() || null,
     price_cents: toCents(price, currency),
     backorder_limit: Number(limits.backorder_limit),
     customer_limit: Number(limits.customer_limit),
@@ -105,7 +108,7 @@ async function creationForm() {
     hint: hasLocations() && `Its first units are booked at ${titleOf(ownLocation())}.`,
     fields: fieldsOf({}, currency, topics),
     request: (values) =>
-      prepare("POST", "/v1/items", {
+      prepare("POST", taking("/v1/items", values), {
         ...changes({}, values, currency),
         stock: values.stock ? Number(values.stock) : undefined,
       }),
@@ -121,7 +124,8 @@ function edit(item, currency) {
     submitText: "Save",
     subject: withSku(item),
     fields: fieldsOf(item, currency),
-    request: (values) => prepare("PATCH", `/v1/items/${item.id}`, changes(item, values, currency)),
+    request: (values) =>
+      prepare("PATCH", taking(`/v1/items/${item.id}`, values), changes(item, values, currency)),
     done: ({ title }) => `“${title}” is saved.`,
   });
 }

@@ -147,6 +147,7 @@ export function page(context) {
       h("div.columns", isWhole && steps(name, balances, number), steps("Price", prices, amount)),
       reservations,
       item.codes && card("Codes", h("p", item.codes.join(", "))),
+      item.former_skus && card("Former SKUs", h("p", item.former_skus.join(", "))),
       item.metadata && card("Metadata", facts(item.metadata)),
     );
     source.reveal(rows);

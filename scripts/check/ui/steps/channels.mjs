@@ -163,6 +163,12 @@ export async function unknownSkuIsGivenToItem() {
   await dialog.getByRole("radio", { name: /Tin cup/ }).check();
   await press(dialog, "Add code");
   await until("the sale is booked", async () => (await api("GET", item)).stock === 7);
+  const gift = { revision: 1, lines: [{ sku: "GIFT-7", quantity: 1, shipped: 1 }] };
+  await api("PUT", "/v1/channel-orders/north:gift", gift);
+  await see(page, "tr", "GIFT-7");
+  await page.getByRole("button", { name: /Dismiss.*GIFT-7/ }).click();
+  await press(dialog, "Dismiss");
+  await see(page, ".notice", "1 order no longer wait");
   await open(page, "/sales");
   await see(page, ".note", "No amount includes channel orders");
   await see(page, ".stats", /^Units sold.*Of them channel orders2$/);

@@ -62,7 +62,9 @@ export async function unknownScanGetsItsItem() {
   assert.deepEqual([codes, incoming, await inTown()], [[EAN], 3, 2]);
   await open(page, "/items/140");
   await fill(await openForm(page, "Edit"), { SKU: EAN });
-  await see(page, "dialog .note", "This is a code of “Glass jug”");
+  await see(page, "dialog .note", "this text sells “Glass jug”");
+  await press(page, "Save");
+  await see(page, "dialog", "belongs to JUG-1");
   await press(page, "Close");
 }
 
