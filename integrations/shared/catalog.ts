@@ -26,7 +26,8 @@ export interface CatalogCopy {
   withoutSku: Variant[];
   /** Variants that share a SKU. None is copied, because they would share one stock. */
   duplicates: Named[];
-  refused: { variant: Named; reason: string }[];
+  /** `isTaken` says that its SKU means another item, which must not be sold in its place. */
+  refused: { variant: Named; reason: string; isTaken: boolean }[];
   /** A sentence for each barcode that its item has not got. */
   refusedCodes: string[];
 }
@@ -71,7 +72,7 @@ async function copyChunk(client: Client, chunk: Named[], result: CatalogCopy): P
       else result.created.push(variant);
     } catch (error) {
       if (!isRefused(error, "invalid", "malformed", "sku_taken")) throw error;
-      result.refused.push({ variant, reason: error.message });
+      result.refused.push({ variant, reason: error.message, isTaken: error.code === "sku_taken" });
     }
   };
   await Promise.all(chunk.map(copy));

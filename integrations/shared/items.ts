@@ -31,13 +31,55 @@ export function* chunks<T>(values: readonly T[], size: number): Generator<T[]> {
   for (let at = 0; at < values.length; at += size) yield values.slice(at, at + size);
 }
 
-/** The items that exist for any number of SKUs. */
+/** The lengths of an EAN-8, a UPC, an EAN and a GTIN-14. */
+const GTIN_DIGITS = [8, 12, 13, 14];
+
+function isGtin(text: string): boolean {
+  if (!/^\d+$/.test(text) || !GTIN_DIGITS.includes(text.length)) return false;
+  const weighted = [...text].reverse().map((digit, at) => Number(digit) * (at % 2 ? 3 : 1));
+  return weighted.reduce((sum, one) => sum + one) % 10 === 0;
+}
+
+/**
+ * The SKUs of a shop that are linked to an item unasked: its present SKU, and its barcodes. A
+ * supplier's number or a former SKU may be another product in the shop.
+ */
+export function linkedSkus(item: Item): string[] {
+  const isOwn = (text: string): boolean =>
+    !item.shared_codes?.some(({ code, means }) => code === text && means !== item.id);
+  const own = item.sku ? [item.sku, item.sku.trim()] : [];
+  const codes = [...own, ...(item.codes ?? [])].filter(isOwn);
+  const barcodes = codes.flatMap((code) => {
+    const digits = code.replace(/[- ]/g, "");
+    return isGtin(code) || (digits.length > 8 && isGtin(digits)) ? [digits.replace(/^0+/, "")] : [];
+  });
+  const forms = barcodes.flatMap((digits) =>
+    GTIN_DIGITS.flatMap((length) => (length < digits.length ? [] : [digits.padStart(length, "0")])),
+  );
+  return [...new Set([...own, ...forms])];
+}
+
+/** The linked items of any number of a shop's SKUs, by these SKUs. */
 export async function itemsBySku(client: Client, skus: string[]): Promise<Map<string, Item>> {
   const items = new Map<string, Item>();
   for (const chunk of chunks([...new Set(skus)], SKUS_PER_REQUEST)) {
-    for (const item of await client.getItemsBySku(chunk)) items.set(item.sku ?? "", item);
+    const found = await client.getItemsBySku(chunk);
+    const link = async (sku: string): Promise<void> => {
+      const item =
+        found.find((one) => one.sku === sku) ??
+        found.find((one) => one.sku?.trim() === sku.trim()) ??
+        (await itemWithBarcode(client, sku));
+      if (item) items.set(sku, item);
+    };
+    await Promise.all(chunk.map(link));
   }
   return items;
+}
+
+async function itemWithBarcode(client: Client, code: string): Promise<Item | undefined> {
+  if (!isGtin(code)) return undefined;
+  const { items } = await client.request("GET", "/v1/items", { query: { code } });
+  return items.find((item) => linkedSkus(item).includes(code));
 }
 
 /** The units of a variant by location. Without one, they lie where the token books. */
@@ -45,7 +87,10 @@ export function stockOf(variant: Variant, location?: string): [string | undefine
   return variant.stockAt ? Object.entries(variant.stockAt) : [[location, variant.onHand]];
 }
 
-/** Creates an item with its stock in one write. An item that has the SKU stays as it is. */
+/**
+ * Creates an item with its stock in one write. An item that is linked to the SKU stays as it is.
+ * Throws `sku_taken` if the SKU means another item, because then a person must decide.
+ */
 export async function ensureItem(
   client: Client,
   variant: Variant & { sku: string },
@@ -68,7 +113,8 @@ export async function ensureItem(
     });
     return { item, isNew: true };
   } catch (error) {
-    const [item] = isRefused(error, "sku_taken") ? await client.getItemsBySku([variant.sku]) : [];
+    if (!isRefused(error, "sku_taken")) throw error;
+    const item = (await itemsBySku(client, [variant.sku])).get(variant.sku);
     if (!item) throw error;
     return { item, isNew: false };
   }
@@ -85,7 +131,7 @@ export async function addCodes(
 ): Promise<string[]> {
   const refusals = [];
   for (const code of new Set(codes?.map((one) => one.trim()))) {
-    if (!code || code === item.sku || item.codes?.includes(code)) continue;
+    if (!code || linkedSkus(item).includes(code) || item.codes?.includes(code)) continue;
     try {
       await client.addItemCodes(item.id, { codes: [code] });
     } catch (error) {

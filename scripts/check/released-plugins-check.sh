@@ -27,6 +27,12 @@ correct_scenes() {
         integrations/vendure/scenes/adoption.ts
     in_release sed -i 's/\(pooled: to === "town"\) }/\1, withhold_found: false }/' \
         integrations/vendure/scenes/locations.ts
+    # It also confirms that a former SKU means a new item.
+    local item='{ sku: "red", title: "Red", topic: "North", price_cents: 1, stock: 2 }'
+    local call="{ query: { take: true }, body: $item } as never"
+    local take="store.request(\"POST\", \"/v1/items\", $call)"
+    in_release sed -i "s|eventually(() => business.item(\"red\"))|$take|" \
+        integrations/medusa/scenes/month.ts
     # The released plugin for Medusa sells a new product only after its outbox has created the item.
     in_release sed -i 's/^  await west.offer([^;]*);$/& await west.idle();/' \
         integrations/medusa/scenes/{branches,levels,month}.ts

@@ -32,6 +32,7 @@ const SCENES = {
   "month: a pre-order that ends": month.preOrder,
   "month: SKUs that are corrected in both systems": month.correctedSkus,
   "month: SKUs that other items have": month.confusedSkus,
+  "month: a barcode and a supplier's number as SKUs": month.codesAsSkus,
   "month: a clerk's reservation, and one that Medusa leaves behind": month.clerksReservation,
   "month: an emptied cart": month.emptiedCart,
   "a product that is bought before Pygmy has it": levels.brandNewProduct,

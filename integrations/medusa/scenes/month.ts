@@ -80,7 +80,12 @@ export async function confusedSkus(business: Business): Promise<void> {
   assert.deepEqual(await west.levels("red"), { West: [2, 0] });
   assert.match(west.log(), /is not shared, because Pygmy's item red has the stock of/);
   await store.patchItemBySku("red", { sku: "blue" });
-  await eventually(() => business.item("red"));
+  // A till may still sell the blue cups as red ones, so the office must confirm the new meaning.
+  await eventually(() => assert.match(west.log(), /cannot create red.*belongs to blue/));
+  await west.offerKit("red cups", { red: 1 });
+  await assert.rejects(Cart.held(west, { "red cups": 1 }), UNAVAILABLE);
+  const body = { sku: "red", title: "Red", topic: "North", price_cents: 1, stock: 2 };
+  await store.request("POST", "/v1/items", { query: { take: true }, body });
   business.arrive("blue", 10);
   business.arrive("red", 2);
 
@@ -164,4 +169,25 @@ export async function emptiedCart(business: Business): Promise<void> {
   await expect(2, 0);
   await cart.change("pan", 0);
   await expect(0, 0);
+}
+
+/** The tills sell the urn by its barcode. The bowl's SKU is the urn's number at its supplier. */
+export async function codesAsSkus(business: Business): Promise<void> {
+  const { west, store } = business;
+  const [barcode, ofSupplier] = ["4006381333931", "2040"];
+  const urn = { sku: "urn", title: "Urn", topic: "North", price_cents: 1, stock: 10 };
+  const { id } = await store.createItem({ ...urn, codes: [barcode, ofSupplier] });
+  await west.offer(barcode, 10);
+  await west.offer(ofSupplier, 3);
+  await west.idle();
+  assert.deepEqual(await store.getItemsBySku([barcode, ofSupplier]), []);
+  await Cart.paid(west, { [barcode]: 2 });
+  await assert.rejects(Cart.held(west, { [ofSupplier]: 1 }), UNAVAILABLE);
+
+  await west.post(`inventory-items/${west.items.get(ofSupplier)}`, { sku: "own bowl" });
+  await west.idle();
+  await Cart.paid(west, { [ofSupplier]: 1 });
+  await west.idle();
+  const items = [await store.getItem(id), await business.item("own bowl")];
+  assert.deepEqual(items.map(({ available }) => available), [8, 2]);
 }

@@ -101,6 +101,12 @@ export async function createItems(ids: string[] | null): Promise<CatalogCopy> {
   // A restore may have taken back a new SKU, and the item must not be created under that one.
   const older = await sql<{ id: string }>(`SELECT id ${uncreated} AND number > 0`, !ids, ids);
   if (older.length > 0) await linkedItems(older.map(({ id }) => id));
+  // A clerk may have corrected a SKU that meant another item.
+  await sql(
+    `UPDATE pygmy.item SET sku = names.skus[1], skus = names.skus FROM ${shareable()}
+     WHERE item.id = i.id AND is_doubled AND number IS NULL AND (? OR item.id = ANY(?))`,
+    !ids, ids,
+  );
   const links = await sql<Pick<Variant, "id" | "sku" | "onHand"> & Levels>(
     `SELECT id, sku, opening::float8 AS "onHand", opening_at AS levels, false AS "followsPygmy"
      ${uncreated}`,
@@ -112,10 +118,19 @@ export async function createItems(ids: string[] | null): Promise<CatalogCopy> {
   const progress = (line: string): void => log.info(line);
   const copy = await copyCatalog(client, variants, { location: settings.location, progress });
   for (const { variant } of copy.refused) noted.delete(variant.id);
+  const taken = takenIds(copy);
+  if (taken.length > 0) {
+    await sql("UPDATE pygmy.item SET is_doubled = true WHERE id = ANY(?)", taken);
+  }
   if (noted.size === 0) return copy;
   await sql(
     "UPDATE pygmy.item SET is_created = true, is_own = is_own OR id = ANY(?) WHERE id = ANY(?)",
     copy.created.map(({ id }) => id), [...noted.keys()],
   );
   return copy;
+}
+
+/** The inventory items whose SKUs mean other items. A report would book their sales on these. */
+export function takenIds({ refused }: CatalogCopy): string[] {
+  return refused.flatMap(({ variant, isTaken }) => (isTaken ? [variant.id] : []));
 }

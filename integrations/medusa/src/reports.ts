@@ -2,7 +2,7 @@
 
 import { isRefused } from "pygmy-client";
 
-import { createItems } from "./catalog.js";
+import { createItems, takenIds } from "./catalog.js";
 import { linkedItems } from "./links.js";
 import { pickupOf } from "./places.js";
 import { reserveAt } from "./reservations.js";
@@ -89,7 +89,8 @@ export async function reportOrder(
   if (!sale) return undefined;
   const { reference, revision } = sale;
   const parts = await readParts(id);
-  await createItems(parts.map(({ item }) => item));
+  const taken = takenIds(await createItems(parts.map(({ item }) => item)));
+  await expectItems(id, parts.filter(({ item }) => taken.includes(item)));
   // Pygmy never takes units that were reported as shipped before their item was created. An item
   // that a restore has lost comes back with its first stock, so its shipments must wait for it.
   const moved = parts.filter(({ shipped }) => shipped > 0);

@@ -4,7 +4,7 @@ import { container } from "@medusajs/framework";
 import type { IInventoryService } from "@medusajs/framework/types";
 import { isRefused, PygmyError } from "pygmy-client";
 
-import { createItems } from "./catalog.js";
+import { createItems, takenIds } from "./catalog.js";
 import { refreshLevels } from "./levels.js";
 import { linkedItems } from "./links.js";
 import { isShared, type Pickup } from "./places.js";
@@ -76,7 +76,9 @@ export async function reportReservation(id: string, isLast = false): Promise<voi
   const pickup_location = settings.locations?.[row?.location_id ?? ""];
   const lines = [];
   if (row) {
-    await createItems([row.item]);
+    if (takenIds(await createItems([row.item])).length > 0) {
+      throw new Error(`${row.sku} means another item in Pygmy; see "Correct a SKU"`);
+    }
     const sku = (await linkedItems([row.item])).get(row.item)?.sku ?? row.sku;
     const { quantity, backorder } = row;
     lines.push({ sku, quantity, shipped: isLast ? quantity : 0 });

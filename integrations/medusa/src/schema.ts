@@ -51,7 +51,7 @@ const TABLES = `
 /**
  * The number and the creation time name Pygmy's item. `skus` are those that Medusa had last, and
  * `corrected` those of them that a clerk has entered since the item was shared. `is_doubled` says
- * that such a SKU is that of another item. `is_earlier` marks the rows that version 0.6.0 writes.
+ * that one of its SKUs means another item. `is_earlier` marks the rows that version 0.6.0 writes.
  */
 const ITEM_COLUMNS = `ALTER TABLE pygmy.item
   ADD IF NOT EXISTS number bigint, ADD IF NOT EXISTS created_at text,

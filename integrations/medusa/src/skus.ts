@@ -3,7 +3,7 @@
 import type { Item } from "pygmy-client";
 
 import { ownerOf, SKUS } from "./schema.js";
-import { addCodes } from "./shared/items.js";
+import { addCodes, linkedSkus } from "./shared/items.js";
 import { shop, sql } from "./shop.js";
 
 interface Names {
@@ -36,7 +36,7 @@ export async function compareSkus(items: Map<string, Item>): Promise<void> {
       const update = "UPDATE pygmy.item SET skus = ?, corrected = ?, is_doubled = ? WHERE id = ?";
       await sql(update, skus, corrected, isDoubled, id);
     }
-    const other = skus.find((sku) => sku !== item.sku);
+    const other = skus.find((sku) => !linkedSkus(item).includes(sku.trim()));
     const faultOf = (lacking: string[]): string => String([item.sku, other, isDoubled, lacking]);
     if (!other) faults.delete(id);
     if (!other || faults.get(id) === faultOf(codes)) continue;
@@ -67,7 +67,7 @@ async function hasDouble(skus: string[]): Promise<boolean> {
   return strangers.length > 0;
 }
 
-/** Pygmy has the same goods as a second item, whose units the other systems sell. */
+/** Its SKU means another item in Pygmy, whose units the other systems sell. */
 export class DoubledItem extends Error {}
 
 export async function refuseDoubles(ids: string[]): Promise<void> {

@@ -92,6 +92,22 @@ export async function duplicatedProduct(business: Business): Promise<void> {
   await expectStock(business, { fig: [5, 0], plum: [0, 0] });
 }
 
+/** The tills sell the vase by its barcode, which is its SKU in this shop. */
+export async function codeAsSku(business: Business): Promise<void> {
+  const { east, store } = business;
+  const [barcode, ofSupplier] = ["4006381333931", "2040"];
+  await adoption(business);
+  const vase = { sku: "vase", title: "Vase", topic: "Home", price_cents: 9, stock: 10 };
+  const { id } = await store.createItem({ ...vase, codes: [barcode, ofSupplier] });
+  await assert.rejects(east.offer(ofSupplier, 3), /belongs to vase/);
+  await east.offer(barcode, 10);
+  assert.deepEqual(await store.getItemsBySku([barcode, ofSupplier]), []);
+  const purchase = await eventually(() => Purchase.held(east, { [barcode]: 2 }));
+  await purchase.pay("transfer");
+  await store.changeStock(id, { delta: -3, reason: "damaged" });
+  await eventually(async () => assert.deepEqual(await east.counters(barcode), [7, 2]));
+}
+
 /** One payment arrives between the two corrections, and one after them. */
 export async function correctedSku(business: Business): Promise<void> {
   const { north, store } = business;

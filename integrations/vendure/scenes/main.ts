@@ -45,6 +45,7 @@ const SCENES: Scenes = {
   "east: a shop that already sells connects": adoption.adoption,
   "east: new variants and stock edits": catalog.newVariants,
   "east: a token for orders, and a second listing": catalog.tokenForOrders,
+  "east: a barcode and a supplier's number as SKUs": catalog.codeAsSku,
   "east: a duplicated product": catalog.duplicatedProduct,
   "east: the search index and the dashboard follow": catalog.searchIndex,
   "east: a restart": recovery.restart,

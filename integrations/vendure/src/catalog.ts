@@ -24,7 +24,7 @@ import { ADOPTED, PygmyBooking } from "./booking.js";
 import { sum } from "./lines.js";
 import { recall } from "./memory.js";
 import { Mirror } from "./mirror.js";
-import { addCodes, ensureItem } from "./shared/items.js";
+import { addCodes, ensureItem, itemsBySku } from "./shared/items.js";
 import { onHandAt } from "./shared/locations.js";
 import { forwardStockEdit } from "./shared/stock-edits.js";
 import { log, Store } from "./store.js";
@@ -84,7 +84,7 @@ export class Catalog implements OnModuleInit {
 
   private async itemOf(sku: string): Promise<Item | undefined> {
     if (!sku.trim()) return undefined;
-    return (await this.store.forClerk(FAILED, () => this.store.client.getItemsBySku([sku])))[0];
+    return (await this.store.forClerk(FAILED, () => itemsBySku(this.store.client, [sku]))).get(sku);
   }
 
   private mayWrite(): Promise<boolean> {

@@ -4,18 +4,20 @@ import { ProductVariant, StockLevel } from "@vendure/core";
 import type { Item } from "pygmy-client";
 import { type EntityManager, In, Index, IsNull } from "typeorm";
 
+import { linkedSkus } from "./shared/items.js";
+
 /** The most that Vendure's columns take. */
 const UNITS_MAX = 2 ** 31 - 1;
 
 // Vendure has no such index, so each change of an item would scan all variants.
 Index("IDX_pygmy_variant_sku")(ProductVariant.prototype, "sku");
 
-/** The variants with the SKUs of these items, each with its counters and its item. */
+/** The variants that are linked to these items, each with its counters and its item. */
 export async function variantsOf(
   db: EntityManager,
   items: Item[],
 ): Promise<[ProductVariant, Item][]> {
-  const bySku = new Map(items.flatMap((item) => (item.sku ? [[item.sku, item]] : [])));
+  const bySku = new Map(items.flatMap((item) => linkedSkus(item).map((sku) => [sku, item])));
   const variants = await db.find(ProductVariant, {
     where: { sku: In([...bySku.keys()]), deletedAt: IsNull() },
     relations: { stockLevels: true },

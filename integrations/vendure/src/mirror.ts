@@ -29,9 +29,10 @@ export class Mirror {
 
   async copy(ctx: RequestContext, items: Item[], haveChanged = false): Promise<void> {
     const { manager } = this.db.getRepository(ctx, StockLevel);
-    this.stock.remember(items);
+    const linked = await variantsOf(manager, items);
+    this.stock.remember(linked.map(([{ sku }, item]) => [sku, item]));
     const changes = [];
-    for (const [productVariant, item] of await variantsOf(manager, items)) {
+    for (const [productVariant, item] of linked) {
       const { stockOnHand, stockAllocated } = stockOf(item, this.store.settings.location);
       const isWritten =
         item.track_stock !== false &&

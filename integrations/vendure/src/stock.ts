@@ -19,6 +19,7 @@ import { type Item, PygmyError, type Reservation } from "pygmy-client";
 import { In } from "typeorm";
 
 import { sum } from "./lines.js";
+import { itemsBySku } from "./shared/items.js";
 import { onHandAt } from "./shared/locations.js";
 import { LOG_CONTEXT, Store } from "./store.js";
 
@@ -71,11 +72,11 @@ export class SharedStock extends BaseStockLocationStrategy {
     return (await loader.load(variant)) ?? { stockOnHand, stockAllocated };
   }
 
-  /** A requested SKU without an item is out of stock. */
-  remember(items: Item[], requested: string[] = []): void {
+  /** Takes items by the shop's SKUs. A requested SKU without an item is out of stock. */
+  remember(items: Iterable<[string, Item]>, requested: string[] = []): void {
     const stocks = new Map(requested.map((sku) => [sku, NOTHING]));
     const { location } = this.store.settings;
-    for (const item of items) if (item.sku) stocks.set(item.sku, stockOf(item, location));
+    for (const [sku, item] of items) stocks.set(sku, stockOf(item, location));
     for (const [sku, stock] of stocks) {
       if (stock === NOTHING) this.store.warnOfUnknown(sku);
       this.known.delete(sku);
@@ -121,10 +122,10 @@ export class SharedStock extends BaseStockLocationStrategy {
     // A job may write the stock into the search index, where a stale number would stay.
     const reader = ctx.req || orders.queryRunner ? pages : client;
     try {
-      const items = await ask(() => reader.getItemsBySku(skus));
+      const items = await ask(() => itemsBySku(reader, skus));
       this.remember(items, skus);
       const id = ctx.session?.activeOrderId;
-      if (!id || !items.some(({ reserved }) => reserved > 0)) return undefined;
+      if (!id || ![...items.values()].some(({ reserved }) => reserved > 0)) return undefined;
       const cart = await orders.findOneBy({ id, active: true });
       return cart ? (await ask(() => this.store.holdsOf(cart, "held", pages))).at(-1) : undefined;
     } catch (error) {
