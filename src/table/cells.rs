@@ -9,7 +9,9 @@ use std::borrow::Cow;
 use crate::{Fault, lines::Record};
 
 /// The most cells of a record.
-const CELLS_MAX: usize = 2_000;
+pub(super) const CELLS_MAX: usize = 2_000;
+/// The fault of a record with more.
+pub(super) const TOO_MANY_CELLS: &str = "has too many cells";
 
 /// What is known about the value of a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +64,7 @@ pub(super) fn parse(record: &Record, separator: u8) -> Result<Vec<Cell<'_>>, Fau
     let mut rest = text;
     loop {
         if cells.len() == CELLS_MAX {
-            return Err(Fault::row("has too many cells"));
+            return Err(Fault::row(TOO_MANY_CELLS));
         }
         let quoted = rest.trim_start_matches(is_blank).strip_prefix('"');
         let (cell, after) = match quoted {

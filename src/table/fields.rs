@@ -25,6 +25,8 @@ pub struct ItemValues {
     pub has_default_topic: bool,
     pub price_cents: Option<u64>,
     pub stock: Option<u64>,
+    /// The parts of the stock by the names of their locations. Empty if all is at `main`.
+    pub stock_at: Vec<(String, u64)>,
     pub optional: OptionalFields,
     pub inferred: Inferred,
 }
@@ -293,6 +295,7 @@ impl From<ItemFileRow> for ItemValues {
             inferred: Inferred::default(),
             price_cents: Some(row.price_cents),
             stock: row.stock,
+            stock_at: Vec::new(),
         }
     }
 }

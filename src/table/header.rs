@@ -89,8 +89,13 @@ pub(super) fn locate(
     let text = &text[..text.len().min(BYTES_MAX.max(record_max + 1))];
     let mut best: Option<(usize, u8, usize, Vec<Record>)> = None;
     let mut widest: Option<(usize, u8, usize, Vec<Record>)> = None;
+    let mut too_wide = None;
     for separator in SEPARATORS {
         let records = first_records(text, separator, record_max)?;
+        let is_too_wide = |record: &&Record| {
+            cells::parse(record, separator).is_err_and(|it| it.detail == cells::TOO_MANY_CELLS)
+        };
+        too_wide = too_wide.or(records.iter().find(is_too_wide).map(|record| record.line));
         let Some(first) = records.first() else { return Ok(None) };
         let width = cells::parse(first, separator).map_or(0, |cells| cells.len());
         let rows = records.iter().map(|record| cells::parse(record, separator).unwrap_or_default());
@@ -101,6 +106,13 @@ pub(super) fn locate(
         } else if widest.as_ref().is_none_or(|(most, ..)| width > *most) {
             widest = Some((width, separator, 0, records));
         }
+    }
+    // Another separator would read that row as one cell.
+    if let Some(line) = too_wide.filter(|_| best.is_none()) {
+        return Err(Refusal::malformed(format!(
+            "Line {line} has more than {} columns. Remove those that are not needed.",
+            cells::CELLS_MAX
+        )));
     }
     // Without a header, the names of the first row are named in the refusal.
     let Some((_, separator, position, records)) = best.or(widest) else { return Ok(None) };

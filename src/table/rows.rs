@@ -184,7 +184,9 @@ impl RowReader {
         line: u64,
         cells: &[Cell<'_>],
     ) -> Option<Result<ItemValues, Fault>> {
-        self.is_sampled = true;
+        if !std::mem::replace(&mut self.is_sampled, true) {
+            self.products.forget_preceding();
+        }
         if self.shared_titles.take().is_some_and(|titles| !titles.are_found) {
             self.columns.leave_out_choices();
             self.roles.retain(|(_, role)| *role != Role::Choice);
@@ -209,7 +211,9 @@ impl RowReader {
             Ok(Share::Itself) => {}
             Ok(Share::All(units)) => row.set(Field::Stock, units.to_string()),
             Ok(Share::Nothing) => {
-                self.remark(FURTHER_LOCATION, line);
+                if self.columns.locations.is_none() {
+                    self.remark(FURTHER_LOCATION, line);
+                }
                 return None;
             }
             Err(detail) => {
@@ -217,12 +221,24 @@ impl RowReader {
             }
         }
         let read = self.item(line, &mut row).transpose();
+        let read = read.map(|item| item.and_then(|item| self.locate_stock(item, cells)));
         self.link = row.link.take().filter(|_| read.is_some());
         if matches!(read, Some(Err(_))) {
             return read;
         }
         row.remarks.into_iter().for_each(|remark| self.remark(remark, line));
         read
+    }
+
+    /// Divides the stock of an item among the locations of its rows.
+    fn locate_stock(&self, mut item: ItemValues, cells: &[Cell<'_>]) -> Result<ItemValues, Fault> {
+        let Some(tally) = self.tally.as_ref().filter(|_| item.stock.is_some()) else {
+            return Ok(item);
+        };
+        item.stock_at = tally.stock_at(cells, self.decimal()).map_err(Fault::row)?;
+        let located = item.stock_at.iter().map(|(_, units)| *units).reduce(u64::saturating_add);
+        item.stock = located.or(item.stock);
+        Ok(item)
     }
 
     fn remark(&mut self, remark: Remark, line: u64) {
@@ -234,6 +250,7 @@ impl RowReader {
 
     /// Call after a row that cannot be read. It may be the product of the next variants.
     pub(super) fn forget_product(&mut self) {
+        self.products.forget_preceding();
         self.last_product = self.last_product.take().map(|_| LastProduct::default());
     }
 

@@ -23,6 +23,11 @@ pub(crate) const NAMES: Names = Names {
     parts: "sku code item product arti part ref",
 };
 
+/// Parts of the names of barcodes, and of the numbers that other companies give to the goods.
+pub(crate) const BARCODE_PARTS: &str = "barcode gtin ean upc isbn strichcode codebarre";
+pub(crate) const SUPPLIER_PARTS: &str = "supplier vendor manufacturer mfr mfg lieferant hersteller \
+                                         fournisseur proveedor fornitore leverancier";
+
 /// Whether a column may only number the lines, as 1, 2, 3 or 10, 20, 30.
 pub(crate) fn numbers_lines<F>(column: &Column<F>) -> bool {
     let is_small = |value: &String| value.parse().is_ok_and(|number: u8| number < 100);

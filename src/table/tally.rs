@@ -4,21 +4,23 @@
 //! which must be clear before the first of them is stored.
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeMap, HashMap},
     hash::{BuildHasher, Hash, Hasher, RandomState},
 };
 
 use crate::{
     DecimalMark, ItemValues, Refusal,
     cells::{Cell, Kind, is_invisible},
-    columns::Columns,
+    columns::{Columns, LocationColumn},
     fields::Field,
     marks::unmarked,
     number,
     profiles::{Origin, Role},
+    short,
 };
 
-/// The most items that are compared, and the most further locations. They take 24 MiB.
+/// The most items that are compared, and the most further locations. They take 26 MiB, and up to
+/// 30 MiB more if these locations are those of the store.
 const ENTRIES_MAX: usize = 225_000;
 
 /// What the rows of an item say.
@@ -27,11 +29,15 @@ struct Total {
     first_line: u64,
     /// The hashes of the first row's location, stock and other fields.
     first: [u64; 3],
+    /// That of its cells that feed nothing.
+    unused: u32,
     /// `None` if a row has no valid number.
     units: Option<i64>,
     /// The first line that does not fit the others, or 0.
     odd_line: u64,
     is_sum: bool,
+    /// Whether that line has the same stock, and differs only in cells that feed nothing.
+    is_only_doubtful: bool,
 }
 
 /// What a row of a table with locations stands for.
@@ -51,11 +57,19 @@ pub(crate) struct Tally {
     stock: usize,
     locations: Vec<usize>,
     others: Vec<usize>,
+    unused: Vec<usize>,
     width: usize,
     hasher: RandomState,
     items: HashMap<u64, Total>,
     /// The hash of the stock of an item at each location but its first.
     parts: HashMap<u64, u64>,
+    /// Whether the rows of an item differ both in their stock and in a cell that feeds nothing.
+    /// That cell may name a place, so rows with equal stock can be parts, too.
+    has_unnamed_parts: bool,
+    /// The column of the store's locations, and the units of each item at those other than its
+    /// first.
+    store_locations: Option<LocationColumn>,
+    shelves: HashMap<u64, Vec<(String, i64)>>,
 }
 
 impl Tally {
@@ -67,6 +81,7 @@ impl Tally {
         let is_grouped = has_groups && columns.profile.origin == Origin::Shop;
         let locations = all().filter(|(_, it)| it.role == Some(Role::Location));
         let others = all().filter(|(_, it)| it.feeds().is_some_and(|it| it != Field::Stock));
+        let unused = all().filter(|(_, it)| it.feeds().is_none());
         let is_by_title = !columns.has_key() && all().all(|(_, it)| it.role != Some(Role::Choice));
         Some(Self {
             id: place(Field::Id),
@@ -74,10 +89,14 @@ impl Tally {
             stock: place(Field::Stock).filter(|_| !is_grouped)?,
             locations: locations.map(|(at, _)| at).collect(),
             others: others.map(|(at, _)| at).collect(),
+            unused: unused.map(|(at, _)| at).collect(),
             width: columns.all.len(),
             hasher: RandomState::new(),
             items: HashMap::new(),
             parts: HashMap::new(),
+            has_unnamed_parts: false,
+            store_locations: columns.locations.clone(),
+            shelves: HashMap::new(),
         })
     }
 
@@ -96,17 +115,24 @@ impl Tally {
             return Ok(());
         }
         let Some(key) = self.key_of(cells) else { return Ok(()) };
-        let is_text = cells.get(self.stock).is_none_or(|cell| cell.kind == Kind::Text);
-        let decimal = if is_text { decimal } else { Some(DecimalMark::Point) };
-        let units = number::signed(stock, |text| number::whole(text, decimal)).ok();
-        let units = units.and_then(|units| i64::try_from(units).ok()).filter(|_| is_whole);
+        let units = self.units(cells, decimal).filter(|_| is_whole);
         let others = if adds_up { &self.others[..] } else { &[] };
         let [location, others] = [&self.locations[..], others].map(|at| self.hash(cells, at));
         let own = self.hasher.hash_one(units.ok_or(stock));
+        #[allow(clippy::cast_possible_truncation, reason = "any bits of a hash serve")]
+        let unused = self.hash(cells, &self.unused) as u32;
         let Some(total) = self.items.get_mut(&key) else {
             if self.items.len() < ENTRIES_MAX {
                 let first = [location, own, others];
-                let total = Total { first_line: line, first, units, odd_line: 0, is_sum: false };
+                let total = Total {
+                    first_line: line,
+                    first,
+                    unused,
+                    units,
+                    odd_line: 0,
+                    is_sum: false,
+                    is_only_doubtful: false,
+                };
                 self.items.insert(key, total);
             }
             return Ok(());
@@ -124,14 +150,22 @@ impl Tally {
             }
             None => {
                 self.parts.insert(part, own);
+                if let Some(column) = &self.store_locations {
+                    let shelf = (short(text(cells, Some(column.at))), units.unwrap_or(0));
+                    self.shelves.entry(key).or_default().push(shelf);
+                }
                 total.units = total.units.zip(units).and_then(|(sum, more)| sum.checked_add(more));
                 total.is_sum = true;
                 let has_no_stock = stock.is_empty() && own == total.first[1];
                 others == total.first[2] && (total.units.is_some() || has_no_stock)
             }
         };
-        if !fits && total.odd_line == 0 {
-            total.odd_line = line;
+        let is_other_row = !adds_up && unused != total.unused;
+        self.has_unnamed_parts |= is_other_row && !fits;
+        if !fits && (total.odd_line == 0 || total.is_only_doubtful) {
+            (total.odd_line, total.is_only_doubtful) = (line, false);
+        } else if is_other_row && total.odd_line == 0 && units != Some(0) {
+            (total.odd_line, total.is_only_doubtful) = (line, true);
         }
         Ok(())
     }
@@ -150,10 +184,39 @@ impl Tally {
         }
     }
 
+    /// The units of the row's item at each location of the store. Empty if all are at `main`.
+    /// Errors: why the row is refused.
+    pub(crate) fn stock_at(
+        &self,
+        cells: &[Cell<'_>],
+        decimal: Option<DecimalMark>,
+    ) -> Result<Vec<(String, u64)>, String> {
+        let Some(column) = &self.store_locations else { return Ok(Vec::new()) };
+        let further = self.key_of(cells).and_then(|key| self.shelves.get(&key));
+        let further = further.into_iter().flatten().map(|(label, units)| (&**label, *units));
+        let first = (text(cells, Some(column.at)), self.units(cells, decimal).unwrap_or(0));
+        let mut shelves = BTreeMap::<&str, i128>::new();
+        for (label, units) in further.chain([first]) {
+            *shelves.entry(column.name(label)?).or_default() += i128::from(units);
+        }
+        if shelves.keys().all(|name| *name == LocationColumn::MAIN) {
+            return Ok(Vec::new());
+        }
+        let shelf = |(name, units): (&str, i128)| (name.to_owned(), units.try_into().unwrap_or(0));
+        Ok(shelves.into_iter().map(shelf).collect())
+    }
+
     /// Two lines that disagree about the stock of this item.
     pub(crate) fn contradiction(&self, item: &ItemValues) -> Option<[u64; 2]> {
         let total = self.items.get(&self.key(item.id, item.sku.as_deref().unwrap_or_default())?)?;
-        (total.odd_line > 0).then_some([total.first_line, total.odd_line])
+        let counts = !total.is_only_doubtful || self.has_unnamed_parts;
+        (total.odd_line > 0 && counts).then_some([total.first_line, total.odd_line])
+    }
+
+    fn units(&self, cells: &[Cell<'_>], decimal: Option<DecimalMark>) -> Option<i64> {
+        let cell = cells.get(self.stock)?;
+        let decimal = if cell.kind == Kind::Text { decimal } else { Some(DecimalMark::Point) };
+        number::signed(&cell.text, |text| number::whole(text, decimal)).ok()?.try_into().ok()
     }
 
     fn key_of(&self, cells: &[Cell<'_>]) -> Option<u64> {

@@ -53,6 +53,7 @@ const SOURCES = {
   loyverse: "Loyverse",
   ebay: "eBay",
   vendure: "Vendure",
+  bigcommerce: "BigCommerce",
 };
 const nameOf = (field) => FIELDS[field] ?? field;
 

@@ -2,12 +2,12 @@
 
 use crate::{cells::Cell, folded};
 
-/// In a map, `(none)=topic` says that a table without topics is a catalog, and `(none)=quantity`
-/// that each row is one unit.
+/// In a map, `(none)=topic` says that a table without topics is a catalog, `(none)=sku` that no
+/// column has the SKUs, and `(none)=quantity` that each row is one unit.
 pub(crate) const NO_COLUMN: &str = "(none)";
 
 /// What a column can be mapped to.
-pub(crate) trait Target: Copy {
+pub(crate) trait Target: Copy + PartialEq {
     fn parse(name: &str) -> Option<Self>;
 
     /// The name that [`Target::parse`] accepts for it.
@@ -86,9 +86,9 @@ impl<T: Target> Map<T> {
         })
     }
 
-    /// The field that it gives to [`NO_COLUMN`].
-    pub(crate) fn without_column(&self) -> Option<T> {
-        self.get_exact(NO_COLUMN).flatten()
+    /// Whether it gives this field to [`NO_COLUMN`].
+    pub(crate) fn has_no_column_for(&self, field: T) -> bool {
+        self.0.iter().any(|mapping| mapping.column == NO_COLUMN && mapping.field == Some(field))
     }
 
     /// The number of known names in a row, by which the header is found.

@@ -2,12 +2,23 @@
 //! does not tell a person what a column holds, so a question shows some values. They also keep a
 //! column of words from being offered as the stock.
 
+use std::{
+    collections::HashSet,
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+};
+
 use crate::cells::Cell;
 
 const VALUES_MAX: usize = 3;
 const VALUE_CHARS_MAX: usize = 24;
 /// The rows that are looked at.
 const ROWS_MAX: usize = 1000;
+/// The columns whose different values are counted. Their hashes take 4 MiB.
+const COUNTED_COLUMNS_MAX: usize = 200;
+/// The share of the rows that a key tells apart, in percent. Real exports have gaps and twins.
+const KEY_PERCENT_MIN: usize = 75;
+/// A shorter number is more likely a count than a code.
+const CODE_DIGITS_MIN: usize = 4;
 
 /// What all cells of a column have in common.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -42,6 +53,8 @@ pub(crate) struct Values {
     pub(crate) shape: Shape,
     /// Whether any row has a digit other than 0, also beyond the first rows.
     pub(crate) is_nonzero: bool,
+    /// Whether most rows have a value of their own in it.
+    pub(crate) is_key: bool,
 }
 
 impl Values {
@@ -63,6 +76,15 @@ impl Values {
         self.first.iter().any(|value| value.parse().is_ok_and(|count: u64| count > 1))
     }
 
+    /// Whether the first are all like `V-12` or `70412`, and no words, amounts, dates or addresses.
+    pub(crate) fn are_codes(&self) -> bool {
+        let is_code = |value: &String| match value.contains(char::is_alphabetic) {
+            true => value.contains(char::is_numeric) && !value.contains([' ', ':', '@']),
+            false => value.len() >= CODE_DIGITS_MIN && value.chars().all(|c| c.is_ascii_digit()),
+        };
+        !self.first.is_empty() && self.first.iter().all(is_code)
+    }
+
     /// Whether one of the first is like `2025-01-31`.
     pub(crate) fn has_dates(&self) -> bool {
         self.first.iter().any(|value| value.matches(['-', '/', '.']).count() > 1)
@@ -79,7 +101,11 @@ impl Values {
 #[derive(Debug, Default)]
 pub(crate) struct FirstRows {
     columns: Vec<Values>,
+    /// The hashes of the values of each column.
+    hashes: Vec<HashSet<u64>>,
     rows: usize,
+    /// The rows that are looked at, and have any value.
+    filled_rows: usize,
     /// Whether the caller has all rows of the file.
     is_whole: bool,
 }
@@ -98,6 +124,14 @@ impl FirstRows {
                 values.note(text);
             }
         }
+        if self.rows < ROWS_MAX {
+            self.hashes.resize(self.columns.len().min(COUNTED_COLUMNS_MAX), HashSet::new());
+            let hasher = BuildHasherDefault::<DefaultHasher>::default();
+            for (hashes, Cell { text, .. }) in self.hashes.iter_mut().zip(cells) {
+                hashes.extend((!text.is_empty()).then(|| hasher.hash_one(text)));
+            }
+            self.filled_rows += usize::from(cells.iter().any(|cell| !cell.text.is_empty()));
+        }
         self.rows += 1;
         self.rows < ROWS_MAX
     }
@@ -108,6 +142,8 @@ impl FirstRows {
         if values.shape == Shape::Empty && !has_seen_all {
             values.shape = Shape::Any;
         }
+        let different = self.hashes.get(at).map_or(0, HashSet::len);
+        values.is_key = different > 0 && 100 * different >= KEY_PERCENT_MIN * self.filled_rows;
         values
     }
 }

@@ -4,14 +4,19 @@
 //! header that leaves a field unclear is refused by `questions.rs`, with the `map` that decides.
 
 mod assign;
+mod keys;
+mod locations;
 mod names;
 mod questions;
 mod stock_files;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+
 use pygmy_client::api;
 
+pub(crate) use self::locations::LocationColumn;
 use self::names::CODE_NAMES;
 pub use self::stock_files::{DELIVERY_WARNING, STOCK_COMMANDS};
 use crate::{
@@ -29,6 +34,9 @@ pub struct ColumnMap {
     pub(crate) pairs: Map<Field>,
     /// Whether the stock of the file replaces that of existing items.
     pub sets_stock: bool,
+    /// If the store has several locations: the name of each, by its name and its title in lower
+    /// case.
+    pub locations: BTreeMap<String, String>,
 }
 
 impl ColumnMap {
@@ -134,6 +142,10 @@ pub(super) struct Columns {
     /// Whether it may be a list of changes, whose titles are only for its reader.
     pub(super) keeps_titles: bool,
     sets_stock: bool,
+    /// Whether the client says that no column has the SKUs.
+    declines_sku: bool,
+    /// The column whose values are locations of the store.
+    pub(super) locations: Option<LocationColumn>,
     /// The doubtful names that were taken for a field.
     assumed: Vec<(String, Field)>,
 }
@@ -160,7 +172,7 @@ impl Columns {
         names: &[&str],
         rows: &FirstRows,
         map: &Map<Field>,
-        ColumnMap { sets_stock, .. }: &ColumnMap,
+        ColumnMap { sets_stock, locations, .. }: &ColumnMap,
     ) -> (Self, Vec<Question>) {
         let mut all = Header::new(names, rows, map);
         let mut questions = all.ask_about_map(map);
@@ -176,10 +188,13 @@ impl Columns {
             has_default_topic: false,
             keeps_titles: false,
             sets_stock: *sets_stock,
+            declines_sku: map.has_no_column_for(Field::Sku),
+            locations: None,
             assumed: Vec::new(),
         };
         columns.assign_codes(|column| column.name == "codes");
         questions.extend(columns.assign());
+        columns.find_locations(locations);
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.misspellings());
@@ -196,7 +211,7 @@ impl Columns {
             && (is_export
                 || columns.has("/stock")
                 || !columns.has_key()
-                || map.without_column() == Some(Field::Topic));
+                || map.has_no_column_for(Field::Topic));
         // Last, because a question may offer the barcode as the SKU.
         if questions.is_empty() {
             columns.assign_codes(|column| column.names_codes(profile));
@@ -254,7 +269,8 @@ impl Columns {
     pub(super) fn left_out(&self) -> Vec<&str> {
         let is_unused = |column: &&TableColumn| {
             let groups_rows = column.role.is_some_and(Role::groups_rows);
-            column.feeds().is_none() && (!groups_rows || column.has_unused_counts())
+            let is_read = self.locations.as_ref().is_some_and(|it| it.at == column.at);
+            column.feeds().is_none() && !is_read && (!groups_rows || column.has_unused_counts())
         };
         let names = self.all.iter().filter(is_unused).map(|column| column.name.as_str());
         names.filter(|name| !name.is_empty()).collect()
@@ -274,7 +290,11 @@ impl Columns {
             let name = crate::short(self.name("/title"));
             format!("Existing items keep their titles. To replace them, add map='{name}=title'.")
         });
-        let notes = left_out.into_iter().chain(assumed).chain(topic).chain(titles);
+        let locations = self.locations.as_ref().map(|column| {
+            let name = crate::short(&self.all[column.at].name);
+            format!("New items get their stock at the locations in the column {name}.")
+        });
+        let notes = left_out.into_iter().chain(assumed).chain(topic).chain(titles).chain(locations);
         notes.chain(self.stock_commands()).chain(self.count_by_location()).collect()
     }
 

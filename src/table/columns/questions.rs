@@ -12,8 +12,7 @@ use crate::{
     short,
 };
 
-/// Names that may mean a missing field. They are no parts, because longer ones have other meanings.
-const SKU_NAMES: &str = "nr no number nummer code ref ean";
+/// Names that may mean the title. They are no parts, because longer ones have other meanings.
 const TITLE_NAMES: &str = "product produkt description";
 
 /// What a field is called in a sentence.
@@ -148,7 +147,7 @@ impl Columns {
         let by_part = likeliest(&fitting, names::of(field).parts);
         match field {
             Field::Title => by_part.or_else(|| TITLE_NAMES.split(' ').find_map(named)),
-            Field::Sku => by_part.or_else(|| named(SKU_NAMES)),
+            Field::Sku => self.guess_sku(&fitting),
             _ => by_part.filter(|_| field == Field::Topic),
         }
     }
@@ -175,15 +174,6 @@ impl Columns {
         }
     }
 
-    /// Asks whether the titles are to be the SKUs, although a column is unknown.
-    fn ask_for_key(&self) -> Question {
-        let text = "The column \"sku\" is missing. Unless another one has it, the titles become \
-                    the SKUs.";
-        self.unknown()
-            .iter()
-            .fold(Question::new(text.into()), |question, it| question.guess(&it.name, ""))
-    }
-
     /// Asks for the required fields. A table without titles or prices changes existing items only.
     pub(super) fn missing_fields(&self) -> Vec<Question> {
         let [title, topic, price] = ["/title", "/topic", "/price_cents"].map(|at| self.has(at));
@@ -191,6 +181,7 @@ impl Columns {
         let is_stock_list = self.has_key() && self.has("/stock") && !price;
         // An unknown column may be the missing one.
         let may_hide = has_unknown && self.profile.origin != Origin::Shop && !is_stock_list;
+        let (wants_sku, overlooked_skus) = (!self.declines_sku, self.overlooked_skus());
         let can_guess = |field| self.guess(field).is_some();
         let mut fed = self.all.iter().filter_map(TableColumn::feeds).peekable();
         if fed.peek().is_none() && !can_guess(Field::Title) && !can_guess(Field::Sku) {
@@ -211,14 +202,16 @@ impl Columns {
                 self.ask_for(Field::Title)
             } else if title && !topic && may_hide && can_guess(Field::Topic) {
                 self.ask_for(Field::Topic)
-            } else if !self.has_key() && can_guess(Field::Sku) {
+            } else if !self.has_key() && wants_sku && can_guess(Field::Sku) {
                 self.ask_for(Field::Sku)
             } else if title && !price && (topic || !self.has_key()) {
                 self.ask_for(Field::Price)
             } else if !self.has_key() && !title {
                 return [Field::Sku, Field::Title].map(|field| self.ask_for(field)).into();
-            } else if !self.has_key() && has_unknown {
+            } else if !self.has_key() && wants_sku && has_unknown {
                 self.ask_for_key()
+            } else if wants_sku && !overlooked_skus.is_empty() {
+                self.offer(&overlooked_skus, Field::Sku, Some(", so that new items get none"))
             } else if !title && topic && may_hide {
                 let without = ", so that no item is created";
                 self.offer(&self.candidates(Field::Title), Field::Title, Some(without))

@@ -3,8 +3,11 @@
 //!
 //! Its lists of names have the form that [`names`](crate::names) describes.
 
+mod bigcommerce;
 mod ebay;
 mod etsy;
+#[cfg(test)]
+mod evidence_tests;
 mod magento;
 mod products;
 mod row;
@@ -162,7 +165,7 @@ const LEGACY: Profile =
     Profile { name: "legacy", origin: Origin::Own, fields: &[(Field::Price, "cost")], ..TABLE };
 
 /// The shops, in the order in which they are tried.
-pub(crate) const SHOPS: [&Profile; 11] = [
+pub(crate) const SHOPS: [&Profile; 12] = [
     &shopify::INVENTORY,
     &shopify::PRODUCTS,
     &woocommerce::PRODUCTS,
@@ -174,6 +177,7 @@ pub(crate) const SHOPS: [&Profile; 11] = [
     &tills::LOYVERSE,
     &ebay::LISTINGS,
     &vendure::PRODUCTS,
+    &bigcommerce::PRODUCTS,
 ];
 
 impl Profile {

@@ -31,15 +31,34 @@ impl Product {
     }
 }
 
+/// The last product of a file whose variations do not name theirs.
+#[derive(Debug)]
+pub(super) struct Preceding {
+    pub(super) title: String,
+    pub(super) topic: String,
+    pub(super) price: String,
+    pub(super) is_active: Option<bool>,
+    pub(super) is_tracked: Option<bool>,
+    pub(super) is_physical: Option<bool>,
+    /// Whether its variations sell from its own stock.
+    pub(super) has_one_stock: bool,
+}
+
 /// The products by the hashes of their keys, which can be as long as a row.
 #[derive(Debug, Default)]
 pub(crate) struct Products {
     by_key: HashMap<u64, Product>,
     hasher: RandomState,
     bytes: usize,
+    pub(super) preceding: Option<Preceding>,
 }
 
 impl Products {
+    /// Call before the first row is read, and after a row that may have been a product.
+    pub(crate) fn forget_preceding(&mut self) {
+        self.preceding = None;
+    }
+
     /// Keeps the first product with a key. At the limit all others are evicted: in an export, the
     /// variations of a product are next to it.
     pub(super) fn insert(&mut self, key: &str, title: &str, topic: &str, is_active: Option<bool>) {

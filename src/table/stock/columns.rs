@@ -106,7 +106,7 @@ impl Columns<'_> {
         if chosen.len() > 1 && chosen.iter().any(|(_, location)| location.is_none()) {
             return Err(self.ask(Field::Quantity, &mapped));
         }
-        if !chosen.is_empty() || self.options.map.0.without_column() == Some(Field::Quantity) {
+        if !chosen.is_empty() || self.options.map.0.has_no_column_for(Field::Quantity) {
             return Ok(chosen);
         }
         let by_location = self.columns_of_locations()?;

@@ -457,9 +457,9 @@ accepts are read. The whole file is checked first.")]
 A table has a header line with the columns id,title,topic,price,stock,sku in any order. The price is
 an amount like 19.99; price_cents in its place has cents. Stock, and either id or sku, are optional.
 A table without titles or prices, such as sku,price, changes existing items only.
-The exports of Shopify, WooCommerce, Magento, Square, Lightspeed, Loyverse, Wix, Etsy, eBay and
-Vendure are recognized by their header. Other tables can have the usual names in English, German,
-French, Spanish and Dutch; about unclear ones it asks, with the --map to add. Files can be CSV,
+The exports of Shopify, WooCommerce, Magento, Square, Lightspeed, Loyverse, Wix, Etsy, eBay, Vendure
+and BigCommerce are recognized by their header. Other tables can have the usual names in English,
+German, French, Spanish and Dutch; about unclear ones it asks, with the --map to add. Files are CSV,
 xlsx, JSON with an object on each line or in an array, and packed with gzip. A text that is not
 UTF-8 needs --encoding. For a delivery use `pygmy receive`, and for a count `pygmy count`.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat

@@ -1,66 +1,156 @@
-//! Reports the codes of an import that their items cannot get. Such a code refuses no row.
+//! Reports the codes of an import that their items cannot get, or that a SKU hides. Such a code
+//! refuses no row.
 
 use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
 };
 
+use pygmy_client::api::ItemCodes;
 use pygmy_storage::{
     model::{Item, ItemId, NewCodes, PutItemsRow, code_key},
     query::View,
 };
 
 use super::changes::item_of;
+use crate::handlers::doubled::name;
 
-/// The most codes that are compared within a file. They fill a map of 25 MiB.
-const CODES_MAX: usize = 900_000;
-/// The codes that the note names.
+/// The most codes and SKUs that are compared within a file. They fill a map of 25 MiB.
+const TEXTS_MAX: usize = 900_000;
+/// The most items whose codes are counted over several rows. They fill a map of 4 MiB.
+const ITEMS_MAX: usize = 225_000;
+/// The codes that a note names.
 const NAMED_MAX: usize = 10;
+
+/// How the office gives an item the code of another one, as a part of a sentence.
+pub(in crate::handlers) const MOVE_CODE: &str =
+    "move it with `pygmy patch-item ITEM --add-code CODE --take`";
+
+/// The first row that has a text.
+struct Claim {
+    /// The hash of its item.
+    item: u64,
+    line: u32,
+    is_sku: bool,
+}
+
+/// The lines of one note.
+#[derive(Default)]
+struct Findings {
+    count: u64,
+    first: Vec<String>,
+}
+
+impl Findings {
+    fn add(&mut self, line: u64, why: &str) {
+        self.count += 1;
+        if self.first.len() < NAMED_MAX {
+            self.first.push(format!("Line {line}: {why}."));
+        }
+    }
+
+    fn note(&self, subject: &str, effect: &str) -> Option<String> {
+        let Self { count, first } = self;
+        (*count > 0).then(|| format!("{subject}: {count}. {effect} {}", first.join(" ")))
+    }
+}
 
 /// The codes of one file.
 #[derive(Default)]
 pub(super) struct Codes {
     hasher: RandomState,
-    /// For the hash of each code: the hash of the item that has claimed it, and the line.
-    claims: HashMap<u64, (u64, u64)>,
-    left_out: u64,
-    reasons: Vec<String>,
+    /// By the hash of each text.
+    claims: HashMap<u64, Claim>,
+    /// By the hash of each item that has got a code: the number of all its codes.
+    counts: HashMap<u64, usize>,
+    left_out: Findings,
+    hidden: Findings,
 }
 
 impl Codes {
-    /// The view can lack the earlier rows of the file.
-    pub(super) fn check(&mut self, view: &View, line: u64, row: &PutItemsRow) {
-        let Some(offered) = &row.codes else { return };
+    /// Returns whether the item of the row gets a code. The view can lack the earlier rows.
+    pub(super) fn check(&mut self, view: &View, line: u64, row: &PutItemsRow) -> bool {
         let own = self.hasher.hash_one((row.id, row.sku.as_deref().filter(|_| row.by_sku)));
+        let stored = item_of(view, row);
+        if let Some(sku) = row.sku.as_deref().filter(|sku| view.item_with_sku(sku).is_none()) {
+            self.check_new_sku(view, (line, own), sku, stored.map(|item| item.id));
+        }
+        let Some(offered) = &row.codes else { return false };
         let new = Item { id: ItemId::MAX, ..Item::default() };
-        let mut item = item_of(view, row).map_or(new, |item| Item::clone(item));
+        let item = stored.map_or(&new, |item| item);
+        let before = self.counts.get(&own).copied().unwrap_or(item.further_codes().len());
+        let mut count = before;
         for code in offered.texts() {
-            let key = self.hasher.hash_one(code_key(code));
             let (changed, refusals) =
-                view.preview_codes(&item, &NewCodes::Added(vec![code.clone()]));
-            let rival = self.claims.get(&key).filter(|(claimant, _)| *claimant != own);
-            let rival = rival.map(|(_, line)| format!("line {line} has the code {code:?}, too"));
-            if let Some(why) = refusals.first().map(ToString::to_string).or(rival) {
-                self.left_out += 1;
-                let is_named = self.reasons.len() < NAMED_MAX;
-                self.reasons.extend(is_named.then(|| format!("Line {line}: {why}.")));
-                continue;
-            }
-            item = changed;
-            if self.claims.len() < CODES_MAX {
-                self.claims.insert(key, (own, line));
-            }
+                view.preview_codes(item, &NewCodes::Added(vec![code.clone()]));
+            let claim = self.claims.get(&self.key(code));
+            let why = match (refusals.first(), claim) {
+                (Some(why), _) => why.to_string(),
+                _ if changed.further_codes().len() == item.further_codes().len() => continue,
+                (_, Some(claim)) if claim.item != own => {
+                    let what = if claim.is_sku { "SKU" } else { "code" };
+                    format!("line {} has the {what} {code:?}, too", claim.line)
+                }
+                (_, Some(claim)) if !claim.is_sku => continue,
+                _ if count >= ItemCodes::COUNT_MAX => {
+                    format!("its item has {count} codes, and no room for {code:?}")
+                }
+                _ => {
+                    count += 1;
+                    self.claim(code, (line, own), false);
+                    continue;
+                }
+            };
+            self.left_out.add(line, &why);
+        }
+        if count > before && (self.counts.len() < ITEMS_MAX || self.counts.contains_key(&own)) {
+            self.counts.insert(own, count);
+        }
+        count > before
+    }
+
+    /// A SKU comes before the code of another item, such as the number of its supplier.
+    fn check_new_sku(
+        &mut self,
+        view: &View,
+        (line, own): (u64, u64),
+        sku: &str,
+        id: Option<ItemId>,
+    ) {
+        let owner = view.state.item_with_code(sku).filter(|other| Some(other.id) != id);
+        let claim = self.claims.get(&self.key(sku));
+        let claim = claim.filter(|claim| claim.item != own && !claim.is_sku);
+        let other = owner.map(|item| name(item).1);
+        match other.or_else(|| claim.map(|claim| format!("the item on line {}", claim.line))) {
+            Some(other) => self.hidden.add(line, &format!("{sku:?} is a code of {other}")),
+            None => self.claim(sku, (line, own), true),
         }
     }
 
-    pub(super) fn note(&self) -> Option<String> {
-        (self.left_out > 0).then(|| {
-            format!(
-                "Codes that were left out: {}. A scan of such a code means the item that has it \
-                 first. {}",
-                self.left_out,
-                self.reasons.join(" ")
-            )
-        })
+    fn key(&self, text: &str) -> u64 {
+        self.hasher.hash_one(code_key(text))
+    }
+
+    fn claim(&mut self, text: &str, (line, item): (u64, u64), is_sku: bool) {
+        if self.claims.len() < TEXTS_MAX {
+            let line = line.try_into().unwrap_or(u32::MAX);
+            self.claims.insert(self.key(text), Claim { item, line, is_sku });
+        }
+    }
+
+    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+        let left_out = self.left_out.note(
+            "Codes that were left out",
+            &format!(
+                "A scan of such a code means the item that has it first. If that is the wrong \
+                 one, {MOVE_CODE}."
+            ),
+        );
+        let hidden = self.hidden.note(
+            "SKUs that another item has as a code",
+            "In a delivery or a scan, such a text means the item with that SKU, so book the other \
+             item by its own SKU or its barcode.",
+        );
+        left_out.into_iter().chain(hidden)
     }
 }

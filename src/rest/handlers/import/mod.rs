@@ -18,6 +18,7 @@ mod parameters;
 mod read;
 mod repeats;
 mod rows;
+mod shelves;
 mod write;
 
 use std::{mem, sync::Arc, time::Instant};
@@ -46,6 +47,7 @@ pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 pub(super) use self::{
+    codes::MOVE_CODE,
     parameters::{ImportQuery, TABLES, map_schema, parse_map},
     read::refused,
 };
@@ -82,6 +84,8 @@ struct EntryRows {
     may_be_delivery: bool,
     /// The rows that must be fitted to [`existing`] items, with their places.
     inferred: Vec<(usize, ItemValues)>,
+    /// The stock of the rows that name other locations than `main`.
+    stock_at: shelves::StockAt,
     /// The rows before the state had an effect on them. They give the entry its fingerprint,
     /// because a retry finds another state.
     in_file: Option<Vec<PutItemsRow>>,
@@ -201,6 +205,11 @@ async fn run(
     options.table.currency_decimals = Currency::decimals_of(currency);
     options.table.currency = currency.map(|currency| currency.as_str().to_owned());
     options.table.map.sets_stock = options.stock == ImportStock::Set;
+    let locations = current.view.state.locations();
+    if locations.are_several() {
+        let names = locations.by_label().into_iter().map(|(label, name)| (label, name.to_string()));
+        options.table.map.locations = names.collect();
+    }
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
@@ -249,7 +258,7 @@ async fn run(
     let needs_warning = file.header.may_be_delivery && progress.changes.has_title_price_or_stock;
     (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
-    report.notes.extend(progress.existing.note().into_iter().chain(progress.codes.note()));
+    report.notes.extend(progress.existing.note().into_iter().chain(progress.codes.notes()));
     let HeaderReport { source, columns, fields_without_column, stock_offer, title_offer, .. } =
         file.header;
     report.notes.extend(title_offer.filter(|_| refused > 0 && refused == file.rows));

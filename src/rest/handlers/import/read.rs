@@ -14,6 +14,7 @@ use super::{
     ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems,
     parameters::{Options, too_large},
     rows,
+    shelves::SHELF_BYTES,
 };
 use crate::item_fields;
 
@@ -194,17 +195,19 @@ impl Parser<'_> {
     }
 
     /// Adds a row to the last entry, or to a new one if that is full.
-    fn add(&mut self, line: u64, values: ItemValues, file: &Reader) {
+    fn add(&mut self, line: u64, mut values: ItemValues, file: &Reader) {
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone());
         }
+        let stock_at = std::mem::take(&mut values.stock_at);
         let inferred = (values.inferred != Inferred::default()).then(|| values.clone());
         let row = item_fields::entry_row(values);
         let bytes = row.title.len()
             + row.topic.len()
             + row.sku.as_ref().map_or(0, String::len)
             + row.metadata.as_ref().map_or(0, Metadata::bytes)
-            + row.codes.iter().flat_map(NewCodes::texts).map(String::len).sum::<usize>();
+            + row.codes.iter().flat_map(NewCodes::texts).map(String::len).sum::<usize>()
+            + stock_at.iter().map(|(location, _)| location.len() + SHELF_BYTES).sum::<usize>();
         let has_space = |entry: &&mut EntryRows| {
             entry.rows.len() < ENTRY_ROWS_MAX && entry.bytes + bytes <= ENTRY_BYTES_MAX
         };
@@ -214,6 +217,7 @@ impl Parser<'_> {
         if let Some(entry) = self.entries.last_mut() {
             entry.bytes += bytes;
             entry.inferred.extend(inferred.map(|values| (entry.rows.len(), values)));
+            entry.stock_at.extend((!stock_at.is_empty()).then_some((line, stock_at)));
             entry.rows.push(row);
             entry.lines.push(line);
             entry.has_foreign_numbers = file.has_foreign_numbers();

@@ -25,8 +25,8 @@ pub fn parse(row: Row, file: &Reader) -> Result<ItemValues, RowProblem> {
 pub(super) fn check_stock(line: u64, values: &ItemValues, file: &Reader) -> Result<(), RowProblem> {
     let Some([one, other]) = file.contradiction(values) else { return Ok(()) };
     let detail = format!(
-        "lines {one} and {other} differ in the stock of this item, so it stays as it is; keep one \
-         row with the sum, or let pygmy count FILE add them up"
+        "lines {one} and {other} may each have a part of the stock of this item, so it stays as it \
+         is; keep one row with the sum, or let pygmy count FILE add them up"
     );
     Err(RowProblem { line, pointer: file.column_name("/stock").to_owned(), detail })
 }

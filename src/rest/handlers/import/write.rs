@@ -33,6 +33,7 @@ use super::{
     deliveries,
     existing::{DISTINCT_NUMBER_MIN, ExistingItems},
     repeats::{Occurrence, Repeats},
+    shelves::{self, StockAt},
 };
 use crate::{
     authentication::recheck,
@@ -63,6 +64,8 @@ pub(super) struct Progress {
     pub(super) changes: Changes,
     /// The log index of the last entry; 0 before the first.
     pub(super) index: LogIndex,
+    /// That of the first entry.
+    first_index: Option<LogIndex>,
     /// The line of the last row written.
     pub(super) line: u64,
     /// Whether an entry was a replay of an earlier import with the same key.
@@ -79,6 +82,7 @@ struct Entry {
     command: Command,
     /// The line of each row.
     lines: Vec<u64>,
+    stock_at: StockAt,
 }
 
 impl Entry {
@@ -141,6 +145,7 @@ impl Writer<'_> {
             entry.has_foreign_numbers
                 || entry.may_be_delivery
                 || !entry.inferred.is_empty()
+                || !entry.stock_at.is_empty()
                 || entry.rows.iter().any(|row| row.codes.is_some())
         };
         let stored = match self.dry_run_view.is_none() && group.iter().any(needs_state) {
@@ -148,7 +153,7 @@ impl Writer<'_> {
             false => None,
         };
         let view = self.dry_run_view.or(stored.as_deref());
-        let mut repeated = HashMap::new();
+        let (mut repeated, mut with_new_codes) = (HashMap::new(), HashSet::new());
         for entry in &mut group {
             if let Some(view) = view.filter(|_| !entry.inferred.is_empty()) {
                 entry.in_file = Some(entry.rows.clone());
@@ -172,14 +177,20 @@ impl Writer<'_> {
                 entry.in_file.get_or_insert_with(|| entry.rows.clone());
                 deliveries::check_rows(view, entry, &mut progress.problems);
             }
-            for (row, line) in entry.rows.iter().zip(&entry.lines) {
-                view.into_iter().for_each(|view| progress.codes.check(view, *line, row));
+            if let Some(view) = view.filter(|_| !entry.stock_at.is_empty()) {
+                let sets_stock = self.stock == ImportStock::Set || self.unchanged_since.is_some();
+                shelves::prepare(view, entry, sets_stock, &mut progress.problems);
+            }
+            for (row, &line) in entry.rows.iter().zip(&entry.lines) {
+                if view.is_some_and(|view| progress.codes.check(view, line, row)) {
+                    with_new_codes.insert(line);
+                }
             }
         }
         drop(stored);
         let Some(view) = self.dry_run_view else { return self.write(group, progress).await };
         for entry in &group {
-            self.predict(view, entry, &repeated, progress);
+            self.predict(view, entry, (&repeated, &with_new_codes), progress);
         }
         Ok(())
     }
@@ -199,7 +210,12 @@ impl Writer<'_> {
             let claim = KeyClaim::new(&key, in_file.as_ref().unwrap_or(&command));
             self.next_entry += 1;
             if !entry.lines.is_empty() {
-                entries.push(Entry { claim, command, lines: entry.lines });
+                entries.push(Entry {
+                    claim,
+                    command,
+                    lines: entry.lines,
+                    stock_at: entry.stock_at,
+                });
             }
         }
         let Some(since) = self.unchanged_since else {
@@ -273,6 +289,33 @@ impl Writer<'_> {
             self.add_replies(next, &replies, progress)?;
             rest = later;
         }
+        for entry in entries.iter().filter(|entry| !entry.stock_at.is_empty()) {
+            self.write_shelves(entry, progress).await?;
+        }
+        Ok(())
+    }
+
+    /// Brings the stock of the new items of a written entry to its locations.
+    async fn write_shelves(&self, entry: &Entry, progress: &mut Progress) -> Result<(), ApiError> {
+        let view = self.api.read(Freshness::Linearizable).await?.view;
+        let (rows, first_index) = (entry.rows().iter().zip(&entry.lines), progress.first_index);
+        let delivery = first_index
+            .and_then(|index| shelves::first_delivery(&view, rows, &entry.stock_at, index));
+        drop(view);
+        let Some(command) = delivery.map(Command::BookStock) else { return Ok(()) };
+        let key = format!("{} shelves {}", self.key, entry.lines[0]);
+        let claim = KeyClaim {
+            since: None,
+            ..self.terms.applied_to(self.key, KeyClaim::new(&key, &command))
+        };
+        let commands = || vec![(Some(claim), command.clone())];
+        for reply in self.write_until_known(commands, progress).await? {
+            if let Outcome::Rejected(why) = &reply.applied.outcome {
+                progress.is_in_doubt = true;
+                return Err(rejection(why));
+            }
+            progress.index = progress.index.max(reply.applied.index);
+        }
         Ok(())
     }
 
@@ -294,6 +337,7 @@ impl Writer<'_> {
                 _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
             };
             add_outcome(outcome, lines, progress);
+            progress.first_index.get_or_insert(reply.applied.index);
             if self.unchanged_since.is_none() {
                 progress.stock_kept += self.stock_kept(outcome, command);
             }
@@ -357,21 +401,29 @@ impl Writer<'_> {
         }
     }
 
-    /// `repeated`: the rows that follow another one for their item, by line.
+    /// `repeated`: the rows that follow another one for their item, by line. `with_new_codes`: the
+    /// lines that give their item a code which neither it nor an earlier row has.
     fn predict(
         &self,
         view: &View,
         entry: &EntryRows,
-        repeated: &HashMap<u64, Occurrence>,
+        (repeated, with_new_codes): (&HashMap<u64, Occurrence>, &HashSet<u64>),
         progress: &mut Progress,
     ) {
         for (row, &line) in entry.rows.iter().zip(&entry.lines) {
             if self.stock == ImportStock::OnlyNew && keeps_stock(view, row) {
                 progress.stock_kept += 1;
             }
-            match (prediction(view, row, self.stock), repeated.get(&line)) {
+            let (mut predicted, occurrence) =
+                (prediction(view, row, self.stock), repeated.get(&line));
+            let has_new_codes = with_new_codes.contains(&line);
+            if let Prediction::Stored(item, changed) = &mut predicted {
+                changed.retain(|_| occurrence != Some(&Occurrence::Same));
+                changed.extend(added_codes(view, row, item).filter(|_| has_new_codes));
+            }
+            match (predicted, occurrence) {
                 (Prediction::Created, None) => progress.created += 1,
-                (Prediction::Created | Prediction::Stored(..), Some(Occurrence::Same)) => {
+                (Prediction::Created, Some(Occurrence::Same)) if !has_new_codes => {
                     progress.unchanged += 1;
                 }
                 (Prediction::Created, Some(_)) => progress.replaced += 1,
@@ -426,7 +478,7 @@ fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
 
 enum Prediction<'a> {
     Created,
-    /// The item exists, and would change in these fields.
+    /// The item exists, and would change in these fields. Its codes depend on earlier rows.
     Stored(&'a Item, Vec<Difference>),
     /// The column and the reason.
     Refused(&'static str, String),
@@ -457,9 +509,7 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
     if let (Some(_), Err(why)) = (changed, item.check_only_at_main()) {
         return Prediction::Refused("stock", why.to_string());
     }
-    let mut changed = differences(row, item, stock);
-    changed.extend(added_codes(view, row, item));
-    Prediction::Stored(item, changed)
+    Prediction::Stored(item, differences(row, item, stock))
 }
 
 /// Why a row was refused and, where that is not obvious, what to do.
