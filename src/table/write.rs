@@ -24,7 +24,7 @@ const TIME: &str = "_at";
 const AT: &str = "at";
 const DATE: &str = "date";
 /// The columns with truth values or signed numbers, which must not become texts.
-const VALUES: [&str; 7] = [
+const VALUES: [&str; 8] = [
     "delta",
     "difference",
     "expected",
@@ -32,6 +32,7 @@ const VALUES: [&str; 7] = [
     "active",
     "track_stock",
     "tax_included",
+    "pooled",
 ];
 /// The one amount that a cancelled order has.
 const CANCEL_REFUND: &str = "cancel_refund_cents";

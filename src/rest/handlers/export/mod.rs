@@ -92,13 +92,13 @@ trait Source: Send {
 }
 
 /// Takes the parameters that select the rows of the collection with this name.
-fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
+fn source(what: &str, is_for_spreadsheet: bool, params: &mut Params) -> Box<dyn Source> {
     if what == "stock" {
         let location = params.get(&openapi::Location::LOCATION).map(Arc::from);
         let zone = params.time_zone();
         return match params.time_in(&ExportQuery::TO, &zone) {
             Some(ms) => Box::new(stock_at::StockAt::new(ms, location)),
-            None => Box::new(stock::Stock::new(location)),
+            None => Box::new(stock::Stock::new(location, is_for_spreadsheet)),
         };
     }
     if what == "differences" {
@@ -162,9 +162,9 @@ pub(super) async fn export(
     let what = params.get(&ExportQuery::WHAT).unwrap_or_default();
     let report = (what == "sales").then(|| SalesRequest::of(&mut params));
     let counted = params.peek(&ExportQuery::REFERENCE).map(str::to_owned);
-    let mut source = source(what, &mut params);
-    let decimal = params.get(&ExportQuery::DECIMAL).and_then(DecimalMark::parse);
     let is_for_spreadsheet = params.get(&ExportQuery::FOR) == Some("spreadsheet");
+    let mut source = source(what, is_for_spreadsheet, &mut params);
+    let decimal = params.get(&ExportQuery::DECIMAL).and_then(DecimalMark::parse);
     if is_for_spreadsheet && format == Format::Ndjson {
         params.refuse(&ExportQuery::FOR, "is spreadsheet, which needs format=csv");
     }
