@@ -235,9 +235,11 @@ impl Client {
             request = request.header(header::IDEMPOTENCY_KEY, key);
         }
         if let Some(body) = &call.body {
-            request = request
-                .header(CONTENT_TYPE, HeaderValue::from_static("application/json"))
-                .body(body.clone());
+            if !call.headers.contains_key(CONTENT_TYPE) {
+                request =
+                    request.header(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+            }
+            request = request.body(body.clone());
         }
         request
     }

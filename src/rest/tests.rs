@@ -26,6 +26,7 @@ mod encodings;
 mod exports;
 mod facts;
 mod feeds;
+mod file_evidence;
 mod files;
 mod former_skus;
 mod idempotency;

@@ -30,11 +30,28 @@ const ON_HAND: &str = "stock onhand instock stockonhand stocklevel currentstock 
 /// Parts of other names of units.
 const OTHER: &str = "stock onhand available expected ordered bestellt bestand soll case carton \
                      karton pack boxes damaged rejected";
+const ORDERED: &str = "ordered order toorder onorder po expected bestellt bestellte bestell \
+                       commande commandee pedida pedido besteld ordinata";
+
+/// Whether a name is like `Qty ordered`. `Order` alone is the number of one.
+pub(crate) fn is_ordered(name: &str) -> bool {
+    let name = folded(name);
+    is_in(ORDERED, &without_plain_words(&name)) && !is_in("order po commande pedido", &name)
+}
+
+/// Whether a name is like `Cases ordered`, too.
+pub(crate) fn may_be_ordered(name: &str) -> bool {
+    is_ordered(name) || ["order", "bestell"].iter().any(|part| folded(name).contains(part))
+}
+
+fn without_plain_words(name: &str) -> String {
+    PLAIN.split(' ').fold(name.to_owned(), |rest, word| rest.replacen(word, "", 1))
+}
 
 impl Units {
     pub(crate) fn of(name: &str) -> Option<Self> {
         let name = folded(name).replace(|c: char| c.is_ascii_digit(), "");
-        let rest = PLAIN.split(' ').fold(name.clone(), |rest, word| rest.replacen(word, "", 1));
+        let rest = without_plain_words(&name);
         // Alone, these are the number of a note, a time or a kind of product.
         if is_in("delivery ship physical", &name) {
             return None;

@@ -52,7 +52,9 @@ pub use self::{
     reservations::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },
-    stock::{AdjustStock, BookStock, DismissWithheld, ListLedgerDetails, ListPapers},
+    stock::{
+        AdjustStock, BookStock, CheckStockFile, DismissWithheld, ListLedgerDetails, ListPapers,
+    },
     tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };
 pub use crate::request_error::RequestError;

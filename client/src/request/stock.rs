@@ -1,6 +1,9 @@
 //! Requests for the stock of items.
 
-use reqwest::Method;
+use reqwest::{
+    Method,
+    header::{CONTENT_TYPE, HeaderValue},
+};
 
 use super::{Parts, Request};
 use crate::{
@@ -103,6 +106,29 @@ impl Request for BookStock<'_> {
     fn into_parts(self) -> Parts<Self::Reply> {
         let parts = Parts::new(Method::POST, &[self.collection]);
         parts.query("dry_run", self.dry_run.then_some(true)).body(self.sheet)
+    }
+}
+
+/// The dry run of a delivery, a count or a transfer in a file, for the command line.
+#[doc(hidden)]
+#[derive(Debug, Clone)]
+pub struct CheckStockFile {
+    /// The last segment of the route, such as `deliveries`.
+    pub collection: &'static str,
+    /// The parameters of the file.
+    pub query: Vec<(&'static str, String)>,
+    /// A table in any form.
+    pub file: Vec<u8>,
+}
+
+impl Request for CheckStockFile {
+    type Reply = StockReport;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        let mut parts = Parts::new(Method::POST, &[self.collection]);
+        parts.headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/csv"));
+        (parts.query, parts.body) = (self.query, Some(self.file));
+        parts.query("dry_run", Some(true))
     }
 }
 

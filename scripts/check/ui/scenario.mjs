@@ -89,6 +89,7 @@ const STEPS = [
   sheets.ignoredScansShareOneNote,
   sheets.timeOfCountHasSeconds,
   sheets.fileIsReadInGivenEncoding,
+  sheets.questionAboutRowsHasButtons,
   sheets.secondTabLeavesDetailsOfFile,
   sheets.skippedPalletIsNamed,
   sheets.otherQuantityIsExplained,

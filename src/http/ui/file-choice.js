@@ -1,6 +1,7 @@
 // Choosing a file, and the field of each of its columns.
 
-import { h, select } from "./dom.js";
+import { button, h, select } from "./dom.js";
+import { adviceIn } from "./doubled.js";
 
 /** A select for the field of each column. `map` has the choices, which `onchange` follows. */
 export function columnChooser(fields, onchange) {
@@ -13,7 +14,7 @@ export function columnChooser(fields, onchange) {
   function choose({ name }, field) {
     // A field has one column, and both kinds of prices are one field.
     const isRival = (other) => fieldOf(other).replace("_cents", "") === field.replace("_cents", "");
-    if (field && field !== "codes")
+    if (field && !["codes", "status"].includes(field))
       for (const rival of shown.filter(isRival)) chosen.set(rival.name, "");
     chosen.set(name, field);
     onchange();
@@ -55,11 +56,18 @@ export function columnChooser(fields, onchange) {
     onchange();
   }
 
+  /** Takes over a `map` that the store offers. The name of a column may contain `,` and `=`. */
+  function answer(offered) {
+    const pairs = offered.matchAll(/(.+?)=([a-z]*)(?:,|$)/g);
+    for (const [, name, field] of pairs) chosen.set(name, field);
+    onchange();
+  }
+
   /** Lets a table without topics create items. */
   const allowNewItems = () => without("topic");
 
   const map = () => [...chosen].map((pair) => pair.join("=")).join();
-  return { element, show, reset, map, leaveOutOthers, allowNewItems, without };
+  return { element, show, reset, map, leaveOutOthers, allowNewItems, without, answer };
 }
 
 /** Calls `choose` with a file that is dropped anywhere on the page. */
@@ -83,4 +91,13 @@ export function dropZone(formats, choose, signal) {
   };
   for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal });
   return zone;
+}
+
+/** A button for each answer of a refusal, such as "If it is single units, add map='Pack='." */
+export function answerButtons(problem, columns) {
+  return adviceIn([problem], "answer").map((text) => {
+    const [, condition, map] = /^If (.*), add map='(.*)'\.$/s.exec(text);
+    const label = condition[0].toUpperCase() + condition.slice(1);
+    return button(label, () => columns.answer(map.replaceAll("'\\''", "'")));
+  });
 }

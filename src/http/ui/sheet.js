@@ -4,7 +4,7 @@ import { hasShipments, identify, prepare, prepareFile, storeTime, url } from "./
 import { units } from "./dialog.js";
 import { button, card, field, h, heading, linkButton, patch, valuesOf } from "./dom.js";
 import { adviceIn, newGoodsBox, newGoodsOf } from "./doubled.js";
-import { columnChooser, dropZone } from "./file-choice.js";
+import { answerButtons, columnChooser, dropZone } from "./file-choice.js";
 import { count, signed, time } from "./format.js";
 import { setQuery } from "./listing.js";
 import { poll } from "./live.js";
@@ -51,7 +51,14 @@ const KINDS = {
     unitsLabel: "Moved",
   },
 };
-const FIELDS = { "": "Left out", sku: "SKU", quantity: "Units", pack: "Size of a pack" };
+const FIELDS = {
+  "": "Left out",
+  sku: "SKU",
+  quantity: "Units",
+  pack: "Size of a pack",
+  packs: "Full packs beside the units",
+  status: "Status",
+};
 
 const stamp = (at) => (at ? new Date(at).toISOString() : undefined);
 
@@ -61,8 +68,9 @@ async function savedAt({ lastModified }) {
   return storeTime() - Math.max(0, Date.now() - lastModified);
 }
 
-/** The selects and a button take the place of the store's advice about `map`. */
+/** The selects and buttons take the place of the store's advice about `map`. */
 const FOR_SELECTS = {
+  answer: "",
   choose_column: "",
   unit_per_row: "",
   pack_size: "If they are packs, choose the column with their size, and otherwise leave it out.",
@@ -333,10 +341,12 @@ export function page({ id, query, signal }) {
       const message = [h("strong", "Choose the columns above. "), messageOf(problem, FOR_SELECTS)];
       const isLog = advises(problem, "unit_per_row");
       const eachRow = isLog && button("Each row is one unit", () => columns.without("quantity"));
-      return show("warn", message, eachRow && h("div.row", eachRow), again);
+      const answers = [...answerButtons(problem, columns), eachRow].filter(Boolean);
+      return show("warn", message, answers.length > 0 && h("div.row", answers), again);
     }
     // The message names only the first rows.
-    const rows = problem.code === "not_found" && problem.errors?.map((one) => h("li", one.detail));
+    const isAboutRows = ["not_found", "out_of_stock"].includes(problem.code);
+    const rows = isAboutRows && problem.errors?.map((one) => h("li", one.detail));
     const list = rows?.length > 1 && h("ul", rows);
     show("bad", [reword(problem, draft.details), suffix], list, again);
   }

@@ -21,7 +21,7 @@ pub(crate) const CHOICES_MAX: usize = 6;
 pub(crate) struct Question {
     text: String,
     /// The likeliest answer: columns with the names of their fields. Empty if there is no guess.
-    answer: Vec<(String, &'static str)>,
+    guesses: Vec<(String, &'static str)>,
     /// Whether the user must choose, so that the answer only serves to find further questions.
     is_choice: bool,
     /// The parts of the text that a page replaces with controls.
@@ -37,7 +37,7 @@ impl From<String> for Question {
 impl Question {
     /// A question that only the user can answer.
     pub(crate) fn new(text: String) -> Self {
-        Self { text, answer: Vec::new(), is_choice: false, advice: Vec::new() }
+        Self { text, guesses: Vec::new(), is_choice: false, advice: Vec::new() }
     }
 
     /// A question whose text has the maps of all answers.
@@ -47,7 +47,7 @@ impl Question {
 
     /// Adds a column to the answer. An empty field leaves it out.
     pub(crate) fn guess(mut self, column: &str, field: &'static str) -> Self {
-        self.answer.push((column.to_owned(), field));
+        self.guesses.push((column.to_owned(), field));
         self
     }
 
@@ -58,8 +58,19 @@ impl Question {
         self
     }
 
+    /// Appends sentences, which begin with a space.
+    pub(crate) fn add(mut self, text: &str) -> Self {
+        self.text += text;
+        self
+    }
+
+    /// Appends one of the possible answers, which a page shows as a button.
+    pub(crate) fn answer(self, condition: &str, map: &str) -> Self {
+        self.advise("answer", &format!(" If {condition}, add map={}.", quoted(map)))
+    }
+
     pub(crate) fn has_guess(&self) -> bool {
-        !self.answer.is_empty()
+        !self.guesses.is_empty()
     }
 
     pub(super) fn not_in_file(column: &str) -> Self {
@@ -98,12 +109,12 @@ impl<T: Target> Advice<T> {
         let mut bytes = 0;
         for _ in 0..ROUNDS_MAX {
             let before = bytes;
-            for Question { text, answer, is_choice, .. } in questions {
+            for Question { text, guesses, is_choice, .. } in questions {
                 if advice.texts.contains(&text) || advice.texts.len() == QUESTIONS_MAX {
                     continue;
                 }
                 advice.texts.push(text);
-                for (column, field) in answer {
+                for (column, field) in guesses {
                     bytes += column.len() + field.len() + 2;
                     if bytes <= IMPORT_MAP_BYTES_MAX {
                         advice.map.push(&column, T::parse(field));

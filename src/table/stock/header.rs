@@ -1,12 +1,17 @@
 //! The header of a stock file: the fields that its columns can have, and the names of those.
 
-use super::{Purpose, StockOptions};
+use pygmy_client::api::SKU_BYTES_MAX;
+
+use super::{Purpose, StockOptions, catalog::Catalog};
 use crate::{
+    Refusal,
     cells::Cell,
-    chooser::{Column, FirstRows, Header, Map, Target},
+    chooser::{Advice, Column, FirstRows, Header, Map, Question, Target},
     closing, folded,
+    marks::unmarked,
     names::{fields, is_in},
-    profiles::Profile,
+    number,
+    profiles::{Origin, Profile},
     quantities::Units,
     short, skus,
 };
@@ -17,6 +22,11 @@ pub(super) const NOT_STOCKED: &str = "not stocked";
 pub(super) const EXPORTED: &str = "item sku title location pooled unbooked safetystock";
 /// Those of its export of a count's differences.
 const DIFFERENCES: &str = "item sku title location expected counted difference time";
+/// The first columns of its export of the items.
+const ITEMS: [&str; 3] = ["id", "title", "topic"];
+/// The sample has the first rows of a file, and fewer if they are wide.
+const SAMPLE_ROWS_MAX: usize = 1000;
+const SAMPLE_CELLS_MAX: usize = 100_000;
 pub(super) const SAFETY_NAMES: &str = "safety safetystock sicherheitsbestand";
 /// Names that mean no field, and still show that their row is a header.
 const OTHER_NAMES: &str = "item product productid itemid itemno code name description available \
@@ -46,8 +56,12 @@ fields! {
         doubtful: "packsize casesize cartonsize boxsize casepack unitsperpack unitspercase \
                    unitsperbox unitspercarton qtyperpack qtypercase qtyperbox piecesperpack vpe \
                    verpackungseinheit pack packqty caseqty unitscase unitspack pcsctn inner \
-                   innerqty",
+                   innerqty gebinde ve colisage pcb udscaja",
     }
+    /// The full packs that a row has beside the single units of its quantity.
+    Packs = "packs" {}
+    /// Its cells say which rows are cancelled. Several columns can have it.
+    Status = "status" {}
 }
 
 impl Target for Field {
@@ -94,20 +108,32 @@ pub(super) struct Survey {
     rows: FirstRows,
     /// For each column, whether any row has a value in it.
     filled: Vec<bool>,
+    /// For each column, its cells in the first rows.
+    sample: Vec<Vec<String>>,
 }
 
 impl Survey {
     pub(super) fn new(header: &[Cell<'_>]) -> Self {
         let names = header.iter().map(|cell| short(cell.text.trim())).collect();
-        Self { names, rows: FirstRows::default(), filled: vec![false; header.len()] }
+        let (filled, sample) = (vec![false; header.len()], vec![Vec::new(); header.len()]);
+        Self { names, rows: FirstRows::default(), filled, sample }
     }
 
     pub(super) fn note(&mut self, cells: &[Cell<'_>]) {
         for (is_filled, cell) in self.filled.iter_mut().zip(cells) {
             *is_filled |= !cell.text.is_empty() && !cell.text.eq_ignore_ascii_case(NOT_STOCKED);
         }
-        if !closing::is_closing(cells) {
-            self.rows.note(cells);
+        if closing::is_closing(cells) {
+            return;
+        }
+        self.rows.note(cells);
+        let rows_max = SAMPLE_ROWS_MAX.min(SAMPLE_CELLS_MAX / self.sample.len().max(1));
+        for (at, column) in self.sample.iter_mut().enumerate() {
+            if column.len() == rows_max {
+                break;
+            }
+            let text = cells.get(at).map_or("", |cell| unmarked(&cell.text).trim());
+            column.push(text.chars().take(SKU_BYTES_MAX).collect());
         }
     }
 }
@@ -118,7 +144,9 @@ pub(super) struct Columns<'a> {
     pub(super) purpose: Purpose,
     pub(super) options: &'a StockOptions,
     pub(super) profile: &'static Profile,
+    pub(super) catalog: Option<&'a dyn Catalog>,
     filled: Vec<bool>,
+    sample: Vec<Vec<String>>,
     /// Whether an import has given the rows their SKUs, so that they need no column.
     pub(super) has_imported_skus: bool,
     /// The place of the one column that an import takes as the stock.
@@ -126,8 +154,13 @@ pub(super) struct Columns<'a> {
 }
 
 impl<'a> Columns<'a> {
-    pub(super) fn new(survey: Survey, purpose: Purpose, options: &'a StockOptions) -> Self {
-        let Survey { names, rows, filled } = survey;
+    pub(super) fn new(
+        survey: Survey,
+        purpose: Purpose,
+        options: &'a StockOptions,
+        catalog: Option<&'a dyn Catalog>,
+    ) -> Self {
+        let Survey { names, rows, filled, sample } = survey;
         let mut all = Header::new(&names, &rows, &options.map.0);
         let profile = Profile::of(false, &all.folded_names());
         for column in all.iter_mut() {
@@ -138,7 +171,9 @@ impl<'a> Columns<'a> {
             purpose,
             options,
             profile,
+            catalog,
             filled,
+            sample,
             has_imported_skus: false,
             imported_stock: None,
         }
@@ -146,6 +181,45 @@ impl<'a> Columns<'a> {
 
     pub(super) fn is_own_export(&self) -> bool {
         self.all.has_all(EXPORTED) || self.has_differences()
+    }
+
+    /// Whether a profile or Pygmy itself says what the columns mean, so that no evidence is needed.
+    pub(super) fn is_of_known_program(&self) -> bool {
+        self.profile.origin == Origin::Shop || self.is_own_export()
+    }
+
+    /// The column with the item numbers of this store, which only its own exports have.
+    pub(super) fn item_numbers(&self) -> Option<&StockColumn> {
+        let has_price = self.all.has_all("price") || self.all.has_all("pricecents");
+        let has_items = self.all.iter().map(|it| &*it.name).take(ITEMS.len()).eq(ITEMS);
+        let name = match self.is_own_export() {
+            true => "item",
+            false if has_items && has_price => "id",
+            false => return None,
+        };
+        self.all.iter().find(|column| column.name == name && !column.is_mapped)
+    }
+
+    /// The cells of a column in the first rows.
+    pub(super) fn sample(&self, column: &StockColumn) -> &[String] {
+        &self.sample[column.at]
+    }
+
+    pub(super) fn sample_rows(&self) -> usize {
+        self.sample.first().map_or(0, Vec::len)
+    }
+
+    /// The whole number in a cell of the sample.
+    pub(super) fn whole(&self, text: &str) -> Option<u64> {
+        number::whole(text, self.options.decimal).ok()
+    }
+
+    /// Joins questions. Units are never guessed, so no guess could raise further ones.
+    pub(super) fn refusal(&self, questions: Vec<Question>) -> Refusal {
+        let advice = questions.iter().flat_map(|question| question.advice.clone()).collect();
+        let map = &self.options.map.0;
+        let detail = Advice::new(questions, map, |_| Vec::new()).message(" ", "map=");
+        Refusal { advice, ..self.all.refusal(detail) }
     }
 
     pub(super) fn has_differences(&self) -> bool {

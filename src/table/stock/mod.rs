@@ -1,18 +1,29 @@
 //! Reads a delivery note or a count sheet: a table with SKUs and units, or a scanner's list.
 //!
-//! Such a file is booked whole or not at all, so any doubtful column or row refuses it.
+//! Such a file is booked whole or not at all, so any doubtful column or row refuses it. Names
+//! choose the columns, and the values must bear that choice out: those of the file in `packs`,
+//! `totals` and `status`, and those of the store's catalog in `sku_column` and `other_items`.
 
+mod catalog;
 mod columns;
+#[cfg(test)]
+mod evidence_tests;
 mod export;
 mod header;
 mod locations;
+mod other_items;
+mod packs;
 mod rows;
+mod sku_column;
+mod status;
 #[cfg(test)]
 mod tests;
+mod totals;
 
 use encoding_rs::Encoding;
-use pygmy_client::api::ImportColumn;
+use pygmy_client::api::{ImportColumn, StockSheetLine};
 
+pub use self::catalog::{CATALOG_ADVICE, Catalog, CatalogItem};
 use self::{
     header::{Columns, Field, Survey},
     rows::Table,
@@ -59,7 +70,7 @@ pub struct StockOptions {
     pub map: StockColumnMap,
     pub encoding: Option<&'static Encoding>,
     pub decimal: Option<DecimalMark>,
-    /// The most rows with a SKU.
+    /// The most rows that are not empty.
     pub rows_max: usize,
     /// The most bytes of a gzip file once it is unpacked.
     pub bytes_max: u64,
@@ -69,6 +80,8 @@ pub struct StockOptions {
     pub locations: Vec<String>,
     /// Whether the count sets the items to 0 that it leaves out, so that no row may be left out.
     pub is_full: bool,
+    /// Whether the delivery is only expected, so that its units are the ordered ones.
+    pub is_order: bool,
 }
 
 impl Default for StockOptions {
@@ -83,6 +96,7 @@ impl Default for StockOptions {
             has_locations: false,
             locations: Vec::new(),
             is_full: false,
+            is_order: false,
         }
     }
 }
@@ -92,7 +106,10 @@ impl Default for StockOptions {
 pub struct StockRow {
     /// Its line in the file, from 1.
     pub line: u64,
+    /// For a row with a `number`, the name of that item in a message.
     pub sku: String,
+    /// The number of an item without a SKU, if the file is an export of this store.
+    pub number: Option<u64>,
     /// It can be 0, also in a delivery.
     pub quantity: u64,
     /// The name or the title of its location, as the file has it.
@@ -104,6 +121,19 @@ pub struct StockRow {
     pub time: Option<String>,
     /// Whether an import of this file leaves the row out, so that the catalog may lack its item.
     pub is_optional: bool,
+}
+
+impl StockRow {
+    /// The line of a request that books it.
+    pub fn sheet_line(&self) -> StockSheetLine {
+        let mut line = match self.number {
+            Some(number) => StockSheetLine::of_item(number, self.quantity),
+            None => StockSheetLine::of_sku(&self.sku, self.quantity),
+        };
+        (line.row, line.location) = (Some(self.line), self.location.clone());
+        (line.happened_at, line.optional) = (self.time.clone(), self.is_optional);
+        line
+    }
 }
 
 /// The content of a file.
@@ -119,29 +149,47 @@ pub struct StockFile {
     pub columns: Vec<ImportColumn>,
     /// How the file was read, as far as that is no matter of course.
     pub notes: Vec<String>,
+    /// Whether it has columns that a catalog could show to be the better ones.
+    pub has_evidence: bool,
 }
 
 /// Reads a whole file. That can take seconds, so a server calls it on a blocking thread.
-pub fn read(bytes: &[u8], purpose: Purpose, options: &StockOptions) -> Result<StockFile, Refusal> {
-    let mut header = survey(bytes, options)?.map(|survey| Columns::new(survey, purpose, options));
+pub fn read(
+    bytes: &[u8],
+    purpose: Purpose,
+    options: &StockOptions,
+    catalog: Option<&dyn Catalog>,
+) -> Result<StockFile, Refusal> {
+    let survey = survey(bytes, options)?;
+    let mut header = survey.map(|survey| Columns::new(survey, purpose, options, catalog));
     let imported = header.as_mut().and_then(|header| header.import(bytes));
     let mut table = Table::new(header, imported, purpose, options)?;
     let note = each_record(bytes, options, &mut |line, cells| table.push(line, cells))?;
     let mut file = table.finish()?;
     file.notes.extend(note);
-    match file.rows.is_empty() {
-        true => Err(Refusal::malformed(
+    if file.rows.is_empty() {
+        return Err(Refusal::malformed(
             "The file has no row with a SKU and a quantity. Fill in the units, and save it again.",
-        )),
-        false => Ok(file),
+        ));
     }
+    if options.is_order && file.rows.iter().all(|row| row.quantity == 0) {
+        let detail = "The order would expect nothing, because each quantity is 0. Fill in the \
+                      units, or map the column that has them to quantity.";
+        return Err(Refusal { columns: file.columns, ..Refusal::malformed(detail) });
+    }
+    Ok(file)
 }
 
 /// The header with the values of its columns, which decide on their meaning. `None` for a scanner's
-/// list.
+/// list. It also refuses a file with too many rows, before they take any memory.
 fn survey(bytes: &[u8], options: &StockOptions) -> Result<Option<Survey>, Refusal> {
     let (mut header, mut is_first) = (None::<Survey>, true);
+    let mut records = 0;
     each_record(bytes, options, &mut |line, cells| {
+        records += 1;
+        if records > options.rows_max + usize::from(header.is_some()) {
+            return Err(rows::too_many(options));
+        }
         match (std::mem::take(&mut is_first), cells, &mut header) {
             (true, Err(why), _) => return Err(rows::refusal(vec![(line, why)], Vec::new())),
             (true, Ok(cells), _) if rows::is_header(line, cells, &options.map.0)? => {

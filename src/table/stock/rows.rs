@@ -9,6 +9,9 @@ use super::{
     columns::Layout,
     export::{self, Imported},
     header::{Columns, Field},
+    other_items::OtherItems,
+    packs,
+    status::Statuses,
 };
 use crate::{
     DecimalMark, Refusal,
@@ -19,7 +22,7 @@ use crate::{
     marks::unmarked,
     number::{self, DecimalMarks},
     profiles::Role,
-    short,
+    short, skus,
 };
 
 /// The most digits of a quantity in a list without a header. A longer number is a code or a time.
@@ -43,10 +46,11 @@ type Fault = (u64, String);
 /// A row whose numbers are not read yet, because a later row may show what `1.000` means.
 struct Pending {
     row: StockRow,
-    /// The place of its units, their cell, and that of the size of a pack.
+    /// The place of its units, their cell, and those of the size of a pack and of the full packs.
     column: usize,
     units: Cell<'static>,
     pack: Option<Cell<'static>>,
+    packs: Option<Cell<'static>>,
 }
 
 /// A file while it is read.
@@ -62,6 +66,8 @@ pub(super) struct Table<'a> {
     variant_columns: Vec<(Role, usize)>,
     /// For each SKU, its first line and what tells its product from others.
     products: HashMap<String, (u64, String)>,
+    statuses: Statuses,
+    other_items: Option<OtherItems<'a>>,
     marks: DecimalMarks,
     rows: Vec<Pending>,
     faults: Vec<Fault>,
@@ -93,10 +99,13 @@ impl<'a> Table<'a> {
         purpose: Purpose,
         options: &'a StockOptions,
     ) -> Result<Self, Refusal> {
+        let layout = header.as_mut().map(Columns::choose).transpose()?.unwrap_or_default();
         Ok(Self {
             options,
             purpose,
-            layout: header.as_mut().map(Columns::choose).transpose()?.unwrap_or_default(),
+            layout,
+            statuses: header.as_ref().map(Statuses::new).unwrap_or_default(),
+            other_items: header.as_ref().and_then(OtherItems::new),
             variant_columns: header.as_ref().map(Columns::variant_columns).unwrap_or_default(),
             header,
             imported,
@@ -122,13 +131,8 @@ impl<'a> Table<'a> {
         if let Err(why) = cells.and_then(|cells| self.add(line, cells)) {
             self.faults.extend((self.faults.len() < FAULTS_MAX).then_some((line, why)));
         }
-        if self.rows.len() > self.options.rows_max {
-            return Err(Refusal::too_large(format!(
-                "The file has more than {} rows. Split it, and keep the rows of a SKU together.",
-                self.options.rows_max
-            )));
-        }
-        Ok(())
+        // A row counts once for each of its locations.
+        if self.rows.len() > self.options.rows_max { Err(too_many(self.options)) } else { Ok(()) }
     }
 
     fn is(&self, property: fn(&Columns<'a>) -> bool) -> bool {
@@ -157,11 +161,22 @@ impl<'a> Table<'a> {
         if self.header.is_none() && !units.iter().all(|(.., cell)| is_listed(&cell.text)) {
             return Err(NEEDS_HEADER.to_owned());
         }
+        let packs = self.layout.place(Field::Packs).map(|at| cell(Some(at)));
+        let mut counts = units.iter().map(|(.., cell)| cell).chain(packs);
+        let has_goods = counts.any(|cell| cell.text.contains(|c| matches!(c, '1'..='9')));
+        if has_goods && self.statuses.note(line, cells) || !has_units && self.is_empty_shelf(cells)
+        {
+            return Ok(());
+        }
         let named = self.sku(line, sku, cells).map_err(|why| format!("the SKU {why}"))?;
-        let is_optional = self.imported.as_ref().is_some_and(|lines| !lines.contains_key(&line));
+        let number = unmarked(&cell(self.layout.number).text).parse::<u64>().ok();
+        let number = number.filter(|_| named.is_none());
+        let named = named.or(number.map(|number| (format!("item {number}"), String::new())));
+        // The item of an export can have been deleted since.
+        let is_optional = number.is_some() && self.is(Columns::is_own_export)
+            || self.imported.as_ref().is_some_and(|lines| !lines.contains_key(&line));
         let Some((sku, product)) = named.filter(|_| !units.is_empty()) else {
-            let may_skip = is_optional || self.is(Columns::is_own_export) && !self.options.is_full;
-            if has_units && !may_skip {
+            if has_units && !is_optional {
                 return Err("it has a quantity and no SKU; enter the SKU, or remove the row. If \
                             another column has the SKUs, map that one to sku"
                     .to_owned());
@@ -172,19 +187,38 @@ impl<'a> Table<'a> {
         if has_units && !is_optional {
             self.check_product(line, &sku, product)?;
         }
+        let is_booked = has_goods || has_units && self.purpose == Purpose::Count;
+        if let Some(other_items) = self.other_items.as_mut().filter(|_| is_booked) {
+            other_items.note(line, &sku, cells);
+        }
         let text = |field| read_label(cell(self.layout.place(field)));
         let (from, to, time) =
             (text(Field::From), text(Field::To), read_label(cell(self.layout.time)));
         let (location, pack) =
             (text(Field::Location), self.layout.place(Field::Pack).map(Some).map(cell));
-        let row = StockRow { line, sku, quantity: 0, location, from, to, time, is_optional };
+        let row =
+            StockRow { line, sku, number, quantity: 0, location, from, to, time, is_optional };
         for (column, own, units) in units {
             // As for an amount, `1.250` shows nothing, because it may be a weight.
             self.marks.note(&units.text, 2);
             let row = StockRow { location: own.or(row.location.clone()), ..row.clone() };
-            self.rows.push(Pending { row, column, units, pack: pack.map(owned) });
+            self.rows.push(Pending {
+                row,
+                column,
+                units,
+                pack: pack.map(owned),
+                packs: packs.map(owned),
+            });
         }
         Ok(())
+    }
+
+    /// Whether a row of the store's own count sheet has no units in the books. Without a count it
+    /// stays at 0, so even a full count needs none.
+    fn is_empty_shelf(&self, cells: &[Cell<'_>]) -> bool {
+        let header = self.header.as_ref().filter(|header| header.is_own_export());
+        let books = header.and_then(|header| header.all.iter().find(|it| it.name == "on_hand"));
+        books.and_then(|column| cells.get(column.at)).is_some_and(|cell| cell.text == "0")
     }
 
     /// The cells with the units of a row, each with its place and the location of its column.
@@ -196,6 +230,11 @@ impl<'a> Table<'a> {
             (*at, location.clone(), cells.get(*at).map_or(Cell::text(""), owned))
         });
         let mut units: Vec<_> = each.collect();
+        let packs = self.layout.place(Field::Packs).and_then(|at| cells.get(at));
+        if packs.is_some_and(|cell| !cell.text.is_empty()) {
+            let blanks = units.iter_mut().filter(|(.., cell)| cell.text.is_empty());
+            blanks.for_each(|(.., cell)| *cell = Cell::text("0"));
+        }
         let is_of_till =
             |at: usize| self.header.as_ref().and_then(|it| it.all[at].role) == Some(Role::Count);
         // `No` is the stock of an item that Square does not count.
@@ -266,8 +305,17 @@ impl<'a> Table<'a> {
         let mut file = StockFile::default();
         if let Some(header) = &self.header {
             file.columns = header.all.reported();
-            let unused =
-                header.all.select(|it| it.field.is_none() && self.layout.time != Some(it.at));
+            let mut questions = self.statuses.questions(header);
+            questions.extend(self.other_items.as_ref().and_then(|it| it.question(header)));
+            if !questions.is_empty() {
+                return Err(header.refusal(questions));
+            }
+            let is_read = |at| [self.layout.time, self.layout.number].contains(&Some(at));
+            let unused = header.all.select(|it| it.field.is_none() && !is_read(it.at));
+            let is_of_supplier =
+                header.with(Field::Sku).iter().any(|it| it.has_part(skus::SUPPLIER_PARTS));
+            let has_open = unused.iter().any(|it| !it.is_mapped);
+            file.has_evidence = (has_open || is_of_supplier) && !header.is_of_known_program();
             file.left_out =
                 unused.iter().map(|it| it.name.clone()).filter(|it| !it.is_empty()).collect();
         } else {
@@ -282,7 +330,7 @@ impl<'a> Table<'a> {
             file.notes.push(ADDED_UP.to_owned());
         }
         let (mut blanks, mut first_negative_line) = (HashMap::new(), None);
-        for Pending { mut row, column, mut units, pack } in std::mem::take(&mut self.rows) {
+        for Pending { mut row, column, mut units, pack, packs } in std::mem::take(&mut self.rows) {
             row.location.take_if(|_| !self.options.has_locations);
             if self.may_be_oversold(column) && number::below_zero(unmarked(&units.text)).is_some() {
                 first_negative_line.get_or_insert(row.line);
@@ -293,11 +341,7 @@ impl<'a> Table<'a> {
                 file.blank.push((row.line, row.sku));
                 continue;
             }
-            let pack =
-                self.layout.place(Field::Pack).zip(pack.filter(|cell| !cell.text.is_empty()));
-            let pack =
-                pack.map_or(Ok(1), |(at, cell)| self.whole(&row, at, &cell).map(|it| it.max(1)));
-            match pack.and_then(|pack| Ok(self.whole(&row, column, &units)?.saturating_mul(pack))) {
+            match self.quantity(&row, (column, &units), pack, packs) {
                 Ok(quantity) => file.rows.push(StockRow { quantity, ..row }),
                 Err(why) => {
                     self.faults.extend((self.faults.len() < FAULTS_MAX).then_some((row.line, why)))
@@ -327,6 +371,7 @@ impl<'a> Table<'a> {
                 format!("Items without a SKU were left out, the first on line {line}.")
             }),
         );
+        file.notes.extend(self.statuses.notes());
         file.notes.extend(self.first_closing_line.map(closing::note));
         file.notes.extend(file.blank.first().map(|(line, sku)| {
             let count = file.blank.len();
@@ -336,6 +381,29 @@ impl<'a> Table<'a> {
             )
         }));
         Ok(file)
+    }
+
+    /// The single units of a row.
+    fn quantity(
+        &self,
+        row: &StockRow,
+        (column, units): (usize, &Cell<'_>),
+        pack: Option<Cell<'_>>,
+        packs: Option<Cell<'_>>,
+    ) -> Result<u64, String> {
+        let size = self.layout.place(Field::Pack).zip(pack.filter(|cell| !cell.text.is_empty()));
+        let size = size.map(|(at, cell)| {
+            self.whole(row, at, &cell).or_else(|why| packs::written_size(&cell.text).ok_or(why))
+        });
+        let (size, units) = (size.transpose()?, self.whole(row, column, units)?);
+        let Some((at, packs)) = self.layout.place(Field::Packs).zip(packs) else {
+            return Ok(units.saturating_mul(size.unwrap_or(1).max(1)));
+        };
+        let packs = if packs.text.is_empty() { 0 } else { self.whole(row, at, &packs)? };
+        match size.unwrap_or(0) {
+            0 if packs > 0 => Err(format!("it has packs of {} without a size; enter it", row.sku)),
+            size => Ok(packs.saturating_mul(size).saturating_add(units)),
+        }
     }
 
     /// Whether a column has the stock in the books of a program, which can be below zero.
@@ -357,6 +425,13 @@ impl<'a> Table<'a> {
             format!("in {name:?}, {why}. Enter whole units for {}, 0 or more", row.sku)
         })
     }
+}
+
+pub(super) fn too_many(options: &StockOptions) -> Refusal {
+    Refusal::too_large(format!(
+        "The file has more than {} rows. Split it, and keep the rows of a SKU together.",
+        options.rows_max
+    ))
 }
 
 /// Names all refused lines, so that one run suffices to correct a file.

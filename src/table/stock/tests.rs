@@ -10,7 +10,7 @@ use crate::{input::tests::gzip, xlsx::tests::workbook};
 fn rows(file: impl AsRef<[u8]>, purpose: Purpose, map: &str) -> String {
     let options = StockOptions { map: StockColumnMap::parse(map).unwrap(), ..Default::default() };
     let show = |row: &StockRow| format!("{}:{}={}", row.line, row.sku, row.quantity);
-    match read(file.as_ref(), purpose, &options) {
+    match read(file.as_ref(), purpose, &options, None) {
         Ok(file) => file.rows.iter().map(show).collect::<Vec<_>>().join(" "),
         Err(refusal) => refusal.detail,
     }
@@ -102,7 +102,7 @@ fn bad_row_stops_file() {
 fn empty_counts_and_closing_lines_are_reported() {
     let text = "May\nSKU,Name,Counted\n,Aisle 1,\nA,Vase,\n7,Total,2\nTOTAL,Soap,1\n,Total:,3\n";
     assert_eq!(rows(text, Count, ""), "5:7=2 6:TOTAL=1");
-    let file = read(text.as_bytes(), Count, &StockOptions::default()).unwrap();
+    let file = read(text.as_bytes(), Count, &StockOptions::default(), None).unwrap();
     assert_eq!((file.blank, file.left_out), (vec![(4, "A".into())], vec!["Name".into()]));
     assert!(file.notes[0].contains("line 7") && file.notes[1].contains("line 4 (A)"));
     assert!(rows("SKU,On hand,Counted\nA,5,\n", Count, "").contains("no row with"));
@@ -120,15 +120,15 @@ fn forms_of_catalogs_are_read() {
     let (latin, _, _) = encoding_rs::WINDOWS_1252.encode(text);
     assert!(rows(&latin, Delivery, "").contains("Line 2 is not UTF-8."));
     let options = StockOptions { encoding: Some(encoding_rs::WINDOWS_1252), ..Default::default() };
-    assert_eq!(read(&latin, Delivery, &options).unwrap().rows[0].sku, "Tür");
+    assert_eq!(read(&latin, Delivery, &options, None).unwrap().rows[0].sku, "Tür");
 }
 
 #[test]
 fn rows_and_unpacked_bytes_are_limited() {
     let options = StockOptions { rows_max: 2, bytes_max: 100, ..Default::default() };
-    assert!(read(b"A\nB\n", Count, &options).is_ok());
+    assert!(read(b"A\nB\n", Count, &options, None).is_ok());
     for file in [b"A\nB\nC\n".to_vec(), gzip(&[b'\n'; 1000])] {
-        assert!(read(&file, Count, &options).unwrap_err().is_too_large);
+        assert!(read(&file, Count, &options, None).unwrap_err().is_too_large);
     }
 }
 
@@ -140,7 +140,7 @@ fn located(file: &str, purpose: Purpose, map: &str) -> String {
     let show = |row: StockRow| {
         format!("{}@{}={}", row.sku, row.location.unwrap_or_default(), row.quantity)
     };
-    match read(file.as_bytes(), purpose, &options) {
+    match read(file.as_bytes(), purpose, &options, None) {
         Ok(file) => file.rows.into_iter().map(show).collect::<Vec<_>>().join(" "),
         Err(refusal) => refusal.detail,
     }
@@ -152,7 +152,7 @@ fn location_column_needs_store_with_locations() {
     assert_eq!(located(file, Count, ""), "A@Town=1 A@van=2 B@=3");
     assert_eq!(located(file, Count, "Filiale="), "A@=1 A@=2 B@=3");
     assert_eq!(located(file, Transfer, ""), "A@Town=1 A@van=2 B@=3");
-    let plain = read(file.as_bytes(), Count, &StockOptions::default()).unwrap();
+    let plain = read(file.as_bytes(), Count, &StockOptions::default(), None).unwrap();
     assert!(plain.rows[0].location.is_none() && plain.notes[0].contains("added up"));
     assert_eq!(plain.left_out, ["Filiale"]);
 }
@@ -190,8 +190,8 @@ fn own_export_needs_no_map() {
     let header = "item,sku,title,location,pooled,on_hand,unbooked,safety_stock";
     let row = "5,A,1984,town,true,3,0,1";
     let file = format!("{header}\n{row}\n6,,Mug,town,true,3,0,1");
-    assert_eq!(located(&file, Count, ""), "A@town=3");
-    assert_eq!(located(&file, Safety, ""), "A@town=1");
+    assert_eq!(located(&file, Count, ""), "A@town=3 item 6@town=3");
+    assert_eq!(located(&file, Safety, ""), "A@town=1 item 6@town=1");
     assert_eq!(located(&format!("{header},Counted\n{row},2"), Count, ""), "A@town=2");
     assert!(located(&format!("{header},Anna\n{row},2"), Count, "").contains("unclear"));
     let later = format!("{header},bound_to_location,available_at_location\n{row},1,2");
@@ -204,7 +204,8 @@ fn values_show_the_column_of_locations() {
     assert_eq!(located(file, Delivery, ""), "A@town=3 A@North=4");
     assert!(located(&file.replace("Ship To", "From"), Delivery, "").contains("'From=location'"));
     let options = StockOptions { has_locations: true, ..Default::default() };
-    let rows = read(b"SKU,From,To,Quantity\nA,main,port,3\n", Transfer, &options).unwrap().rows;
+    let rows =
+        read(b"SKU,From,To,Quantity\nA,main,port,3\n", Transfer, &options, None).unwrap().rows;
     assert_eq!((rows[0].from.as_deref(), rows[0].to.as_deref()), (Some("main"), Some("port")));
 }
 
@@ -230,7 +231,7 @@ fn export_of_a_till_is_read_like_its_import() {
     let all = "VASE@Depot=6 VASE@town=0 Mat@Depot=0 Mat@town=5 WRAP@Depot=0 WRAP@town=0";
     assert_eq!(located(SQUARE, Count, ""), all);
     assert_eq!(rows(SQUARE, Count, ""), "2:VASE=6 2:VASE=0 3:Mat=0 3:Mat=5 4:WRAP=0 4:WRAP=0");
-    let file = read(SQUARE.as_bytes(), Count, &StockOptions::default()).unwrap();
+    let file = read(SQUARE.as_bytes(), Count, &StockOptions::default(), None).unwrap();
     assert!(file.rows.iter().all(|row| row.is_optional == (row.sku == "WRAP")));
     assert_eq!(located(&SQUARE.replace(",5,", ",5,4"), Count, ""), "Mat@town=4");
     assert!(located(&SQUARE.replace("Town", "Port"), Count, "").contains("store does not have"));
@@ -271,7 +272,7 @@ fn new_quantity_wins_in_a_store_with_one_location() {
 #[test]
 fn full_count_leaves_no_row_out() {
     let options = StockOptions { is_full: true, ..Default::default() };
-    let refusal = read(b"SKU,Counted\nA,1\nB,\n", Count, &options).unwrap_err();
+    let refusal = read(b"SKU,Counted\nA,1\nB,\n", Count, &options, None).unwrap_err();
     assert!(refusal.detail.starts_with("Line 3 cannot be read: a full count"), "{refusal:?}");
 }
 

@@ -257,6 +257,17 @@ export async function fileIsReadInGivenEncoding() {
   await press(page, "Discard");
 }
 
+export async function questionAboutRowsHasButtons() {
+  await begin("/receive", "note-31");
+  const rows = "SKU,Qty,Status\nTEA-311,2,Shipped\nTEA-61,3,Cancelled\n";
+  await drop(page, "note.csv", Buffer.from(rows));
+  await settle(page, "the first on line 3");
+  await press(page, "These rows are to be left out");
+  await settle(page, "This is a preview");
+  await see(page, "button", "Book 1 item");
+  await press(page, "Discard");
+}
+
 export async function secondTabLeavesDetailsOfFile() {
   await begin("/count", "aisle-6");
   const at = earlier();

@@ -131,9 +131,10 @@ async fn failure_says_whether_to_repeat() {
 }
 
 #[tokio::test]
-async fn unclear_column_stops_before_any_request() {
-    let (ran, seen) = run("count", "SKU,Left,Right\nA,1,2\n", Vec::new()).await;
-    assert_eq!((ran.exit, seen.len()), (Exit::Usage, 0));
+async fn unclear_column_stops_before_any_booking() {
+    let (ran, seen) = run("count", "SKU,Left,Right\nA,1,2\n", booked(1)).await;
+    assert_eq!(ran.exit, Exit::Usage);
+    assert!(seen.iter().all(|one| one.line.ends_with("dry_run=true")));
     assert!(ran.error.contains("--map '"), "{}", ran.error);
 }
 
@@ -150,4 +151,28 @@ async fn count_saved_again_is_new() {
     let seen = store.seen();
     let [first, repeated, next] = [0, 1, 2].map(|at| &seen[at].body["reference"]);
     assert!(first == repeated && first != next, "{first} {repeated} {next}");
+}
+
+#[tokio::test]
+async fn catalog_stops_file_before_any_booking() {
+    let problem = json!({
+        "type": "", "title": "", "status": 400, "code": "malformed", "retryable": false,
+        "outcome": "not_applied", "detail": "If so, add map='EAN=sku'.",
+        "advice": [{"code": "catalog", "text": ""}],
+    });
+    let replies = vec![MockReply::json(400, problem)];
+    let (ran, seen) = run("receive --reference N", "SKU,EAN,Qty\nA,20000011,2\n", replies).await;
+    assert_eq!((seen.len(), &*seen[0].line), (1, "POST /v1/deliveries?dry_run=true"));
+    assert!(ran.exit == Exit::Usage && ran.error.contains("--map 'EAN=sku'"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn refusal_names_a_hundred_rows() {
+    let errors = (0..500).map(|row| json!({"pointer": "", "detail": format!("row {row}")}));
+    let problem = json!({
+        "type": "", "title": "", "status": 404, "code": "not_found", "retryable": false,
+        "outcome": "not_applied", "detail": "Unknown.", "errors": Vec::from_iter(errors),
+    });
+    let ran = run("receive --reference N", FILE, vec![MockReply::json(404, problem)]).await.0;
+    assert!(ran.error.ends_with("row 99\nand 400 more"), "{}", ran.error);
 }

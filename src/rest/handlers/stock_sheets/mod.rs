@@ -1,5 +1,6 @@
 //! Deliveries, counts, transfers and safety stocks: the units of many items in one log entry.
 
+mod catalog;
 mod count;
 mod notes;
 mod parameters;
@@ -8,6 +9,7 @@ mod report;
 mod resolve;
 mod resolved;
 mod saved_count;
+mod shortages;
 
 use std::{sync::Arc, time::Instant};
 
@@ -197,6 +199,14 @@ async fn book(
                 let error = not_applied(error).recorded(true);
                 with_write_headers(&reply, error.into_response())
             }
+            (Outcome::Rejected(why), _) if shortages::is_shortage(why) => {
+                let (view, why) = (Arc::clone(&before.view), why.clone());
+                let explain = move || shortages::explain(&view, &sheet, &author, &why);
+                match read_blocking(explain).await {
+                    Ok(error) => with_write_headers(&reply, error.without_line().into_response()),
+                    Err(_) => errors::refused_item(&reply),
+                }
+            }
             _ => errors::refused_item(&reply),
         });
     };
@@ -256,6 +266,6 @@ fn preview(
     }
     match view.preview_stock((&sheet.request, author), wall_clock_ms())? {
         Ok((booked, after)) => report([view, &after], sheet, (&booked, false)).map(Ok),
-        Err(why) => Ok(Err(errors::rejection(&why).recorded(false))),
+        Err(why) => Ok(Err(shortages::explain(view, &sheet, author, &why)?.recorded(false))),
     }
 }

@@ -15,14 +15,18 @@ use pygmy_http::{
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     disk::{Level, level::NAMED_ORDERS},
-    model::{Booking, Locations, LogTimeMs},
+    model::{Booking, LogTimeMs},
+    query::View,
 };
 use pygmy_table::{
     DecimalMark,
     stock::{self, Purpose, ROWS_MAX, StockOptions, StockRow},
 };
 
-use super::parameters::{Correction, Count, Delivery, File, Goods, Place, Route};
+use super::{
+    catalog::Items,
+    parameters::{Correction, Count, Delivery, File, Goods, Place, Route},
+};
 use crate::{
     blocking::compute,
     body,
@@ -88,13 +92,8 @@ impl Sheet {
         let bytes =
             body::read_up_to(api, parts, body, endpoint.body_limit(api.settings.body_limit_bytes))
                 .await?;
-        options.is_full = steps.full;
-        let mut locations = Arc::<Locations>::default();
-        if is_file {
-            locations = api.peek(Freshness::Linearizable, |it| it.locations().clone()).await?.1;
-            options.has_locations = locations.are_several();
-            options.locations = locations.by_label().into_keys().collect();
-        }
+        (options.is_full, options.is_order) = (steps.full, steps.expected);
+        let view = if is_file { Some(api.read(Freshness::Linearizable).await?.view) } else { None };
         // A workbook needs as much memory as for an import.
         let permit = is_file
             .then(|| Arc::clone(&api.imports).try_acquire_owned())
@@ -103,10 +102,10 @@ impl Sheet {
                 ApiError::new(Code::Overloaded, "This node is reading other files. Retry later.")
             })?;
         compute(move || {
-            match permit {
-                Some(_reading) => {
+            match permit.zip(view) {
+                Some((_reading, view)) => {
                     sheet.body.location.clone_from(&location);
-                    sheet.read_file(&bytes, &options, &locations)?;
+                    sheet.read_file(&bytes, options, &view)?;
                 }
                 None if purpose == Purpose::Transfer => sheet.set_transfer(parse_json(&bytes)?),
                 None => sheet.body = parse_json(&bytes)?,
@@ -140,18 +139,18 @@ impl Sheet {
     fn read_file(
         &mut self,
         bytes: &Bytes,
-        options: &StockOptions,
-        locations: &Locations,
+        mut options: StockOptions,
+        view: &View,
     ) -> Result<(), ApiError> {
-        let file = stock::read(bytes, self.purpose, options).map_err(refused)?;
+        let known = view.state.locations().by_label();
+        options.has_locations = view.state.locations().are_several();
+        options.locations = known.keys().cloned().collect();
+        let file =
+            stock::read(bytes, self.purpose, &options, Some(&Items(view))).map_err(refused)?;
         (self.report.columns, self.report.notes) = (file.columns, file.notes);
-        let known = locations.by_label();
         for row in file.rows {
             self.follow_route(&row, &known)?;
-            let mut line = StockSheetLine::of_sku(row.sku, row.quantity);
-            (line.row, line.location) = (Some(row.line), row.location);
-            (line.happened_at, line.optional) = (row.time, row.is_optional);
-            self.body.lines.push(line);
+            self.body.lines.push(row.sheet_line());
         }
         Ok(())
     }

@@ -16,7 +16,13 @@ use super::{
     resolved::{LineKey, Resolved, Steps, set_times},
 };
 use crate::{
-    facts::is_name, handlers::doubled::NAMED_ROWS_MAX, render::wall_clock_ms, validation::Validator,
+    facts::is_name,
+    handlers::{
+        doubled::{self, NAMED_ROWS_MAX},
+        import::MOVE_CODE,
+    },
+    render::wall_clock_ms,
+    validation::Validator,
 };
 
 impl Sheet {
@@ -74,6 +80,7 @@ impl Sheet {
         let usual_ms = happened_ms.or((!line_times.is_empty()).then(wall_clock_ms));
         let (mut sums, mut times) = (BTreeMap::<LineKey, u64>::new(), BTreeMap::new());
         let (mut unknown, mut left_out) = (Vec::new(), Vec::new());
+        let (mut first_lines, mut inactive) = (BTreeMap::new(), BTreeMap::new());
         // A replacement can name a line in order to remove it.
         let keeps_zeros = is_count || self.body.replace && !self.body.expected;
         for (at, line) in
@@ -85,6 +92,14 @@ impl Sheet {
                 if is_optional { &mut left_out } else { &mut unknown }.push((at, line));
                 continue;
             };
+            if self.purpose == Purpose::Transfer {
+                first_lines.entry(item.id).or_insert((at, line.row));
+            }
+            let is_scanned = by_code.is_some() && line.sku.as_deref() != item.sku.as_deref();
+            let is_unexpected = is_scanned || self.purpose == Purpose::Delivery;
+            if item.is_inactive && is_unexpected && line.quantity > 0 {
+                inactive.extend([doubled::name(item)]);
+            }
             let key = (item.id, locations.get(at).cloned());
             if let Some(ms) =
                 line_times.get(&at).copied().or(usual_ms).filter(|_| !line_times.is_empty())
@@ -103,6 +118,12 @@ impl Sheet {
         }
         self.report.notes.extend((!left_out.is_empty()).then(|| {
             format!("Left out, because the catalog does not have them: {}.", names(&left_out))
+        }));
+        self.report.notes.extend(doubled::listed(&inactive).map(|names| {
+            format!(
+                "These items are not for sale: {names}. If a barcode of one now belongs to another \
+                 item, {MOVE_CODE}, and correct this booking."
+            )
         }));
         let (mut validator, most) = (Validator::default(), StockSheet::ITEMS_MAX);
         let is_used = |name: &str| locations.is_empty() || locations.iter().any(|it| **it == *name);
@@ -141,7 +162,14 @@ impl Sheet {
         request.lines.extend(sums.into_iter().map(|(item, units)| (item, change(units))));
         set_times(&mut request, times);
         let location = usual.unwrap_or_else(|| Arc::clone(&MAIN));
-        Ok(Resolved { purpose: self.purpose, request, location, steps, report: self.report })
+        Ok(Resolved {
+            purpose: self.purpose,
+            request,
+            location,
+            steps,
+            first_lines,
+            report: self.report,
+        })
     }
 }
 

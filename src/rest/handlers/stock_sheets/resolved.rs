@@ -32,6 +32,8 @@ pub(super) struct Resolved {
     /// Of the lines that have none.
     pub(super) location: Arc<str>,
     pub(super) steps: Steps,
+    /// For each item of a transfer, the position of its first line and the row of that line.
+    pub(super) first_lines: BTreeMap<ItemId, (usize, Option<u64>)>,
     pub(super) report: StockReport,
 }
 

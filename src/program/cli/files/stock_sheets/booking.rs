@@ -9,7 +9,7 @@ use indicatif::{ProgressBar, ProgressFinish};
 use jiff::Timestamp;
 use pygmy_table::stock::Purpose;
 
-use super::{Job, file, report};
+use super::{Job, evidence, file, report};
 use crate::{
     api::{ProblemDetails, StockReport, StockSheet, StockSheetLine, Transfer},
     cli::{CommandError, Exit, no},
@@ -21,6 +21,8 @@ use crate::{
 
 /// The unknown rows that the detail of a refusal names itself.
 const NAMED_BY_STORE: usize = 10;
+/// The rows that a message names.
+const NAMED_ROWS_MAX: usize = 100;
 
 /// The start and the end of a transfer.
 pub(super) type Route = (String, String);
@@ -142,16 +144,17 @@ impl<'a> Booking<'a> {
     ) -> Result<StockReport, CommandError> {
         let progress =
             ProgressBar::new(self.parts.len() as u64).with_finish(ProgressFinish::AndClear);
-        let (mut whole, mut unknown) = (StockReport::default(), Vec::new());
+        let (mut whole, mut refusals) = (StockReport::default(), Vec::new());
         for (route, lines) in &self.parts {
             let mut sheet = terms.clone();
             sheet.lines.clone_from(lines);
             match self.send(sheet, route.clone(), dry_run).await {
                 Ok(reply) => report::merge(&mut whole, reply),
                 Err(ClientError::Refused(problem))
-                    if problem.status == 404 && (dry_run || whole.lines.is_empty()) =>
+                    if (problem.status == 404 || lacks_stock(&problem))
+                        && (dry_run || whole.lines.is_empty()) =>
                 {
-                    unknown.push(problem);
+                    refusals.push(problem);
                     if !dry_run {
                         break;
                     }
@@ -160,7 +163,7 @@ impl<'a> Booking<'a> {
             }
             progress.inc(1);
         }
-        unknown_rows(&unknown).map_or(Ok(whole), Err)
+        refused_rows(&refusals).map_or(Ok(whole), Err)
     }
 
     /// Books the parts of a count, or the items that it has left out, page by page.
@@ -227,38 +230,57 @@ impl<'a> Booking<'a> {
 
 /// The dry run of each route has had all units of its start for itself.
 fn check_starts(preview: &StockReport) -> Result<(), CommandError> {
-    let mut left = BTreeMap::new();
+    let (mut left, mut short) = (BTreeMap::new(), Vec::new());
     for line in &preview.lines {
         let before = i128::from(line.on_hand) - i128::from(line.difference);
         let units = left.entry((line.item, &line.location)).or_insert(before);
+        let was_enough = *units >= 0;
         *units += i128::from(line.difference);
-        if *units < 0 {
+        if was_enough && *units < 0 {
             let (name, start) = (report::name(line), line.location.as_deref().unwrap_or_default());
-            return Err(no(format!(
-                "the routes together take more of {name} than the {before} at {start}. Nothing was \
-                 changed. If the goods have moved, add --already-moved"
-            )));
+            short.push(format!("more of {name} than the {before} at {start}"));
         }
     }
-    Ok(())
+    if short.is_empty() {
+        return Ok(());
+    }
+    Err(no(format!(
+        "the routes together take {}. Nothing was changed. If the goods have moved, add \
+         --already-moved",
+        first_rows(short).join(", ")
+    )))
 }
 
-/// Names all rows that the catalog lacks. The detail of a refusal has only the first ones, and its
-/// pointers are those of the request.
-fn unknown_rows(problems: &[Box<ProblemDetails>]) -> Option<CommandError> {
-    let rows: Vec<_> = problems.iter().flat_map(|it| &it.errors).map(|it| &*it.detail).collect();
-    let is_cut = rows.len() > NAMED_BY_STORE || problems.len() > 1;
-    let detail = [&*problems.first()?.detail].into_iter();
-    Some(no(detail.chain(rows.into_iter().filter(|_| is_cut)).collect::<Vec<_>>().join("\n")))
+fn lacks_stock(problem: &ProblemDetails) -> bool {
+    problem.code == "out_of_stock"
+}
+
+/// Names the rows that the catalog lacks, or that lack stock. The detail of a refusal has only the
+/// first ones, and its pointers are those of the request.
+fn refused_rows(problems: &[Box<ProblemDetails>]) -> Option<CommandError> {
+    let first = problems.first()?;
+    let mut rows = Vec::from_iter(first.errors.iter().map(|error| error.detail.clone()));
+    for problem in &problems[1..] {
+        rows.extend(problem.errors.iter().map(|error| error.detail.clone()));
+        rows.extend(problem.errors.is_empty().then(|| problem.detail.clone()));
+    }
+    let is_cut = rows.len() > NAMED_BY_STORE || problems.len() > 1 || lacks_stock(first);
+    let rows = first_rows(rows).into_iter().filter(|_| is_cut);
+    Some(no([first.detail.clone()].into_iter().chain(rows).collect::<Vec<_>>().join("\n")))
+}
+
+/// The first rows, and the number of the others.
+fn first_rows(mut rows: Vec<String>) -> Vec<String> {
+    let more = rows.len().saturating_sub(NAMED_ROWS_MAX);
+    rows.truncate(NAMED_ROWS_MAX);
+    rows.extend((more > 0).then(|| format!("and {more} more")));
+    rows
 }
 
 /// The error of a request after those for `done` items.
 fn failure(error: ClientError, dry_run: bool, done: usize) -> CommandError {
     let cause = match error {
-        ClientError::OutcomeUnknown { last, .. } if dry_run => {
-            let message = format!("cannot check the file ({last}); nothing was changed. Retry");
-            return CommandError { message, exit: Exit::Unavailable };
-        }
+        ClientError::OutcomeUnknown { last, .. } if dry_run => return evidence::unchecked(&last),
         ClientError::OutcomeUnknown { last, .. } => {
             format!("the file may or may not be booked ({last})")
         }

@@ -11,6 +11,7 @@ use pygmy_table::{
     stock::{self, Purpose, StockColumnMap, StockFile, StockOptions, StockRow},
 };
 
+use super::evidence::{self, Verdict};
 use crate::{
     api::{Location, StockReport, StockSheet, StockSheetLine},
     cli::{
@@ -18,6 +19,7 @@ use crate::{
         args::FileForm,
         files::{self, import_report::with_flags},
     },
+    client::Client,
 };
 
 /// The limits of a file; all of it is in memory.
@@ -29,24 +31,35 @@ const PART_BYTES_MAX: usize = (2 << 20) - 2048;
 /// booking of a script would seem to follow the file that the script writes next.
 const FILE_TICK: SignedDuration = SignedDuration::from_millis(4);
 
-pub(super) fn read(
+pub(super) async fn read(
+    client: &Client,
     path: &Path,
     form: &FileForm,
-    (purpose, is_full): (Purpose, bool),
+    (purpose, terms): (Purpose, &StockSheet),
     locations: &[Location],
 ) -> Result<StockFile, CommandError> {
     let mut options = StockOptions::default();
     (options.rows_max, options.bytes_max) = (ROWS_MAX, FILE_BYTES_MAX);
-    (options.has_locations, options.is_full) = (locations.len() > 1, is_full);
+    (options.has_locations, options.is_full) = (locations.len() > 1, terms.full);
+    options.is_order = terms.expected;
     options.locations = locations.iter().flat_map(labels).cloned().collect();
     options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
     options.map = StockColumnMap::parse(&form.map.join(","))
         .map_err(|detail| CommandError::usage(format!("--map: {detail}")))?;
     options.encoding = form.encoding;
     let bytes = files::read(path, FILE_BYTES_MAX, "split it")?;
-    stock::read(&bytes, purpose, &options).map_err(|refusal| {
-        CommandError::usage(format!("{}\nNothing was changed.", with_flags(&refusal.detail)))
-    })
+    let refused =
+        |detail: &str| CommandError::usage(format!("{}\nNothing was changed.", with_flags(detail)));
+    let mut read = stock::read(&bytes, purpose, &options, None);
+    if read.as_ref().map_or_else(|refusal| !refusal.columns.is_empty(), |file| file.has_evidence) {
+        let verdict = evidence::compare(client, (purpose, terms.expected), form, bytes).await?;
+        match (verdict, &mut read) {
+            (Verdict::Refused(detail), _) => return Err(refused(&detail)),
+            (Verdict::TooLarge, Ok(file)) => file.notes.push(evidence::NOT_COMPARED.to_owned()),
+            _ => {}
+        }
+    }
+    read.map_err(|refusal| refused(&refusal.detail))
 }
 
 /// The texts by which a file can name a location.
@@ -58,14 +71,13 @@ pub(super) fn labels(location: &Location) -> impl Iterator<Item = &String> {
 pub(super) fn add_up(rows: &[&StockRow]) -> Vec<StockSheetLine> {
     let mut lines = BTreeMap::new();
     for row in rows {
-        let line = lines
-            .entry((&row.sku, &row.location))
-            .or_insert_with(|| StockSheetLine::of_sku(&row.sku, 0));
-        line.quantity = line.quantity.saturating_add(row.quantity);
-        line.location.clone_from(&row.location);
-        line.optional = row.is_optional && (line.optional || line.row.is_none());
-        line.happened_at = line.happened_at.take().or(row.time.clone());
-        line.row.get_or_insert(row.line);
+        let add = |line: &mut StockSheetLine| {
+            line.quantity = line.quantity.saturating_add(row.quantity);
+            line.optional &= row.is_optional;
+            line.happened_at = line.happened_at.take().or(row.time.clone());
+        };
+        let shelf = lines.entry((&row.sku, row.number, &row.location));
+        shelf.and_modify(add).or_insert_with(|| row.sheet_line());
     }
     lines.into_values().collect()
 }
@@ -114,7 +126,9 @@ pub(super) fn date_by_saving(paths: &[PathBuf], files: &mut [StockFile]) -> Opti
 
 /// The reference of a count without one. It must stay the same in later versions.
 pub(super) fn derived_reference(lines: &[StockSheetLine], time: &str) -> String {
-    let units: Vec<_> = lines.iter().map(|line| (&line.sku, line.quantity)).collect();
+    let name =
+        |line: &StockSheetLine| line.sku.clone().or(line.item.map(|id| format!("item {id}")));
+    let units: Vec<_> = lines.iter().map(|line| (name(line), line.quantity)).collect();
     let locations: Vec<_> = lines.iter().map(|line| line.location.as_ref()).collect();
     let json = match locations.iter().any(Option::is_some) {
         true => serde_json::to_vec(&(units, time, locations)),

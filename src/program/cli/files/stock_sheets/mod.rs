@@ -1,6 +1,7 @@
 //! `pygmy receive`, `count`, `transfer` and `safety-stock`: book the units of files.
 
 mod booking;
+mod evidence;
 mod file;
 mod list;
 mod report;
@@ -134,7 +135,8 @@ async fn locations(client: &Client) -> Result<Vec<Location>, ClientError> {
 }
 
 /// Reads all files, so that one run names the faults of each.
-fn read_files(
+async fn read_files(
+    client: &Client,
     args: &Sheet,
     job: &Job,
     locations: &[Location],
@@ -147,9 +149,9 @@ fn read_files(
                 path.display()
             )));
         }
-        match file::read(path, &args.form, (job.purpose, job.terms.full), locations) {
+        match file::read(client, path, &args.form, (job.purpose, &job.terms), locations).await {
             Ok(file) => files.push(file),
-            Err(error) if args.file.len() == 1 => return Err(error),
+            Err(error) if args.file.len() == 1 || error.exit != Exit::Usage => return Err(error),
             Err(error) => faults.push(format!("{}: {}", path.display(), error.message)),
         }
     }
@@ -160,7 +162,7 @@ async fn book(mut job: Job, args: Sheet) -> Result<CommandOutput, CommandError> 
     let (purpose, client) = (job.purpose, args.reading.remote.client()?);
     let (is_count, given_time) = (purpose == Purpose::Count, job.terms.happened_at.clone());
     let locations = if args.file.is_empty() { Vec::new() } else { locations(&client).await? };
-    let mut files = read_files(&args, &job, &locations)?;
+    let mut files = read_files(&client, &args, &job, &locations).await?;
     if is_count && given_time.is_none() {
         let saved = file::date_by_saving(&args.file, &mut files);
         job.terms.saved_at = saved.map(|time| time.to_string());
