@@ -35,6 +35,16 @@ async fn barcode_of_another_item_books_nothing() {
 }
 
 #[tokio::test]
+async fn barcode_of_a_case_is_named_as_such() {
+    let store = shelf().await;
+    import(&store, "", "sku,Barcode\nS2,2000000000015\n").await;
+    let scans = file("/v1/deliveries?reference=D", "12000000000012\n");
+    let detail = refused(&store, scans, Code::NotFound).await;
+    assert!(detail.contains("is the barcode of a case of S2"), "{detail}");
+    assert!(!detail.contains("give that code"), "{detail}");
+}
+
+#[tokio::test]
 async fn expected_file_is_read_as_an_order() {
     let (store, order) = (shelf().await, "SKU,Qty Ordered,Qty Received\nS1,12,0\n");
     let report = ok(&store, file("/v1/deliveries?reference=PO&expected=true", order)).await;

@@ -25,6 +25,9 @@ use crate::{
     validation::Validator,
 };
 
+const CASE_REMEDY: &str = "Enter the units in a case under the item's own SKU or barcode. With the \
+                           barcode of its case as a code, the item would get one unit for a case.";
+
 impl Sheet {
     /// The error for the first line at an unknown location. It explains any refusal of the sheet.
     pub(super) fn unknown_location(&self, view: &View) -> Option<ApiError> {
@@ -114,7 +117,7 @@ impl Sheet {
             lines.dedup_by(|(_, a), (_, b)| a.row.is_some() && (a.row, &a.sku) == (b.row, &b.sku));
         }
         if !unknown.is_empty() {
-            return Err(not_in_catalog(&unknown));
+            return Err(not_in_catalog(view, &unknown));
         }
         self.report.notes.extend((!left_out.is_empty()).then(|| {
             format!("Left out, because the catalog does not have them: {}.", names(&left_out))
@@ -193,16 +196,32 @@ fn names(lines: &[(usize, &StockSheetLine)]) -> String {
     names.join(", ")
 }
 
-fn not_in_catalog(lines: &[(usize, &StockSheetLine)]) -> ApiError {
-    let detail = format!(
-        "The catalog does not have {}. Nothing was changed. Correct the SKU, remove its row, or \
-         create the item without stock. If it is a barcode or a supplier's number, give that code \
-         to its item. If another column has your SKUs, choose it, as with --map COLUMN=sku.",
-        names(lines)
-    );
+fn not_in_catalog(view: &View, lines: &[(usize, &StockSheetLine)]) -> ApiError {
+    let as_case = |line: &StockSheetLine| {
+        let (_, item) = doubled::name(view.state.item_in_case(line.sku.as_deref()?)?);
+        Some(format!("{} is the barcode of a case of {item}", name(line)))
+    };
+    let (cases, others): (Vec<_>, Vec<_>) =
+        lines.iter().copied().partition(|(_, line)| as_case(line).is_some());
+    let mut sentences = Vec::new();
+    if !others.is_empty() {
+        sentences.push(format!(
+            "The catalog does not have {}. Nothing was changed. Correct the SKU, remove its row, \
+             or create the item without stock. If it is a barcode or a supplier's number, give \
+             that code to its item. If another column has your SKUs, choose it, as with --map \
+             COLUMN=sku.",
+            names(&others)
+        ));
+    }
+    if !cases.is_empty() {
+        let named = cases.iter().take(NAMED_ROWS_MAX).filter_map(|(_, line)| as_case(line));
+        sentences.extend(named.map(|case| format!("{case}.")));
+        sentences.extend(others.is_empty().then(|| "Nothing was changed.".to_owned()));
+        sentences.push(CASE_REMEDY.to_owned());
+    }
     let errors = lines.iter().take(StockSheet::ITEMS_MAX).map(|(at, line)| FieldError {
         pointer: format!("/lines/{at}"),
-        detail: format!("{} is not in the catalog", name(line)),
+        detail: as_case(line).unwrap_or_else(|| format!("{} is not in the catalog", name(line))),
     });
-    ApiError::new(Code::NotFound, detail).errors(errors)
+    ApiError::new(Code::NotFound, sentences.join(" ")).errors(errors)
 }
