@@ -26,7 +26,9 @@ impl Client {
         body: &[u8],
         key: &str,
     ) -> Result<(), ClientError> {
-        let url = self.path(&path.split('/').skip(1).collect::<Vec<_>>());
+        let (path, query) = path.split_once('?').map_or((path, None), |(a, b)| (a, Some(b)));
+        let mut url = self.path(&path.split('/').skip(1).collect::<Vec<_>>());
+        url.set_query(query);
         let (body, key) = ((!body.is_empty()).then(|| body.to_vec()), Some(key.to_owned()));
         let mut headers = HeaderMap::new();
         if path == "/v1/orders/batch" {

@@ -298,7 +298,8 @@ fn every_write_route_is_enumerated() {
         let operations = writes::ALL.map(|write| {
             let UpstreamRequest { method, target, .. } = write(&fixture.network, 1);
             let is_parameter = |part: &str| part == "shop" || part.parse::<u64>().is_ok();
-            let parts = target.split('/').map(|part| if is_parameter(part) { "1" } else { part });
+            let path = target.split('?').next().unwrap();
+            let parts = path.split('/').map(|part| if is_parameter(part) { "1" } else { part });
             format!("{method} {}", parts.collect::<Vec<_>>().join("/"))
         });
         operations.into()

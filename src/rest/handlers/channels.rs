@@ -241,10 +241,11 @@ pub(super) fn collect(view: &View, scrape: &Scrape) {
     let unknown = rows.iter().map(|row| (row.labels(), row.unknown.len() as f64));
     let help = "Orders whose sales wait for an item with their SKU.";
     scrape.gauges("pygmy_channel_unknown_orders", help, LABELS, unknown);
-    let left_out = rows
-        .iter()
-        .filter_map(|row| Some((row.labels(), (row.sender?.left_out?.last_ms / 1000) as f64)));
-    let help = "The time of the last sale of an unknown SKU that the store had no room to keep.";
+    let left_out = rows.iter().map(|row| {
+        let run = row.sender.and_then(|sender| sender.left_out);
+        (row.labels(), run.map_or(0, |run| run.last_ms / 1000) as f64)
+    });
+    let help = "The time of the last sale of an unknown SKU that was not kept, or 0.";
     scrape.gauges("pygmy_channel_last_left_out_timestamp_seconds", help, LABELS, left_out);
     let help = "Items with a shelf below zero.";
     scrape.gauge("pygmy_items_below_zero", help, view.items_below_zero() as f64);

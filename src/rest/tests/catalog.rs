@@ -111,7 +111,7 @@ async fn sku_finds_its_item() {
 
     let removed = store.send(patch("/v1/items/4", &json!({ "sku": null }))).await;
     assert_eq!((removed.status.as_u16(), removed.json().get("sku")), (200, None));
-    assert_eq!(store.send(put("/v1/items/2", &body)).await.status, 200);
+    assert_eq!(store.send(put("/v1/items/2?take=true", &body)).await.status, 200);
     assert_eq!(found("RR-1").await, [2]);
 }
 

@@ -137,6 +137,21 @@ async fn barcode_of_a_case_is_no_unit() {
     ok(&store, add(2, case)).await;
 }
 
+#[tokio::test]
+async fn import_takes_only_codes_of_its_own_file() {
+    let store = shelf().await;
+    ok(&store, add(1, "LAMP-2024")).await;
+    let rows = "SKU,Name,Price,Barcode\nCANDLE,Candle,1.00,2040\n2040,Lamp,9.00,\n\
+                LAMP-2024,Twin,9.00,\n";
+    for path in ["/v1/import?dry_run=true", "/v1/import"] {
+        let report = store.send(file(path, rows)).await.json();
+        assert_eq!((&report["created"], &report["refused"]), (&json!(2), &json!(1)), "{report}");
+        assert!(report.to_string().contains("belongs to S1"), "{report}");
+    }
+    assert_eq!(found(&store, "code=2040").await, ["2040"]);
+    assert_eq!(found(&store, "shared_codes=true").await, [""; 0]);
+}
+
 const CATALOG: &str = "SKU,Name,Price,Barcode,EAN\nA,Vase,1.00,'2000000000015,x-1\n\
                        B,Bowl,1.00,2000000000015,x-2\nC,Cup,1.00,4.0123E+12,C\n";
 

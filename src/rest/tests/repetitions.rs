@@ -63,7 +63,7 @@ async fn repetition_outlasts_changes_of_item_and_order() {
     for change in [
         sale("M", 2),
         post("/v1/orders/1/edit", &json!({ "add": some("COAT", 1) })),
-        rename(2, "M"),
+        super::shipping::patch("/v1/items/2?take=true", &json!({ "sku": "M" })),
         request("DELETE", "/v1/items/1"),
     ] {
         assert!(store.send(change).await.status.is_success());

@@ -160,9 +160,9 @@ pub(crate) const PRESENT_REFERENCE: Level = Level(17);
 /// An erased reference leaves a hash that still protects its fact, and a purge follows.
 pub(crate) const WHOLE_ERASURES: Level = Level(17);
 /// All forms of a text mean one item, and another item gets such a text only on purpose.
-pub(crate) const ONE_MEANING: Level = Level(17);
+pub const ONE_MEANING: Level = Level(17);
 /// Each channel or location has a part of a shared limit, and outdated counts end.
-pub const OWN_ROOM: Level = Level(17);
+pub(crate) const OWN_ROOM: Level = Level(17);
 /// The locations of a line are checked although its SKU is unknown.
 pub(crate) const PLACED_UNKNOWN_SKUS: Level = Level(17);
 

@@ -279,7 +279,7 @@ async fn transfer_reaches_receiver_with_locations() {
 async fn each_text_hears_the_item_that_it_means() {
     let (scene, _node) = Scene::new(2).await;
     scene.patch(1, json!({ "sku": "LAMP", "codes": ["LAMP-2024", "036000291452"] })).await;
-    let _relay = scene.relay.start().await;
+    let _process = scene.relay.spawn();
     scene.await_line(offer("LAMP-2024", 5)).await;
     scene.sell(1, 5).await;
     for text in ["LAMP", "LAMP-2024", "S1", "036000291452", "0036000291452"] {

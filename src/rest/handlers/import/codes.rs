@@ -8,12 +8,12 @@ use std::{
 
 use pygmy_client::api::ItemCodes;
 use pygmy_storage::{
+    disk::level::ONE_MEANING,
     model::{Item, ItemId, NewCodes, PutItemsRow, code_key},
     query::View,
 };
 
 use super::changes::item_of;
-use crate::handlers::doubled::name;
 
 /// The most codes and SKUs that are compared within a file. They fill a map of 25 MiB.
 const TEXTS_MAX: usize = 900_000;
@@ -68,13 +68,31 @@ pub(super) struct Codes {
 }
 
 impl Codes {
+    /// Whether no row has had a text to compare yet.
+    pub(super) fn is_empty(&self) -> bool {
+        self.claims.is_empty()
+    }
+
+    /// Whether the SKU of a row is a code that an earlier row has given to another item. The SKU
+    /// comes first, so that the sequence of the rows does not matter. No channel can have sold by
+    /// that code before the import.
+    pub(super) fn takes_code(&mut self, view: &View, line: u64, row: &PutItemsRow) -> bool {
+        let own = self.item_hash(row);
+        let Some(sku) = row.sku.as_deref().filter(|sku| view.item_with_sku(sku).is_none()) else {
+            return false;
+        };
+        let claim = self.claims.get(&self.key(sku));
+        let earlier = claim.filter(|claim| claim.item != own && !claim.is_sku).map(|it| it.line);
+        if let Some(earlier) = earlier {
+            self.hidden.add(line, &format!("{sku:?} is a code of the item on line {earlier}"));
+        }
+        self.claim(sku, (line, own), true);
+        earlier.is_some() && view.state.level() >= ONE_MEANING
+    }
+
     /// Returns whether the item of the row gets a code. The view can lack the earlier rows.
     pub(super) fn check(&mut self, view: &View, line: u64, row: &PutItemsRow) -> bool {
-        let own = self.hasher.hash_one((row.id, row.sku.as_deref().filter(|_| row.by_sku)));
-        let stored = item_of(view, row);
-        if let Some(sku) = row.sku.as_deref().filter(|sku| view.item_with_sku(sku).is_none()) {
-            self.check_new_sku(view, (line, own), sku, stored.map(|item| item.id));
-        }
+        let (own, stored) = (self.item_hash(row), item_of(view, row));
         let Some(offered) = &row.codes else { return false };
         let new = Item { id: ItemId::MAX, ..Item::default() };
         let item = stored.map_or(&new, |item| item);
@@ -109,22 +127,8 @@ impl Codes {
         count > before
     }
 
-    /// A SKU comes before the code of another item, such as the number of its supplier.
-    fn check_new_sku(
-        &mut self,
-        view: &View,
-        (line, own): (u64, u64),
-        sku: &str,
-        id: Option<ItemId>,
-    ) {
-        let owner = view.state.item_with_code(sku).filter(|other| Some(other.id) != id);
-        let claim = self.claims.get(&self.key(sku));
-        let claim = claim.filter(|claim| claim.item != own && !claim.is_sku);
-        let other = owner.map(|item| name(item).1);
-        match other.or_else(|| claim.map(|claim| format!("the item on line {}", claim.line))) {
-            Some(other) => self.hidden.add(line, &format!("{sku:?} is a code of {other}")),
-            None => self.claim(sku, (line, own), true),
-        }
+    fn item_hash(&self, row: &PutItemsRow) -> u64 {
+        self.hasher.hash_one((row.id, row.sku.as_deref().filter(|_| row.by_sku)))
     }
 
     fn key(&self, text: &str) -> u64 {

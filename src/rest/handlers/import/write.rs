@@ -19,7 +19,7 @@ use pygmy_raft::{
 use pygmy_storage::{
     model::{
         Author, Command, ImportOutcome, ImportStock, Item, ItemId, KeyClaim, LogIndex, Outcome,
-        PutItems, PutItemsRow, Rejection,
+        PutItems, PutItemsRow, Rejection, StockroomRefusal,
     },
     query::View,
 };
@@ -142,7 +142,8 @@ impl Writer<'_> {
     ) -> Result<(), ApiError> {
         recheck(self.api, self.credentials)?;
         let needs_state = |entry: &EntryRows| {
-            entry.has_foreign_numbers
+            !progress.codes.is_empty()
+                || entry.has_foreign_numbers
                 || entry.may_be_delivery
                 || !entry.inferred.is_empty()
                 || !entry.stock_at.is_empty()
@@ -181,8 +182,13 @@ impl Writer<'_> {
                 let sets_stock = self.stock == ImportStock::Set || self.unchanged_since.is_some();
                 shelves::prepare(view, entry, sets_stock, &mut progress.problems);
             }
-            for (row, &line) in entry.rows.iter().zip(&entry.lines) {
-                if view.is_some_and(|view| progress.codes.check(view, line, row)) {
+            let Some(view) = view else { continue };
+            for (at, &line) in entry.lines.iter().enumerate() {
+                if progress.codes.takes_code(view, line, &entry.rows[at]) {
+                    entry.in_file.get_or_insert_with(|| entry.rows.clone());
+                    entry.rows[at].takes = true;
+                }
+                if progress.codes.check(view, line, &entry.rows[at]) {
                     with_new_codes.insert(line);
                 }
             }
@@ -491,6 +497,10 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
     if let Some(other) = sku_owner.filter(|other| !row.by_sku && other.id != row.id) {
         return Prediction::Refused("sku", format!("item {} has this SKU", other.id));
     }
+    let id = item.map_or(ItemId::MAX, |item| item.id);
+    if let Some(why) = row.sku.as_deref().and_then(|sku| view.preview_sku(id, sku, row.takes)) {
+        return Prediction::Refused("sku", detail(&why));
+    }
     let Some(item) = item else {
         return match (row.can_create(view.state.level()), &row.sku) {
             (true, _) => Prediction::Created,
@@ -519,6 +529,10 @@ fn detail(reason: &Rejection) -> String {
         Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
             format!("{reason}; a new item needs the columns title, topic and price_cents")
         }
+        Rejection::Stockroom(StockroomRefusal::NameTaken { .. }) => format!(
+            "{reason}; for the same product, use that item's SKU, and for another one, create it \
+             with `pygmy create-item --take`"
+        ),
         _ => reason.to_string(),
     }
 }
