@@ -17,7 +17,7 @@ use pygmy_http::{
     endpoints::{Endpoint, paths},
     problem::{ApiError, Code},
 };
-use pygmy_storage::model::{Author, Command, NotedRefusal, Rejection, Token};
+use pygmy_storage::model::{Author, Command, NotedRefusal, Rejection, StockroomRefusal, Token};
 
 use crate::{Node, errors};
 
@@ -38,6 +38,7 @@ pub(super) struct Sent {
     /// Whether it tells of other units that have moved, or of a count.
     is_stock: bool,
     is_channel_order: bool,
+    is_new_item: bool,
 }
 
 impl Sent {
@@ -47,6 +48,7 @@ impl Sent {
             is_sale: command.is_fact_of_sale(),
             is_stock: matches!(command, BookStock(_) | ChangeStock(_) | ChangeStockOfSku { .. }),
             is_channel_order: matches!(command, Command::ChannelOrder(_)),
+            is_new_item: matches!(command, Command::CreateItem(_)),
         }
     }
 
@@ -64,6 +66,8 @@ impl Sent {
             | (_, UnknownSku { .. } | TooManyOpenOrders { .. } | TooManyReservations { .. }) => {
                 true
             }
+            // The shop may go on to sell its product under a text that means another item.
+            (_, Rejection::Stockroom(StockroomRefusal::NameTaken { .. })) => self.is_new_item,
             _ => self.is_sale || self.is_stock,
         };
         is_fault.then_some(error)

@@ -591,7 +591,7 @@ fn additions_of_level_17_have_golden_bytes() {
         "1100000000000101020304",
     );
     let which = DismissedSkus { sku: "*".into(), token: Some("t".into()) };
-    check_sealed(&Command::DismissUnknownSkus(which), "112f012a010174");
+    check_sealed(&Command::DismissUnknownSkus(which), "112e012a010174");
     let [text, name, written] = ["a", "b", "c"].map(str::to_owned);
     let taken =
         StockroomRefusal::NameTaken { text, item: 7, name, kind: NameKind::FormerSku, written };

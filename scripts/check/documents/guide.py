@@ -180,6 +180,7 @@ def upgrades():
     until("pygmy cluster restart")
     assert all(map(is_new, THREE))
     run("pygmy cluster raise-level", "pygmy items --below-zero")
+    assert "No two items" in run("pygmy items --shared-codes")
     run("pygmy location set main --withhold-found true")
     sells()
     finds_what_the_new_defaults_concern()

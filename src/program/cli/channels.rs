@@ -15,7 +15,7 @@ const NONE: &str = "No token has a channel, and no channel order was reported. C
                     till with: pygmy token create NAME --scope channel --channel NAME";
 const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-sku` lists them.\n\
                        To book them on an item: pygmy patch-item ITEM --add-code SKU\n\
-                       Give a new item no stock and enter its deliveries, or give it what is left.\n\
+                       Give a new item no stock and enter its deliveries, or what is left.\n\
                        If they are no goods: pygmy channels --dismiss SKU";
 const IGNORED: &str = "An ignored report had a lower revision and other lines than its order. That \
                        is harmless if it was only late. After a restore of its shop, the change \

@@ -1,6 +1,10 @@
 //! `/v1/channel-orders`: the stock of orders that another system keeps.
 
-use std::{collections::BTreeMap, sync::Arc, time::Instant};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Instant,
+};
 
 use axum::{
     extract::State,
@@ -17,7 +21,7 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::model::{
-    ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits,
+    ChannelCall, ChannelOrder, Command, FullOrder, Outcome, Rejection, ReportedUnits, code_key,
 };
 
 use super::{
@@ -242,7 +246,23 @@ fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiE
     Ok(request)
 }
 
-fn to_report(reference: &str, body: api::ChannelReport) -> Result<ChannelOrder, ApiError> {
+/// Gives a line of returned units the text of their sale, if it has another form of that text.
+fn name_returns_as_sales(body: &mut api::ChannelReport) {
+    if body.lines.iter().all(|line| line.restocked <= line.shipped) {
+        return;
+    }
+    let sold = body.lines.iter().filter(|line| line.shipped > 0);
+    let sold = BTreeSet::from_iter(sold.map(|line| line.sku.clone()));
+    let by_key = BTreeMap::from_iter(sold.iter().map(|sku| (code_key(sku), sku)));
+    for line in body.lines.iter_mut().filter(|it| it.restocked > 0 && !sold.contains(&it.sku)) {
+        if let Some(sku) = by_key.get(&*code_key(&line.sku)) {
+            line.sku.clone_from(sku);
+        }
+    }
+}
+
+fn to_report(reference: &str, mut body: api::ChannelReport) -> Result<ChannelOrder, ApiError> {
+    name_returns_as_sales(&mut body);
     let given =
         body.lines.iter().map(|one| (&*one.sku, [one.quantity, one.shipped, one.restocked]));
     let mut validator = check(reference, body.customer.as_deref(), given.clone())?;

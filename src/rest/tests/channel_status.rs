@@ -88,6 +88,16 @@ async fn each_refused_receipt_counts() {
 }
 
 #[tokio::test]
+async fn shop_that_meets_a_taken_sku_is_shown() {
+    let store = lamps().await;
+    let shop = token(&store, "north", "shop", Some("north")).await;
+    ok(&store, post("/v1/items/1/codes", &json!({ "codes": ["2040"] }))).await;
+    let item = json!({ "title": "Pen", "topic": "A", "price_cents": 1, "sku": "2040" });
+    assert_eq!(store.send(shop(post("/v1/items", &item))).await.status, 409);
+    channels(&store, |rows| rows[0]["refusals"][0]["code"] == "sku_taken").await;
+}
+
+#[tokio::test]
 async fn refused_late_booking_says_why() {
     let store = lamps().await;
     let till = token(&store, "till", "channel", Some("town")).await;

@@ -135,6 +135,31 @@ async fn barcode_of_a_case_is_no_unit() {
     assert!(refused(&store, add(1, case), Code::WrongState).await.contains("barcode of a case"));
     // A case can be an item of its own.
     ok(&store, add(2, case)).await;
+    ok(&store, patch("/v1/items/1", &json!({ "codes": null }))).await;
+    assert!(refused(&store, add(2, "2000000000015"), Code::WrongState).await.contains(case));
+    let rows = "SKU,GTIN,Barcode\nS3,18712345678903,8712345678906\n";
+    let report = ok(&store, file("/v1/import", rows)).await;
+    assert!(report["notes"].to_string().contains("barcode of a case"), "{report}");
+}
+
+#[tokio::test]
+async fn order_keeps_its_item_when_the_code_moves() {
+    let (store, path) = (shelf().await, "/v1/channel-orders/web:1");
+    ok(&store, add(1, UPC)).await;
+    let held = json!({ "lines": [{ "sku": UPC, "quantity": 2 }] });
+    ok(&store, put(&format!("{path}/hold"), &held)).await;
+    ok(&store, post("/v1/items/2/codes?take=true", &json!({ "codes": [UPC] }))).await;
+    let [ean, scanned] = [format!("0{UPC}"), format!("]E00{UPC}")];
+    let sold = |sku: &str| json!({ "sku": sku, "quantity": 2, "shipped": 2 });
+    let back = json!({ "sku": scanned, "quantity": 0, "restocked": 1 });
+    let reports =
+        [(json!([sold(UPC)]), 8), (json!([sold(&ean)]), 8), (json!([sold(UPC), back]), 9)];
+    for (revision, (lines, left)) in (1..).zip(reports) {
+        ok(&store, put(path, &json!({ "revision": revision, "lines": lines }))).await;
+        assert_eq!(store.item(1).await["available"], left, "revision {revision}");
+        assert_eq!(store.item(2).await["available"], 1);
+    }
+    assert_consistent(&store);
 }
 
 #[tokio::test]

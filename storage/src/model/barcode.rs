@@ -26,7 +26,7 @@ pub fn code_key(text: &str) -> Cow<'_, str> {
 }
 
 /// Whether a text is a barcode in one of its forms.
-pub(crate) fn is_barcode(text: &str) -> bool {
+pub fn is_barcode(text: &str) -> bool {
     gtin(bare(text)).is_some()
 }
 
@@ -45,7 +45,7 @@ pub fn usual_forms(text: &str) -> Vec<String> {
     };
     let full = if has_check_digit(&digits) { digits.to_string() } else { number.to_string() };
     let significant = full.trim_start_matches('0');
-    // Nobody pads an EAN-8.
+    // An EAN-8 is written without further zeros.
     let lengths = [12, 13].into_iter().filter(|length| (9..=*length).contains(&significant.len()));
     let mut forms = vec![digits.into_owned()];
     forms.extend(lengths.map(|length| format!("{significant:0>length$}")));
@@ -83,7 +83,9 @@ pub(crate) fn without_add_on(text: &str) -> Option<&str> {
 /// Whether a text has 8 to 14 digits, of which the last is right. A spreadsheet may have cut the
 /// zeros before them.
 pub(crate) fn has_check_digit(text: &str) -> bool {
-    (8..=GTIN_14_DIGITS).contains(&text.len()) && are_digits(text) && weighted_sum(text) % 10 == 0
+    (8..=GTIN_14_DIGITS).contains(&text.len())
+        && are_digits(text)
+        && weighted_sum(text).is_multiple_of(10)
 }
 
 /// The number that all forms of a barcode share.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Discrepancies, ExpectedLine, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, ShelfSums,
-    Shelves, Unshipped, Withholding, clamped,
+    Discrepancies, ExpectedLine, ItemCodes, ItemId, LogIndex, LogTimeMs, Metadata, NameKind,
+    ShelfSums, Shelves, Unshipped, Withholding, clamped,
 };
 use crate::disk::Since;
 
@@ -444,10 +444,11 @@ impl Item {
         self.codes.as_deref().map_or(&[], ItemCodes::former_skus)
     }
 
-    /// An item without codes keeps no record of them.
-    pub(crate) fn change_codes(&mut self, change: impl FnOnce(&mut ItemCodes)) {
-        change(Arc::make_mut(self.codes.get_or_insert_default()));
-        self.codes.take_if(|codes| **codes == ItemCodes::default());
+    /// All texts that name it: its SKU, its codes and its former SKUs.
+    pub fn names(&self) -> impl Iterator<Item = (NameKind, &Arc<str>)> {
+        let sku = self.sku.iter().map(|sku| (NameKind::Sku, sku));
+        let codes = self.further_codes().iter().map(|code| (NameKind::Code, code));
+        sku.chain(codes).chain(self.former_skus().iter().map(|sku| (NameKind::FormerSku, sku)))
     }
 
     /// `requires_shipping` as a line has it: only if it differs from being tracked.

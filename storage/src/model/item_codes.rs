@@ -5,7 +5,7 @@ use std::{borrow::Cow, fmt, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Item, barcode::has_check_digit};
+use super::barcode::has_check_digit;
 
 /// The SKUs that an item remembers. Part of the effect of commands, so it never changes.
 const FORMER_SKUS_MAX: usize = 4;
@@ -24,9 +24,9 @@ pub struct ItemCodes {
 }
 
 impl ItemCodes {
-    /// Replaces the further codes in the field of an item.
-    pub(crate) fn set(all: &mut Option<Arc<Self>>, codes: Vec<Arc<str>>) {
-        Arc::make_mut(all.get_or_insert_default()).codes = codes;
+    /// Changes the field of an item. An item without codes keeps no record of them.
+    pub(crate) fn change(all: &mut Option<Arc<Self>>, change: impl FnOnce(&mut Self)) {
+        change(Arc::make_mut(all.get_or_insert_default()));
         all.take_if(|all| **all == Self::default());
     }
 
@@ -84,15 +84,6 @@ impl fmt::Display for NameKind {
             Self::Code => "code",
             Self::FormerSku => "former SKU",
         })
-    }
-}
-
-impl Item {
-    /// All texts that name it: its SKU, its codes and its former SKUs.
-    pub fn names(&self) -> impl Iterator<Item = (NameKind, &Arc<str>)> {
-        let sku = self.sku.iter().map(|sku| (NameKind::Sku, sku));
-        let codes = self.further_codes().iter().map(|code| (NameKind::Code, code));
-        sku.chain(codes).chain(self.former_skus().iter().map(|sku| (NameKind::FormerSku, sku)))
     }
 }
 

@@ -32,7 +32,11 @@ pub enum StockroomRefusal {
     TooManyExpected { name: String, limit: u64 },
     #[error("this reference expects {expected} units of {name}, not {requested}")]
     ExpectedOtherwise { name: String, expected: u64, requested: u64 },
-    #[error("open counts have at most {} parts and {} lines", COUNT_PARTS.shared, COUNT_LINES.shared)]
+    #[error(
+        "open counts have at most {} parts and {} lines",
+        COUNT_PARTS.shared,
+        COUNT_LINES.shared
+    )]
     TooManyParts,
     #[error("the parts of this count have changed meanwhile")]
     CountChanged,

@@ -121,6 +121,7 @@ fn earlier_twins_open_and_are_listed() {
     assert!(matches!(m.run(rename(2, "0042100005264", false)), Outcome::Item(_)));
     assert!(matches!(m.run(add_code(3, "978-0-306-40615-7", false)), Outcome::Item(_)));
 
+    assert!(matches!(m.run(add_code(1, "042100005264", true)), Outcome::Rejected(_)));
     m.run(rename(2, "TWIN", false));
     m.run(add_code(4, "9780306406157", true));
     assert!((1..=4).all(|id| shared(&m, id).is_empty()));

@@ -9,7 +9,7 @@ use std::{
 use pygmy_client::api::ItemCodes;
 use pygmy_storage::{
     disk::level::ONE_MEANING,
-    model::{Item, ItemId, NewCodes, PutItemsRow, code_key},
+    model::{Item, ItemId, NewCodes, PutItemsRow, StockroomRefusal, code_key},
     query::View,
 };
 
@@ -98,11 +98,19 @@ impl Codes {
         let item = stored.map_or(&new, |item| item);
         let before = self.counts.get(&own).copied().unwrap_or(item.further_codes().len());
         let mut count = before;
+        // Only the codes of a row together show that one of them is that of a case.
+        let of_row = if offered.texts().len() > 1 {
+            view.preview_codes(item, offered).1
+        } else {
+            Vec::new()
+        };
         for code in offered.texts() {
+            let as_case = StockroomRefusal::CodeOfCase(code.clone());
             let (changed, refusals) =
                 view.preview_codes(item, &NewCodes::Added(vec![code.clone()]));
             let claim = self.claims.get(&self.key(code));
-            let why = match (refusals.first(), claim) {
+            let why = match (refusals.first().or(of_row.iter().find(|why| **why == as_case)), claim)
+            {
                 (Some(why), _) => why.to_string(),
                 _ if changed.further_codes().len() == item.further_codes().len() => continue,
                 (_, Some(claim)) if claim.item != own => {
@@ -151,7 +159,7 @@ impl Codes {
             ),
         );
         let hidden = self.hidden.note(
-            "SKUs that another item has as a code",
+            "Codes that were left out for a later row's SKU",
             "In a delivery or a scan, such a text means the item with that SKU, so book the other \
              item by its own SKU or its barcode.",
         );

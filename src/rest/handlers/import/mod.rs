@@ -144,9 +144,10 @@ impl Problems {
         be named `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
         before decimals, also as xlsx or packed with gzip, and so are the exports of Shopify, \
-        WooCommerce, Magento, Square, Lightspeed, Loyverse, Wix, Etsy, eBay and Vendure. If a \
-        column may be a field and its name is not certain, the import is refused with `columns` \
-        and the possible values of `map`. A row without an `id` applies to the item with its \
+        WooCommerce, Magento, BigCommerce, Square, Lightspeed, Loyverse, Wix, Etsy, eBay and \
+        Vendure. If a column may be a field and its name is not certain, the import is refused \
+        with `columns` and the possible values of `map`. A row without an `id` applies to the \
+        item with its \
         `sku`, or creates an item. With a stock, with unknown columns, or with `(none)=topic` in \
         `map`, new items need no topic. Otherwise \
         a table without the column `title` or `topic` changes existing items \

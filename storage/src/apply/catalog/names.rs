@@ -51,7 +51,9 @@ impl<'a> NewNames<'a> {
         let others = BTreeSet::from_iter(names.map(|name| name.item.id).filter(|id| *id != taker));
         for id in others {
             let mut other = Item::clone(state.item(id).expect("it has a name"));
-            other.change_codes(|codes| codes.give_up(|text| keys.contains(&code_key(text))));
+            ItemCodes::change(&mut other.codes, |codes| {
+                codes.give_up(|text| keys.contains(&code_key(text)))
+            });
             update_item(state, other, Event::Edited);
         }
     }
@@ -72,7 +74,7 @@ pub(crate) fn check_sku(
     }
 }
 
-/// Nobody takes the present SKU of another item, which would be left without one.
+/// No write takes the present SKU of another item, which would be left without one.
 fn check_owner(
     state: &State,
     item: ItemId,
@@ -91,7 +93,7 @@ fn check_owner(
     }
 }
 
-/// Gives the copy of an item the codes that it can have, and returns the reasons against the others.
+/// Gives the copy of an item the codes that it can have. Returns the reasons against the others.
 pub(crate) fn change_codes(
     state: &State,
     item: &mut Item,
@@ -108,18 +110,21 @@ pub(crate) fn change_codes(
             (true, false) => **own == **code,
             (false, _) => padded(own) == padded(code),
         };
-        if codes.iter().any(is_same) {
+        let is_new = !codes.iter().any(is_same);
+        // An item can take a code that it has, from an item that has it too.
+        if !is_new && !takes {
             continue;
         }
-        match check_code(state, item, (code, new), takes && !is_offered) {
+        match check_code(state, item, code, new, takes && !is_offered) {
             Err(why) => refusals.push(why),
+            Ok(()) if !is_new => {}
             Ok(()) if codes.len() >= CODES_MAX => {
                 refusals.push(StockroomRefusal::TooManyCodes(code.clone()));
             }
             Ok(()) => codes.push(Arc::from(code.as_str())),
         }
     }
-    ItemCodes::set(&mut item.codes, codes);
+    ItemCodes::change(&mut item.codes, |all| all.codes = codes);
     refusals
 }
 
@@ -127,7 +132,8 @@ pub(crate) fn change_codes(
 fn check_code(
     state: &State,
     item: &Item,
-    (code, new): (&str, &NewCodes),
+    code: &str,
+    new: &NewCodes,
     takes: bool,
 ) -> Result<(), StockroomRefusal> {
     if state.level() < ONE_MEANING {
@@ -141,15 +147,26 @@ fn check_code(
         return Ok(());
     }
     check_owner(state, item.id, code, takes)?;
-    // Each scan of the case would be booked as one unit.
-    let own = item.names().map(|(_, text)| &**text).chain(new.texts().iter().map(String::as_str));
-    let mut keys = own.map(code_key);
-    match barcode::content_of_case(code) {
-        Some(content) if !takes && keys.any(|key| key == code_key(&content)) => {
-            Err(StockroomRefusal::CodeOfCase(code.to_owned()))
-        }
-        _ => Ok(()),
+    match case_among(item, code, new).filter(|_| !takes) {
+        Some(case) => Err(StockroomRefusal::CodeOfCase(case.to_owned())),
+        None => Ok(()),
     }
+}
+
+/// The barcode of a case that an item would have beside that of its units, if it got this one of
+/// the new codes. Each scan of the case would be booked as one unit.
+fn case_among<'a>(item: &'a Item, code: &'a str, new: &NewCodes) -> Option<&'a str> {
+    let contains = |case: &str, unit: &str| {
+        barcode::content_of_case(case).is_some_and(|content| code_key(&content) == code_key(unit))
+    };
+    let stays = |kind: NameKind, text: &str| match new {
+        NewCodes::Only(all) if kind == NameKind::Code => all.iter().any(|one| one == text),
+        _ => true,
+    };
+    let kept = || item.names().filter(|(kind, text)| stays(*kind, text)).map(|(_, text)| &**text);
+    let is_case = kept().any(|unit| contains(code, unit))
+        || new.texts().iter().any(|unit| contains(code, unit));
+    is_case.then_some(code).or_else(|| kept().find(|case| contains(case, code)))
 }
 
 /// Makes an item that is about to be stored remember the SKU that it loses.
@@ -160,10 +177,10 @@ pub(super) fn hand_over_skus(state: &mut State, item: &mut Item, lost: Option<&s
         // The version of that owner stays, because no reader of such a level sees a change.
         if state.level() < ONE_MEANING {
             let mut owner = Item::clone(owner);
-            owner.change_codes(|codes| codes.forget_sku(&sku));
+            ItemCodes::change(&mut owner.codes, |codes| codes.forget_sku(&sku));
             state.catalog.update(&Arc::new(owner), 0);
         }
-        item.change_codes(|codes| codes.forget_sku(&sku));
+        ItemCodes::change(&mut item.codes, |codes| codes.forget_sku(&sku));
     }
     // A SKU that another item has as a code is left to that item.
     let is_own = |sku: &&str| {
@@ -171,6 +188,6 @@ pub(super) fn hand_over_skus(state: &mut State, item: &mut Item, lost: Option<&s
             || state.names_like(sku).iter().all(|name| name.item.id == item.id)
     };
     if let Some(sku) = lost.filter(is_own).filter(|_| state.level() >= REMEMBERED_SKUS) {
-        item.change_codes(|codes| codes.remember_sku(sku));
+        ItemCodes::change(&mut item.codes, |codes| codes.remember_sku(sku));
     }
 }

@@ -1,6 +1,6 @@
 //! Compares a report with the last one. Changes nothing.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, cell::OnceCell, collections::BTreeMap, sync::Arc};
 
 use super::{
     dated,
@@ -8,10 +8,10 @@ use super::{
 };
 use crate::{
     apply::sales::orders::{SHORT_LINES_MAX, check_text_bytes},
-    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, PLACED_UNKNOWN_SKUS, STOCKROOM},
+    disk::level::{CORRECTED_UNKNOWN_SKUS, OLD_LINES, ONE_MEANING, PLACED_UNKNOWN_SKUS, STOCKROOM},
     model::{
         ChannelOrder, DatedLines, GoneUnits, Item, LogTimeMs, OpenLine, OrderLine, Rejection,
-        Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState,
+        Report, ReportedLine, ReportedUnits, UnknownUnits, WrongState, code_key,
     },
     state::State,
 };
@@ -32,11 +32,14 @@ struct Wanted {
     is_new: bool,
 }
 
-/// Finds the item of a SKU or a code. A booked or held line keeps its item, even after a renaming.
+/// Finds the item of a SKU or a code. A booked or held line keeps its item, even if another item
+/// has its text by now.
 pub(super) struct Items<'a> {
     state: &'a State,
     /// Sorted by SKU. Of equal ones, the last counts.
     booked: Vec<(&'a str, &'a Arc<Item>)>,
+    /// The same by [`code_key`], once a text has needed it.
+    by_key: OnceCell<BTreeMap<Cow<'a, str>, &'a Arc<Item>>>,
 }
 
 impl<'a> Items<'a> {
@@ -50,13 +53,22 @@ impl<'a> Items<'a> {
         }
         booked.extend(lines.iter().filter_map(|line| line.sold.sku().zip(item_of(line))));
         booked.sort_by_key(|(sku, _)| *sku);
-        Self { state, booked }
+        Self { state, booked, by_key: OnceCell::new() }
     }
 
     pub(super) fn find(&self, sku: &str) -> Option<&'a Arc<Item>> {
         let up_to = &self.booked[..self.booked.partition_point(|(own, _)| *own <= sku)];
         let booked = up_to.last().filter(|(own, _)| *own == sku);
-        booked.map(|(_, item)| *item).or_else(|| self.state.item_with_code(sku))
+        let booked = booked.map(|(_, item)| *item).or_else(|| self.booked_in_other_form(sku));
+        booked.or_else(|| self.state.item_with_code(sku))
+    }
+
+    fn booked_in_other_form(&self, text: &str) -> Option<&'a Arc<Item>> {
+        if self.booked.is_empty() || self.state.level() < ONE_MEANING {
+            return None;
+        }
+        let keyed = || self.booked.iter().map(|(own, item)| (code_key(own), *item)).collect();
+        self.by_key.get_or_init(keyed).get(&*code_key(text)).copied()
     }
 }
 

@@ -10,10 +10,10 @@ use crate::{
         orders::WantedLines,
         reservations::{Holder, check_ttl, expiry, release, reserve_as},
     },
-    disk::level::{GOODS_IN_HAND, WHOLE_ERASURES},
+    disk::level::{GOODS_IN_HAND, ONE_MEANING, WHOLE_ERASURES},
     model::{
-        Author, ChannelOrder, Item, Outcome, Own, Pickup, PlaceOrderLine, RefusedLine, Rejection,
-        Reservation, Reserve, tracked_units, units_of,
+        Author, ChannelOrder, Item, ItemId, Outcome, Own, Pickup, PlaceOrderLine, RefusedLine,
+        Rejection, Reservation, Reserve, tracked_units, units_of,
     },
     state::State,
 };
@@ -59,6 +59,8 @@ fn reserve(
     ttl_ms: u64,
     pickup: Option<Pickup>,
 ) -> Result<Outcome, Rejection> {
+    let texts = lacking.iter().map(|(place, line)| (line.item, &*wanted[*place as usize].0));
+    let texts = Vec::from_iter(texts);
     let mut backorders = Backorders::default();
     for (place, line) in &lacking {
         if let Some(&is_accepted) = request.backorders.get(&wanted[*place as usize].0) {
@@ -102,7 +104,37 @@ fn reserve(
             reserve_as(state, &new, pickup, Holder::Channel { order_created_ms }, &backorders)
         }
     };
-    held.map_err(|refusal| at_places(refusal, &places))
+    match held.map_err(|refusal| at_places(refusal, &places))? {
+        Outcome::Reservation(row) if state.level() >= ONE_MEANING => {
+            Ok(Outcome::Reservation(name_lines(state, row, &texts)))
+        }
+        outcome => Ok(outcome),
+    }
+}
+
+/// Gives each line the text by which it was held, so that the report finds the same item even if
+/// the office moves that text during the payment.
+fn name_lines(
+    state: &mut State,
+    row: Arc<Reservation>,
+    texts: &[(ItemId, &str)],
+) -> Arc<Reservation> {
+    let is_sku = |(id, text): &(ItemId, &str)| {
+        state.item(*id).is_some_and(|item| item.sku.as_deref() == Some(text))
+    };
+    if texts.iter().all(is_sku) {
+        return row;
+    }
+    let other = BTreeMap::from_iter(texts.iter().rev().filter(|one| !is_sku(one)).copied());
+    let mut row = Reservation::clone(&row);
+    for line in &mut row.lines {
+        if let Some(text) = other.get(&line.item) {
+            line.sku = Some(Arc::<str>::from(*text).into());
+        }
+    }
+    let row = Arc::new(row);
+    state.holds.put(&row);
+    row
 }
 
 /// [`Item::offer_in_hand`] for a channel order, whose own promises refuse it nothing.
