@@ -67,8 +67,13 @@ async fn import_notes_supplier_number_that_is_a_sku() {
     let (candle, lamp) = ("1001,Candle,4.00,0,2040\n", "2040,Lamp,40.00,0,L-7\n");
     for rows in [[candle, lamp], [lamp, candle]] {
         let text = format!("SKU,Name,Price,Stock,Supplier SKU\n{}", rows.concat());
-        let notes = import(&shelf().await, "", &text).await["notes"].to_string();
+        let store = shelf().await;
+        let notes = import(&store, "", &text).await["notes"].to_string();
         assert!(notes.contains("Line 3: ") && notes.contains("2040"), "{notes}");
+        let path = "/v1/deliveries?reference=a&map=Supplier%20SKU=sku";
+        let asked = store.send(file(path, "Supplier SKU,Qty\n2040,12\n")).await;
+        assert!(asked.status.is_client_error() && asked.text().contains("L-7"), "{asked:?}");
+        ok(&store, file(path, "Supplier SKU,Qty\nL-7,12\n")).await;
     }
 }
 

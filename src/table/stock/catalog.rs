@@ -22,6 +22,9 @@ pub trait Catalog {
     /// The item that a line with this text would book.
     fn item(&self, text: &str) -> Option<CatalogItem<'_>>;
 
+    /// Whether a code is a barcode, and not a number of a supplier.
+    fn is_barcode(&self, code: &str) -> bool;
+
     /// Visits all items. The reader does that at most once for a file.
     fn each_item(&self, visit: &mut dyn FnMut(CatalogItem<'_>));
 }

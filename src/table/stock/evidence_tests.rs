@@ -29,6 +29,10 @@ impl Shop {
 }
 
 impl Catalog for Shop {
+    fn is_barcode(&self, code: &str) -> bool {
+        code.len() == 13
+    }
+
     fn item(&self, text: &str) -> Option<CatalogItem<'_>> {
         let by_code = || self.all().find(|item| item.codes.iter().any(|code| **code == *text));
         self.all().find(|item| item.sku == Some(text)).or_else(by_code)
@@ -110,6 +114,7 @@ fn agreeing_or_silent_columns_raise_no_question() {
         ("SKU,EAN,Qty\n2040,2000000000015,0\nVASE,,1", "2040=0 VASE=1"),
         ("SKU,Qty,Status\nVASE,2,Shipped\nBOWL,0,Cancelled", "VASE=2 BOWL=0"),
         ("SKU,Qty shipped,Status\nVASE,2,Backordered", "VASE=2"),
+        ("SKU,Qty,Notes\nVASE,2,not cancelled", "VASE=2"),
         ("SKU,Delivered,Cartons\nVASE,12,2", "VASE=12"),
         ("SKU,Qty,Pack\nVASE,2,500 g", "VASE=2"),
         ("Pos,SKU,Qty,Price,Total\n1,VASE,2,1.50,3.00\n2,BOWL,1,4.00,3.60", "VASE=2 BOWL=1"),
@@ -125,6 +130,7 @@ fn column_with_the_stores_items_is_offered() {
     let file = "Ours,Theirs,Qty\nVASE,X-1,2";
     assert_eq!(delivery(file).answers(), ["VASE=2"]);
     assert_eq!(Sent { map: "Theirs=sku", ..delivery(file) }.answers(), ["VASE=2"]);
+    assert_eq!(delivery("SKU,Your ref,Qty\n2040,VASE,2").answers(), ["VASE=2", "2040=2"]);
 }
 
 #[test]
@@ -165,7 +171,13 @@ fn lone_size_is_offered_as_quantity() {
 
 #[test]
 fn cancelled_row_is_asked_about() {
-    for (name, cell) in [("Status", "Cancelled"), ("Notes", "back-order"), ("Canceled", "yes")] {
+    for (name, cell) in [
+        ("Status", "Cancelled"),
+        ("Status", "Cancelled by customer"),
+        ("Status", "B/O"),
+        ("Notes", "back-order until Feb"),
+        ("Canceled", "yes"),
+    ] {
         let file = format!("SKU,Qty,{name}\nVASE,2,\nBOWL,3,{cell}");
         assert_eq!(delivery(&file).answers(), ["VASE=2", "VASE=2 BOWL=3"], "{name}");
     }
@@ -181,6 +193,7 @@ fn totals_show_what_the_quantity_counts() {
     let file = "SKU,Qty,Price,Total\nVASE,2,1.50,18\nBOWL,1,2.00,24\nPOT,1,0.99,5.94";
     assert!(delivery(file).read().unwrap_err().contains("a whole number (6; 12; 6)"));
     assert_eq!(delivery(file).answers(), ["VASE=2 BOWL=1 POT=1"]);
+    assert_eq!(delivery("SKU,Qty,Price,Total\nVASE,2,1.50,18.00").answers(), ["VASE=2"]);
 }
 
 /// The column `SKU` of this supplier has the size of a case.

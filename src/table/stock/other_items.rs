@@ -49,6 +49,8 @@ enum Witness {
     Title(usize),
     /// The supplier's number of the row, which the other item has as a code.
     Code,
+    /// Another number of a supplier, which the item with the row's number as its SKU has.
+    OwnNumber,
 }
 
 /// The number and the name of an item.
@@ -144,6 +146,7 @@ impl<'a> OtherItems<'a> {
                     format!("its {:?} is that of", short(&columns.all[at].name))
                 }
                 Witness::Code => "it is also a code of".to_owned(),
+                Witness::OwnNumber => "the supplier's number of that item is".to_owned(),
             };
             let own = named(item).1;
             text += &format!(" On line {line}, {sku:?} means {own}, but {evidence} {other}.");
@@ -157,7 +160,7 @@ impl<'a> OtherItems<'a> {
             match witness {
                 Witness::Barcode(at) => barcodes.extend([*at]),
                 Witness::Title(_) => has_titles = true,
-                Witness::Code => has_codes = true,
+                Witness::Code | Witness::OwnNumber => has_codes = true,
             }
         }
         for column in barcodes.iter().map(|at| &columns.all[*at]) {
@@ -198,7 +201,7 @@ impl<'a> OtherItems<'a> {
     }
 
     /// What speaks for another item, and the name of that item.
-    fn judge(&self, row: &Suspect<'_>, rivals: &Rivals) -> Option<(Witness, String)> {
+    fn judge(&self, row: &Suspect<'a>, rivals: &Rivals) -> Option<(Witness, String)> {
         // If another row has the barcode beside the SKU of its item, two items share the barcode.
         let barcode = row.barcode.filter(|(_, other)| !self.confirmed.contains(&other.id));
         if let Some((at, other)) = barcode {
@@ -209,6 +212,25 @@ impl<'a> OtherItems<'a> {
         if let Some(((_, other), _)) = with_code.filter(|_| self.is_of_supplier) {
             return Some((Witness::Code, other.clone()));
         }
+        let own_number = || Some((Witness::OwnNumber, format!("{:?}", self.other_number(row)?)));
+        self.judge_title(row, rivals).or_else(own_number)
+    }
+
+    /// The supplier's number of an item that the row has found only by its SKU. The item that the
+    /// row means cannot have the row's number as a code, because a text has one item.
+    fn other_number(&self, row: &Suspect<'a>) -> Option<&'a str> {
+        let CatalogItem { sku, title, codes, .. } = row.item;
+        let has_title = row.title.as_ref().is_some_and(|(text, _)| share_word(text, title));
+        let is_found_by_sku = sku == Some(&row.sku) && codes.iter().all(|it| **it != *row.sku);
+        let mut numbers = codes.iter().filter(|code| !self.catalog.is_barcode(code));
+        let is_doubtful = self.is_of_supplier && is_found_by_sku && !has_title;
+        numbers.next().filter(|_| is_doubtful).map(|code| &**code)
+    }
+
+    /// The item that the description of a row names, if that is another one.
+    fn judge_title(&self, row: &Suspect<'_>, rivals: &Rivals) -> Option<(Witness, String)> {
+        let is_other = |(id, _): &Named| *id != row.item.id;
+        let with_code = rivals.by_code.get(&row.sku).filter(|(other, _)| is_other(other));
         let (title, at) = row.title.as_ref()?;
         let plain = folded(title);
         let by_code = with_code.filter(|(_, title)| *title == plain).map(|(other, _)| other);

@@ -12,6 +12,8 @@ use crate::chooser::{CHOICES_MAX, Question};
 
 /// The names of columns that number the rows, and match short SKUs only by chance.
 const ROW_NUMBERS: &str = "pos position line lineno linenumber row";
+/// Parts of the names under which a supplier lists the SKUs of its customer.
+const BUYER_PARTS: &str = "your customer client buyer kunde ihre votre";
 
 impl Columns<'_> {
     /// Offers the columns whose values are items, if the chosen one fails for half of the rows.
@@ -25,7 +27,7 @@ impl Columns<'_> {
         let chosen = self.with(Field::Sku).first().copied();
         let chosen_count = chosen.map_or(0, count_items);
         if 2 * chosen_count > rows.len() {
-            return None;
+            return self.ask_about_rival(chosen?, &rows);
         }
         let others = self.unmapped(|it| {
             it.field.is_none() && it.units().is_none_or(|_| it.has_part("code ref"))
@@ -48,6 +50,31 @@ impl Columns<'_> {
             question = question.answer(&condition, &self.map_to_sku(column));
         }
         Some(question)
+    }
+
+    /// A supplier's numbers can all be SKUs by chance. Then a column such as `Your ref` names other
+    /// items in most rows.
+    fn ask_about_rival(&self, chosen: &StockColumn, rows: &[usize]) -> Option<Question> {
+        let catalog = self.catalog.filter(|_| !chosen.is_mapped)?;
+        let item = |column, row: usize| Some(catalog.item(&self.sample(column)[row])?.id);
+        let rivals = self.unmapped(|it| it.field.is_none() && it.has_part(BUYER_PARTS));
+        let (rival, count) = rivals.into_iter().find_map(|rival| {
+            let differs = |row: &&usize| {
+                item(rival, **row).is_some_and(|other| Some(other) != item(chosen, **row))
+            };
+            let count = rows.iter().filter(differs).count();
+            (2 * count > rows.len()).then_some((rival, count))
+        })?;
+        let (shown, total) = (rival.shown(), rows.len());
+        let text = format!(" {shown} has other items of this store in {count} of {total} rows.");
+        let question = Question::new("It is unclear which column has the SKUs.".to_owned());
+        Some(
+            [rival, chosen]
+                .into_iter()
+                .fold(question.advise(CATALOG_ADVICE, &text), |asked, it| {
+                    asked.answer(&format!("it is {}", it.shown()), &self.map_to_sku(it))
+                }),
+        )
     }
 
     /// The map that takes the SKUs from this column, also if the client has mapped another one.

@@ -1,5 +1,7 @@
 //! Rows of a delivery or a transfer that have a quantity, and say that their goods do not come.
 
+use std::collections::BTreeSet;
+
 use super::{
     Purpose,
     header::{Columns, Field},
@@ -16,14 +18,21 @@ use crate::{
 
 /// A row with such a cell has no goods.
 const CANCELLED: &str = "cancelled canceled void voided rejected storniert storno annule annulee \
-                         cancelado anulado annullato geannuleerd";
+                         cancelado anulado annullato geannuleerd discontinued";
 /// Its goods may come later. An order expects them, and a column of delivered units lacks them.
 const DELAYED: &str = "backorder backordered onbackorder notshipped notdelivered outofstock \
-                       unavailable ruckstand nichtlieferbar nichtgeliefert rupture";
+                       unavailable bo soldout tofollow ruckstand nichtlieferbar nichtgeliefert \
+                       rupture";
+/// After such a word, a status says the opposite.
+const NEGATIONS: &str = "no not non nicht kein";
+/// The most words of a status, as in `out of stock`.
+const STATUS_WORDS_MAX: usize = 3;
+/// The other statuses that a note names.
+const KEPT_MAX: usize = 8;
 /// Parts of the names of the columns that are searched.
 const STATUS_PARTS: &str = "stat estado note remark comment bemerkung hinweis";
 /// A longer cell is no status.
-const STATUS_BYTES_MAX: usize = 24;
+const STATUS_BYTES_MAX: usize = 60;
 
 /// A column that can say so.
 struct StatusColumn {
@@ -35,6 +44,19 @@ struct StatusColumn {
     /// The line and the text of its first such cell, and the number of these cells.
     first: Option<(u64, String)>,
     rows: u64,
+    /// Its other texts, if it is confirmed.
+    kept: BTreeSet<String>,
+}
+
+/// Whether some words of a cell are one of these statuses, as in `Cancelled by customer`.
+fn says(statuses: &str, text: &str) -> bool {
+    let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+    let words = Vec::from_iter(words.map(folded));
+    let mut starts = (0..words.len()).filter(|at| *at == 0 || !is_in(NEGATIONS, &words[at - 1]));
+    starts.any(|start| {
+        let mut ends = start + 1..=words.len().min(start + STATUS_WORDS_MAX);
+        ends.any(|end| is_in(statuses, &words[start..end].concat()))
+    })
 }
 
 /// The statuses in one file.
@@ -58,10 +80,12 @@ impl Statuses {
             is_confirmed: column.is_mapped,
             first: None,
             rows: 0,
+            kept: BTreeSet::new(),
         });
         let quantities = header.with(Field::Quantity);
         let is_delivered = quantities.iter().any(|it| it.units() == Some(Units::Delivered));
-        Self { columns: columns.collect(), minds_delays: !is_delivered && !header.options.is_order }
+        let is_delivery = header.purpose == Purpose::Delivery && !header.options.is_order;
+        Self { columns: columns.collect(), minds_delays: is_delivery && !is_delivered }
     }
 
     /// Takes a row with units above 0. Returns whether its goods do not come.
@@ -69,14 +93,18 @@ impl Statuses {
         let mut is_without_goods = false;
         for column in &mut self.columns {
             let text = cells.get(column.at).map_or("", |cell| &cell.text);
-            let status = if text.len() <= STATUS_BYTES_MAX { folded(text) } else { continue };
-            if is_in(CANCELLED, &status)
-                || self.minds_delays && is_in(DELAYED, &status)
+            if text.len() > STATUS_BYTES_MAX {
+                continue;
+            }
+            if says(CANCELLED, text)
+                || self.minds_delays && says(DELAYED, text)
                 || column.is_switch && parse_switch(text) == Ok(Some(true))
             {
                 column.first.get_or_insert_with(|| (line, text.to_owned()));
                 column.rows += 1;
                 is_without_goods = true;
+            } else if column.is_confirmed && !text.is_empty() && column.kept.len() < KEPT_MAX {
+                column.kept.insert(text.to_owned());
             }
         }
         is_without_goods
@@ -100,12 +128,17 @@ impl Statuses {
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        self.columns.iter().filter_map(|StatusColumn { first, rows, .. }| {
+        let left_out = self.columns.iter().filter_map(|StatusColumn { first, rows, .. }| {
             let (line, text) = first.as_ref()?;
             Some(format!(
                 "Rows that were left out for their status: {rows}, the first on line {line} \
                  ({text})."
             ))
-        })
+        });
+        let kept = self.columns.iter().filter(|column| !column.kept.is_empty()).map(|column| {
+            let texts = Vec::from_iter(column.kept.iter().map(String::as_str));
+            format!("Statuses whose rows count: {}.", texts.join("; "))
+        });
+        left_out.chain(kept)
     }
 }

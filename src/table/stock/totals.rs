@@ -24,8 +24,10 @@ const EXPLAINED_PERCENT_MIN: usize = 80;
 /// Amounts are compared in units of this decimal place.
 const PLACES: u8 = 6;
 const CENT: u128 = 10_000;
-/// Without a column, a factor must show in this many rows, and be less than that of cents.
+/// Without a column, a factor must show in this many rows unless it is larger than a usual markup,
+/// and be less than that of cents.
 const UNNAMED_ROWS_MIN: usize = 3;
+const MARKUP_MAX: u128 = 3;
 const UNNAMED_FACTOR_MAX: u128 = 99;
 
 /// A row of the sample with a quantity, a price and a total above 0.
@@ -212,8 +214,9 @@ impl Columns<'_> {
 fn ask_about_factor(quantity: &StockColumn, invoice: &Invoice<'_>) -> Option<Question> {
     let count = invoice.explained_by(|line| line.factor().is_some_and(|factor| factor > 0))?;
     let packs = invoice.lines.iter().filter_map(Line::factor).filter(|factor| *factor > 1);
+    let is_large = packs.clone().any(|factor| factor > MARKUP_MAX);
     let sizes: Vec<_> = packs.take(UNNAMED_ROWS_MIN).map(|size| size.to_string()).collect();
-    (sizes.len() == UNNAMED_ROWS_MIN).then(|| {
+    (is_large || sizes.len() == UNNAMED_ROWS_MIN).then(|| {
         let name = short(&quantity.name);
         let factors = format!("{name:?} × a whole number ({})", sizes.join("; "));
         Question::new(format!(

@@ -1,6 +1,9 @@
 //! The items of a view, as the reader of files looks at them.
 
-use pygmy_storage::{model::Item, query::View};
+use pygmy_storage::{
+    model::{Item, barcode},
+    query::View,
+};
 use pygmy_table::stock::{Catalog, CatalogItem};
 
 /// The items that are read at a time.
@@ -11,6 +14,10 @@ pub(super) struct Items<'a>(pub(super) &'a View);
 impl Catalog for Items<'_> {
     fn item(&self, text: &str) -> Option<CatalogItem<'_>> {
         self.0.state.item_with_code(text).map(|item| described(item))
+    }
+
+    fn is_barcode(&self, code: &str) -> bool {
+        barcode::is_barcode(code)
     }
 
     fn each_item(&self, visit: &mut dyn FnMut(CatalogItem<'_>)) {
