@@ -1,5 +1,6 @@
 //! Counts in parts, and full ones. Each store has 10 of S1, 1 of S2 and none of S3.
 
+use jiff::{SignedDuration, Timestamp};
 use pygmy_client::api::StockSheet;
 use pygmy_http::problem::Code;
 use serde_json::{Value, json};
@@ -12,7 +13,7 @@ use super::{
     shipping::ok,
     stock_sheets::{book, file, shelf},
 };
-use crate::fixtures::store::{TestRequest, get, post};
+use crate::fixtures::store::{TIMEOUT, TestRequest, get, post};
 
 fn step(mut fields: Value) -> TestRequest {
     fields["reference"] = "c".into();
@@ -228,4 +229,38 @@ async fn repeated_full_count_spares_newer_items() {
     assert_eq!(book(&store, &late, "SKU,Quantity\nV,4\n").await, ["V booked 4 4"]);
     let again = book(&store, &counted, "S1,10\nS2,1").await;
     assert_eq!(again, ["S1 already_booked 0 10", "S2 already_booked 0 1"]);
+}
+
+/// The old lines are a moment short of the age at which they can no longer be booked.
+#[tokio::test]
+async fn outdated_part_is_named_or_discarded() {
+    let store = shelf().await;
+    ok(&store, part("new", "S2,1")).await;
+    let (mut margin, mut is_entered) = (SignedDuration::from_millis(200), false);
+    while !is_entered {
+        margin *= 2;
+        let time = Timestamp::now() - SignedDuration::from_hours(32 * 24) + margin;
+        let lines = json!([{ "sku": "S1", "quantity": 1, "happened_at": format!("{time:.3}") }]);
+        is_entered = true;
+        for reference in ["c", "forgotten"] {
+            let body = json!({ "reference": reference, "part": "old", "lines": lines });
+            is_entered &= store.send(post("/v1/counts", &body)).await.status == 200;
+        }
+        assert!(margin.unsigned_abs() < TIMEOUT, "the old parts are refused");
+    }
+    let discarded = async {
+        loop {
+            // Log time advances with the writes.
+            ok(&store, part("new", "S2,1")).await;
+            let open = ok(&store, get("/v1/counts?open=true")).await;
+            if table(&open["papers"], "reference") == ["c"] {
+                return;
+            }
+        }
+    };
+    tokio::time::timeout(TIMEOUT, discarded).await.expect("the leader discards the count");
+    let detail = refused(&store, step(json!({ "finish": true })), Code::WrongState).await;
+    assert!(detail.contains("The part \"old\""), "{detail}");
+    ok(&store, step(json!({ "part": "old", "undo": true }))).await;
+    ok(&store, step(json!({ "finish": true }))).await;
 }
