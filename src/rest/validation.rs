@@ -79,12 +79,15 @@ impl Validator {
         }
     }
 
-    /// Checks the text by which a line names its item. A scanned GS1 label has separators.
+    /// Checks the text by which a line names its item. A scanned GS1 label has separators, and a
+    /// scanner ends its text with Enter or Tab. Both count as spaces.
     pub(super) fn check_scan(&mut self, text: &str, pointer: impl Display) {
-        match text.contains(FIELD_SEPARATOR) {
-            true => self.check_text(&text.replace(FIELD_SEPARATOR, " "), 1, SKU_BYTES_MAX, pointer),
-            false => self.check_text(text, 1, SKU_BYTES_MAX, pointer),
+        if !text.contains(char::is_control) {
+            return self.check_text(text, 1, SKU_BYTES_MAX, pointer);
         }
+        let scan = text.trim_end_matches(['\r', '\n', '\t']);
+        let spaced = scan.replace(FIELD_SEPARATOR, " ") + &" ".repeat(text.len() - scan.len());
+        self.check_text(&spaced, 1, SKU_BYTES_MAX, pointer);
     }
 
     /// Checks metadata against its limits.

@@ -121,6 +121,17 @@ async fn outer_spaces_do_not_count() {
     assert_eq!(found(&store, "skus=TC,S1%20").await, ["TC ", "S1"]);
     let report = json!({ "revision": 1, "lines": [{ "sku": "S1 ", "quantity": 1 }] });
     assert_eq!(ok(&store, put("/v1/channel-orders/r", &report)).await["unknown_skus"], json!([]));
+    for (number, sku) in ["S1\r\n", "S1\t"].into_iter().enumerate() {
+        let report = json!({ "revision": 1, "lines": [{ "sku": sku, "quantity": 1 }] });
+        ok(&store, put(&format!("/v1/channel-orders/{number}"), &report)).await;
+    }
+    assert_eq!(store.item(1).await["available"], 7);
+    refused(
+        &store,
+        post("/v1/orders", &json!({ "lines": [{ "sku": "S\n1", "quantity": 1 }] })),
+        Code::Invalid,
+    )
+    .await;
     assert_eq!(ok(&store, add(1, " MUG ")).await["codes"], json!(["MUG"]));
 }
 
