@@ -195,6 +195,11 @@ pub(super) fn detail(rejection: &Rejection) -> String {
              its number with the year. If you mean the old one, give that time as `happened_at`.",
             time(*at_ms)
         ),
+        Rejection::Stockroom(StockroomRefusal::NameMoved { .. }) => {
+            " Nothing was changed. If that booking is right, do not send it again. If it has the \
+             wrong item, send all its lines with `replace` (--replace), or count both items under \
+             a new reference. If it is for both items, send the lines of both."
+        }
         Rejection::Stockroom(StockroomRefusal::OtherPaper { at_ms, .. }) => &format!(
             " That line is from {}. Nothing was changed. To keep it, send it, too. To remove it, \
              send it with a quantity of 0. If your lines are a new paper, leave `replace` out.",

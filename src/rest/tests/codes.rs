@@ -6,7 +6,7 @@ use serde_json::json;
 use super::{
     edits::assert_consistent,
     facts::{table, token},
-    locations::refused,
+    locations::{location, refused},
     shipping::{ok, patch},
     stock_sheets::{book, file, shelf},
 };
@@ -170,6 +170,59 @@ async fn order_keeps_its_item_when_the_code_moves() {
         assert_eq!(store.item(1).await["available"], left, "revision {revision}");
         assert_eq!(store.item(2).await["available"], 1);
     }
+    assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn repeated_paper_books_nothing_after_a_move() {
+    let transfer = "/v1/transfers?reference=a&from=main&to=town";
+    let paths =
+        ["deliveries?reference=a", "deliveries?reference=a&expected=true", "counts?reference=a"];
+    let paths = paths.map(|path| format!("/v1/{path}"));
+    let single =
+        json!({ "delta": 1, "reason": "received", "reference": "a", "unique_reference": true });
+    let single = || post(&format!("/v1/skus/{UPC}/stock"), &single);
+    for path in paths.iter().map(|path| Some(&**path)).chain([Some(transfer), None]) {
+        let paper = || path.map_or_else(single, |path| file(path, &format!("{UPC},1")));
+        for takes in [true, false] {
+            let store = shelf().await;
+            ok(&store, location("town", true)).await;
+            ok(&store, add(1, UPC)).await;
+            ok(&store, paper()).await;
+            if !takes {
+                ok(&store, patch("/v1/items/1", &json!({ "codes": null }))).await;
+            }
+            let codes = json!({ "codes": [format!("0{UPC}")] });
+            ok(&store, post(&format!("/v1/items/2/codes?take={takes}"), &codes)).await;
+            let detail = refused(&store, paper(), Code::WrongState).await;
+            assert!(
+                detail.contains("booked for S1, whose SKU or code now belongs to S2"),
+                "{detail}"
+            );
+            assert_consistent(&store);
+        }
+    }
+}
+
+#[tokio::test]
+async fn paper_can_be_corrected_after_a_move() {
+    let (store, scan) = (shelf().await, format!("{UPC},2"));
+    let path = |reference: &str| format!("/v1/deliveries?reference={reference}");
+    ok(&store, add(1, UPC)).await;
+    for reference in ["wrong", "both", "undone"] {
+        book(&store, &path(reference), &scan).await;
+    }
+    ok(&store, post("/v1/items/2/codes?take=true", &json!({ "codes": [UPC] }))).await;
+    let replaced = book(&store, &path("wrong&replace=true"), &scan).await;
+    assert_eq!(replaced, ["S1 booked -2 14", "S2 booked 2 3"]);
+    assert_eq!(book(&store, &path("wrong"), &scan).await, ["S2 already_booked 0 3"]);
+    let both = book(&store, &path("both"), &format!("S1,2\n{scan}")).await;
+    assert_eq!(both, ["S1 already_booked 0 14", "S2 booked 2 5"]);
+    ok(&store, post("/v1/deliveries", &json!({ "reference": "undone", "undo": true }))).await;
+    assert_eq!(book(&store, &path("undone"), &scan).await, ["S2 booked 2 7"]);
+    // A later delivery can still be entered line by line.
+    book(&store, &path("later"), "S1,1").await;
+    assert_eq!(book(&store, &path("later"), &scan).await, ["S2 booked 2 9"]);
     assert_consistent(&store);
 }
 

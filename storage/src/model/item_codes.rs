@@ -5,7 +5,8 @@ use std::{borrow::Cow, fmt, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::barcode::has_check_digit;
+use super::{LogIndex, barcode::has_check_digit};
+use crate::disk::Since;
 
 /// The SKUs that an item remembers. Part of the effect of commands, so it never changes.
 const FORMER_SKUS_MAX: usize = 4;
@@ -21,6 +22,10 @@ pub struct ItemCodes {
     former_skus: Vec<Arc<str>>,
     /// As they were entered.
     pub(crate) codes: Vec<Arc<str>>,
+    /// The last [`CODES_MAX`] texts that no longer mean the item, oldest first, each with the entry
+    /// that has ended that. A paper from before that entry may have named the item by the text.
+    #[serde(with = "Since::<17>")]
+    lost: Vec<(Arc<str>, LogIndex)>,
 }
 
 impl ItemCodes {
@@ -45,6 +50,18 @@ impl ItemCodes {
     pub(crate) fn give_up(&mut self, is_taken: impl Fn(&str) -> bool) {
         self.codes.retain(|code| !is_taken(code));
         self.former_skus.retain(|sku| !is_taken(sku));
+    }
+
+    pub(crate) fn lost(&self) -> &[(Arc<str>, LogIndex)] {
+        &self.lost
+    }
+
+    pub(crate) fn remember_lost(&mut self, text: &Arc<str>, index: LogIndex) {
+        self.lost.retain(|(earlier, _)| earlier != text);
+        if self.lost.len() >= CODES_MAX {
+            self.lost.remove(0);
+        }
+        self.lost.push((Arc::clone(text), index));
     }
 
     pub(crate) fn forget_sku(&mut self, sku: &str) {

@@ -100,4 +100,10 @@ pub enum StockroomRefusal {
         total: u64,
         own: u64,
     },
+    #[error("this reference is booked for {former}, whose SKU or code now belongs to {name}")]
+    NameMoved {
+        #[serde(with = "Added::<17>")]
+        name: String,
+        former: String,
+    },
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::State;
 use crate::{
     disk::level::{ONE_MEANING, STOCKROOM},
-    model::{Item, ItemId, NameKind, barcode, code_key, padded, padded_forms},
+    model::{Item, ItemId, LogIndex, NameKind, barcode, code_key, padded, padded_forms},
 };
 
 /// One of the names of an item.
@@ -103,6 +103,18 @@ impl State {
             let other = self.names_like(text).into_iter().find(|name| name.item.id != item.id)?;
             Some((text, other.item.id))
         })
+    }
+
+    /// The other items that have got a text of this one since an entry.
+    pub(crate) fn heirs_of<'a>(
+        &'a self,
+        item: &'a Item,
+        since: LogIndex,
+    ) -> impl Iterator<Item = ItemId> {
+        let lost = item.codes.iter().flat_map(|codes| codes.lost());
+        let texts = lost.filter(move |(_, index)| *index > since).map(|(text, _)| text);
+        let heirs = texts.filter_map(|text| Some(self.item_with_code(text)?.id));
+        heirs.filter(|heir| *heir != item.id)
     }
 
     /// The item that has a code among its further ones, as level 16 compares them.

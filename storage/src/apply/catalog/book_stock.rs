@@ -41,6 +41,7 @@ pub(crate) fn one(
         return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
+    repeated_delivery::check_former_owner(state, &item, &past)?;
     let (reason, reference) = (request.reason, request.reference.as_deref());
     let paper = Paper { reason, reference, fact: &request.fact, order: None };
     repeated_delivery::check(
@@ -222,6 +223,7 @@ fn plan_line(
     search: Option<&StockSearch>,
 ) -> Result<Option<Line>, Rejection> {
     let (fact, past) = (&request.fact, past_of(item, &at, &request.fact, search)?);
+    repeated_delivery::check_former_owner(state, item, &past)?;
     let is_transfer = matches!(request.booking, Booking::Transfer { .. });
     let quantity = |change: StockChange| {
         if is_transfer { change.units().saturating_abs() } else { change.units() }

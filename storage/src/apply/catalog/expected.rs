@@ -26,6 +26,9 @@ pub(super) fn enter(
     if request.replaces && all.is_empty() {
         return Err(StockroomRefusal::UnknownPaper(reference.to_string()).into());
     }
+    if !request.replaces {
+        check_former_owners(state, request, reference)?;
+    }
     for ((id, location), change) in &request.lines {
         let location =
             state.locations().find(location.as_ref().unwrap_or(state.source().shelf()))?;
@@ -74,6 +77,27 @@ pub(super) fn enter(
     }
     // Nothing is refused from here on.
     changed.into_iter().for_each(|item| drop(update_item(state, item, Event::Edited)));
+    Ok(())
+}
+
+/// Refuses a new item that has got a text of an expected one, unless the request has both.
+fn check_former_owners(
+    state: &State,
+    request: &BookStock,
+    reference: &str,
+) -> Result<(), Rejection> {
+    let is_named = |id: ItemId| {
+        request.lines.range((id, None)..).next().is_some_and(|((first, _), _)| *first == id)
+    };
+    for former in state.items_expecting(reference).filter(|item| !is_named(item.id)) {
+        for heir in state.heirs_of(former, former.created_index).filter(|heir| is_named(*heir)) {
+            let heir = existing(state, heir)?;
+            if heir.expected_lines().iter().all(|line| *line.reference != *reference) {
+                let (name, former) = (heir.name(), former.name());
+                return Err(StockroomRefusal::NameMoved { name, former }.into());
+            }
+        }
+    }
     Ok(())
 }
 

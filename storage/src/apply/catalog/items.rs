@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     book_stock,
-    names::{NewNames, hand_over_skus},
+    names::{NewNames, hand_over_skus, remember_lost},
 };
 use crate::{
     apply::{
@@ -107,6 +107,9 @@ fn replace(
     let renamed = before.filter(|before| before.sku != item.sku);
     let former_sku = renamed.and_then(|before| before.sku.as_deref());
     hand_over_skus(state, &mut item, former_sku);
+    if let Some(before) = before {
+        remember_lost(state, before, &mut item);
+    }
     let item = update_renamed_item(state, item, event, former_sku);
     if before.is_none() {
         skip_used_ids(state);

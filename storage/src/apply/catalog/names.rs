@@ -50,10 +50,12 @@ impl<'a> NewNames<'a> {
         let names = texts.iter().flat_map(|text| state.names_like(text));
         let others = BTreeSet::from_iter(names.map(|name| name.item.id).filter(|id| *id != taker));
         for id in others {
-            let mut other = Item::clone(state.item(id).expect("it has a name"));
+            let before = state.item(id).expect("it has a name");
+            let mut other = Item::clone(before);
             ItemCodes::change(&mut other.codes, |codes| {
                 codes.give_up(|text| keys.contains(&code_key(text)))
             });
+            remember_lost(state, before, &mut other);
             update_item(state, other, Event::Edited);
         }
     }
@@ -189,5 +191,18 @@ pub(super) fn hand_over_skus(state: &mut State, item: &mut Item, lost: Option<&s
     };
     if let Some(sku) = lost.filter(is_own).filter(|_| state.level() >= REMEMBERED_SKUS) {
         ItemCodes::change(&mut item.codes, |codes| codes.remember_sku(sku));
+    }
+}
+
+/// Makes an item that is about to be stored remember the texts that no longer mean it.
+pub(super) fn remember_lost(state: &State, before: &Item, item: &mut Item) {
+    if state.level() < ONE_MEANING || (&before.sku, &before.codes) == (&item.sku, &item.codes) {
+        return;
+    }
+    for (_, text) in before.names() {
+        let key = code_key(text);
+        if item.names().all(|(_, kept)| code_key(kept) != key) {
+            ItemCodes::change(&mut item.codes, |codes| codes.remember_lost(text, state.index()));
+        }
     }
 }

@@ -141,3 +141,16 @@ pub(super) fn check_age(
         false => Err(StockroomRefusal::OldDelivery { name: item.name(), at_ms }.into()),
     }
 }
+
+/// Refuses a new line that seems to repeat the line of another item, because a text of that item
+/// has moved to this one since. The same file would otherwise book its units on both.
+pub(super) fn check_former_owner(
+    state: &State,
+    item: &Item,
+    past: &StockPast,
+) -> Result<(), StockroomRefusal> {
+    let booked = past.former_owner.filter(|(_, units)| *units != 0 && past.booked.is_none());
+    booked.and_then(|(id, _)| state.item(id)).map_or(Ok(()), |former| {
+        Err(StockroomRefusal::NameMoved { name: item.name(), former: former.name() })
+    })
+}

@@ -197,9 +197,15 @@ impl<'a> Question<'a> {
         {
             search.add_delivered(state, row, reference, spelling);
         }
-        let Some(past) = search.shelves.get_mut(&shelf) else { return };
+        let is_own_route = is_own && self.to == row.destination().map(|name| &**name);
+        let Some(past) = search.shelves.get_mut(&shelf) else {
+            if is_own_route {
+                search.add_former_owner(state, row);
+            }
+            return;
+        };
         let Some(item) = state.item_since(row.item, row.index) else { return };
-        if is_own && self.to == row.destination().map(|name| &**name) {
+        if is_own_route {
             past.is_repeated |= self.single.is_some_and(|change| match change {
                 StockChange::Delta(units) => units == row.delta,
                 // The row of an old count has only its difference.
@@ -298,6 +304,23 @@ impl StockSearch {
         }
         if sum.units > 0 && self.delivered.len() < most {
             self.delivered.insert(shelf.clone(), sum);
+        }
+    }
+
+    /// Adds a row that the reference has booked on a shelf for which the command has no line. That
+    /// line may now be one of another item, if the text of the row's item has moved.
+    fn add_former_owner(&mut self, state: &State, row: &LedgerRow) {
+        let Some(item) = state.item_since(row.item, row.index) else { return };
+        for heir in BTreeSet::from_iter(state.heirs_of(item, 0)) {
+            let shelf = (heir, Arc::clone(row.source.shelf()));
+            let Some(past) = self.shelves.get_mut(&shelf) else { continue };
+            if state.heirs_of(item, row.index).any(|later| later == heir) {
+                past.former_owner.take_if(|(_, units)| *units == 0);
+                past.former_owner.get_or_insert((item.id, 0));
+            }
+            if let Some((_, units)) = past.former_owner.as_mut().filter(|(id, _)| *id == item.id) {
+                *units = if row.is_count() { 1 } else { units.saturating_add(row.delta) };
+            }
         }
     }
 

@@ -260,6 +260,10 @@ pub(crate) struct StockPast {
     /// The time of `booked`, if that is a count.
     #[serde(with = "Since::<17>")]
     pub(crate) booked_count_ms: Option<LogTimeMs>,
+    /// The item for which this reason and reference were booked while it had a text of this one,
+    /// and the units that are not taken back, or 1 for a count.
+    #[serde(with = "Since::<17>")]
+    pub(crate) former_owner: Option<(ItemId, i64)>,
 }
 
 /// The outcome of a [`BookStock`].
