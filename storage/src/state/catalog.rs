@@ -41,6 +41,9 @@ pub(crate) struct Catalog {
     skus: TextMap,
     /// Derived: the items by [`name_hashes`].
     names: imbl::OrdSet<(u64, ItemId)>,
+    /// The items that share a name with another one, and those that have done so since the start of
+    /// this process. It only shortens a search.
+    sharing: imbl::OrdSet<ItemId>,
     /// Derived: the items of each expected delivery.
     expected: imbl::OrdSet<(Arc<str>, ItemId)>,
     /// Derived: the items without stock.
@@ -151,9 +154,9 @@ impl Catalog {
         by_sku.into_iter().chain(listed.filter(move |id| Some(*id) != by_sku))
     }
 
-    /// Whether any item has a name besides a SKU that has only one form.
-    pub(super) fn has_other_names(&self) -> bool {
-        !self.names.is_empty()
+    /// Whether another item may have one of the names of this one.
+    pub(super) fn may_share_names(&self, id: ItemId) -> bool {
+        self.sharing.contains(&id)
     }
 
     pub(crate) fn sold_out(&self) -> &imbl::OrdSet<ItemId> {
@@ -294,6 +297,11 @@ impl Catalog {
     /// Lists an item under its names and its expected deliveries.
     fn add_names(&mut self, item: &Item) {
         self.names.extend(name_hashes(item).map(|hash| (hash, item.id)));
+        let names = item.names().filter(|_| !self.names.is_empty());
+        let named = names.flat_map(|(_, text)| self.named(&code_key(text)));
+        for other in Vec::from_iter(named.filter(|id| *id != item.id)) {
+            self.sharing.extend([item.id, other]);
+        }
         let lines = item.expected_lines().iter();
         self.expected.extend(lines.map(|line| (Arc::clone(&line.reference), item.id)));
     }

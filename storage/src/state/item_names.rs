@@ -98,7 +98,7 @@ impl State {
         &'a self,
         item: &'a Item,
     ) -> impl Iterator<Item = (&'a Arc<str>, ItemId)> {
-        let names = item.names().filter(|_| self.catalog.has_other_names());
+        let names = item.names().filter(|_| self.catalog.may_share_names(item.id));
         names.filter_map(|(_, text)| {
             let other = self.names_like(text).into_iter().find(|name| name.item.id != item.id)?;
             Some((text, other.item.id))
