@@ -15,6 +15,14 @@ const _: () = assert!(
         && METADATA_BYTES_MAX == pygmy_storage::model::METADATA_BYTES_MAX
 );
 
+/// The keys with which a scanner can end its text.
+const FINAL_KEYS: [char; 3] = ['\r', '\n', '\t'];
+
+/// Keeps a scanner's final key out of the text that the line of an order stores.
+pub(super) fn drop_final_key(scan: &mut String) {
+    scan.truncate(scan.trim_end_matches(FINAL_KEYS).len());
+}
+
 /// The invalid values found so far.
 #[derive(Default)]
 pub(super) struct Validator {
@@ -85,7 +93,7 @@ impl Validator {
         if !text.contains(char::is_control) {
             return self.check_text(text, 1, SKU_BYTES_MAX, pointer);
         }
-        let scan = text.trim_end_matches(['\r', '\n', '\t']);
+        let scan = text.trim_end_matches(FINAL_KEYS);
         let spaced = scan.replace(FIELD_SEPARATOR, " ") + &" ".repeat(text.len() - scan.len());
         self.check_text(&spaced, 1, SKU_BYTES_MAX, pointer);
     }

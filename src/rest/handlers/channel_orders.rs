@@ -36,7 +36,7 @@ use crate::{
     node_api::Api,
     openapi,
     render::{self, json_reply, with_write_headers},
-    validation::Validator,
+    validation::{Validator, drop_final_key},
 };
 
 /// A higher revision is a negative number that has wrapped around, and no report could follow it.
@@ -226,7 +226,8 @@ fn check<'a>(
     Ok(validator)
 }
 
-fn to_hold(reference: &str, body: api::ChannelHold) -> Result<ChannelOrder, ApiError> {
+fn to_hold(reference: &str, mut body: api::ChannelHold) -> Result<ChannelOrder, ApiError> {
+    body.lines.iter_mut().for_each(|line| drop_final_key(&mut line.sku));
     let lines = body.lines.iter().map(|line| (&*line.sku, [line.quantity, 0, 0]));
     let mut validator = check(reference, body.customer.as_deref(), lines)?;
     let ttl_ms = body.ttl_seconds.unwrap_or(RESERVATION_TTL_SECONDS_DEFAULT).saturating_mul(1000);
@@ -262,6 +263,7 @@ fn name_returns_as_sales(body: &mut api::ChannelReport) {
 }
 
 fn to_report(reference: &str, mut body: api::ChannelReport) -> Result<ChannelOrder, ApiError> {
+    body.lines.iter_mut().for_each(|line| drop_final_key(&mut line.sku));
     name_returns_as_sales(&mut body);
     let given =
         body.lines.iter().map(|one| (&*one.sku, [one.quantity, one.shipped, one.restocked]));

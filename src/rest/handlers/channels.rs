@@ -198,7 +198,7 @@ impl<'a> Row<'a> {
         for sale in &self.unknown {
             let sold_ms = sale.first_ms().unwrap_or_default();
             for (sku, sold) in sale.skus() {
-                let (orders, units, first_ms) = sums.entry(sku).or_insert((0, 0, sold_ms));
+                let (orders, units, first_ms) = sums.entry(sku.trim()).or_insert((0, 0, sold_ms));
                 (*orders, *units) = (*orders + 1, units.saturating_add(sold));
                 *first_ms = sold_ms.min(*first_ms);
             }

@@ -32,7 +32,7 @@ use crate::{
     openapi,
     query::{Choice, Custom, Number, Text, choice, custom, number, query_parameters, schema, text},
     render::{self, versioned_reply, with_location},
-    validation::Validator,
+    validation::{Validator, drop_final_key},
 };
 
 /// `POST /v1/orders`
@@ -160,7 +160,8 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
 }
 
 /// Order lines of the interface as those of a command.
-pub(super) fn to_command_lines(lines: Vec<api::NewOrderLineBody>) -> Vec<PlaceOrderLine> {
+pub(super) fn to_command_lines(mut lines: Vec<api::NewOrderLineBody>) -> Vec<PlaceOrderLine> {
+    lines.iter_mut().filter_map(|line| line.sku.as_mut()).for_each(drop_final_key);
     let lines = lines.into_iter().map(|line| PlaceOrderLine {
         item: line.item.unwrap_or_default(),
         quantity: line.quantity,

@@ -84,7 +84,7 @@ impl OrderListing {
 
     fn has_unknown(&self, sale: &UnknownSale) -> bool {
         let wanted = self.unknown_sku.as_ref().and_then(Option::as_deref);
-        wanted.is_none_or(|wanted| sale.skus().any(|(sku, _)| **sku == *wanted))
+        wanted.is_none_or(|wanted| sale.skus().any(|(sku, _)| sku.trim() == wanted.trim()))
     }
 
     /// Whether the texts of an order match.
