@@ -195,11 +195,6 @@ pub(super) fn detail(rejection: &Rejection) -> String {
              its number with the year. If you mean the old one, give that time as `happened_at`.",
             time(*at_ms)
         ),
-        Rejection::Stockroom(StockroomRefusal::NameMoved { .. }) => {
-            " Nothing was changed. If that booking is right, do not send it again. If it has the \
-             wrong item, send all its lines with `replace` (--replace), or count both items under \
-             a new reference. If it is for both items, send the lines of both."
-        }
         Rejection::Stockroom(StockroomRefusal::OtherPaper { at_ms, .. }) => &format!(
             " That line is from {}. Nothing was changed. To keep it, send it, too. To remove it, \
              send it with a quantity of 0. If your lines are a new paper, leave `replace` out.",
@@ -335,6 +330,14 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
         StockroomRefusal::CodeOfCase(_) => {
             " Enter the units of a case under the item's own code. If the store counts this item \
              in such cases, the office can add the code with `take=true` (pygmy patch-item --take)."
+        }
+        StockroomRefusal::NameMoved { is_replaceable: true, .. } => {
+            " A further delivery or transfer needs another reference. If the first one has the \
+             wrong item, send all of its lines again with `replace`."
+        }
+        StockroomRefusal::NameMoved { .. } => {
+            " A further count or change needs another reference. If the first one has the wrong \
+             item, correct both items under that new reference."
         }
         StockroomRefusal::TooManyCodes(_) => " Remove the codes that are no longer used.",
         StockroomRefusal::UnknownPaper(_) => {

@@ -596,8 +596,9 @@ fn additions_of_level_17_have_golden_bytes() {
     let taken =
         StockroomRefusal::NameTaken { text, item: 7, name, kind: NameKind::FormerSku, written };
     check_sealed(&taken, "110f0161070162020163");
-    let moved = StockroomRefusal::NameMoved { name: "a".into(), former: "b".into() };
-    check_sealed(&moved, "111301610162");
+    let moved =
+        StockroomRefusal::NameMoved { name: "a".into(), former: "b".into(), is_replaceable: true };
+    check_sealed(&moved, "11130161016201");
     check_sealed(&Rejection::OtherGoods(()), "1133");
     check_sealed(&Rejection::GoodsGone(()), "1134");
     check_sealed(&WrongState::ShippingUndecided { item: 7 }, "110f07");

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{
     edits::assert_consistent,
-    facts::{table, token},
+    facts::{minutes_ago, table, token},
     locations::{location, refused},
     shipping::{ok, patch},
     stock_sheets::{book, file, shelf},
@@ -136,6 +136,22 @@ async fn outer_spaces_do_not_count() {
 }
 
 #[tokio::test]
+async fn unknown_scan_is_one_text() {
+    let store = shelf().await;
+    for (number, sku) in ["ZZ", " ZZ", "ZZ\r\n"].into_iter().enumerate() {
+        let report = json!({ "revision": 1, "lines": [{ "sku": sku, "quantity": 1 }] });
+        let reply = ok(&store, put(&format!("/v1/channel-orders/{number}"), &report)).await;
+        assert_eq!(reply["unknown_skus"], json!([sku.trim_end()]));
+    }
+    let channels = ok(&store, get("/v1/channels")).await;
+    assert_eq!(table(&channels["channels"][0]["unknown_skus"], "sku orders"), ["ZZ 3"]);
+    let orders = ok(&store, get("/v1/orders?unknown_sku=ZZ")).await;
+    assert_eq!(table(&orders["orders"], "id"), ["1", "2", "3"]);
+    let sale = json!({ "lines": [{ "sku": "S1\t", "quantity": 1 }] });
+    assert_eq!(ok(&store, post("/v1/orders", &sale)).await["lines"][0]["sku"], "S1");
+}
+
+#[tokio::test]
 async fn barcode_of_a_case_is_no_unit() {
     let (store, case) = (shelf().await, "12000000000012");
     ok(&store, add(1, "2000000000015")).await;
@@ -202,6 +218,36 @@ async fn repeated_paper_books_nothing_after_a_move() {
             assert_consistent(&store);
         }
     }
+}
+
+/// The barcodes have slipped by one row, and the second line seems to be booked.
+#[tokio::test]
+async fn repeated_paper_books_nothing_after_codes_shift() {
+    for path in ["deliveries?expected=true&", "deliveries?", "counts?"] {
+        let (store, path) = (shelf().await, format!("/v1/{path}reference=a"));
+        let paper = || file(&path, "SKU,Quantity\nc1,12\nc2,12\n");
+        ok(&store, add(1, "c1")).await;
+        ok(&store, add(2, "c2")).await;
+        ok(&store, paper()).await;
+        for (item, code) in [(2, "c1"), (3, "c2")] {
+            let codes = json!({ "codes": [code] });
+            ok(&store, post(&format!("/v1/items/{item}/codes?take=true"), &codes)).await;
+        }
+        let detail = refused(&store, paper(), Code::WrongState).await;
+        assert!(detail.contains("needs another reference"), "{detail}");
+        assert_eq!(detail.contains("`replace`"), path.contains("deliveries"), "{detail}");
+    }
+}
+
+#[tokio::test]
+async fn full_count_goes_on_after_a_move() {
+    let store = shelf().await;
+    ok(&store, add(1, UPC)).await;
+    book(&store, "/v1/counts?reference=a", &format!("{UPC},2")).await;
+    ok(&store, post("/v1/items/2/codes?take=true", &json!({ "codes": [UPC] }))).await;
+    let full = json!({ "reference": "a", "full": true, "happened_at": minutes_ago(0) });
+    ok(&store, post("/v1/counts", &full)).await;
+    assert_eq!(store.item(2).await["on_hand"], 0);
 }
 
 #[tokio::test]

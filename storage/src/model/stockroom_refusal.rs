@@ -105,5 +105,7 @@ pub enum StockroomRefusal {
         #[serde(with = "Added::<17>")]
         name: String,
         former: String,
+        /// Whether it is a delivery or a transfer.
+        is_replaceable: bool,
     },
 }

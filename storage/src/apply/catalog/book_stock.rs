@@ -41,7 +41,7 @@ pub(crate) fn one(
         return Err(state.used_reference(booked == request.change || past.is_repeated));
     }
     check(request.precondition, Some(&item))?;
-    repeated_delivery::check_former_owner(state, &item, &past)?;
+    repeated_delivery::check_former_owners(state, request.reason, search)?;
     let (reason, reference) = (request.reason, request.reference.as_deref());
     let paper = Paper { reason, reference, fact: &request.fact, order: None };
     repeated_delivery::check(
@@ -70,6 +70,11 @@ pub(crate) fn many(
         return expected::enter(state, request, &name, search).map(|()| StockBooked::default());
     }
     request.finishes.map_or(Ok(()), |finish| count_parts::check(state, &name, finish))?;
+    // The parts of a count have kept their items, and a full count names the rest by no text.
+    let has_units = request.lines.values().any(|change| *change != StockChange::Set(0));
+    if has_units && !request.replaces && request.finishes.is_none() {
+        repeated_delivery::check_former_owners(state, request.reason, search)?;
+    }
     // Each item is stored once, so that its orders see only the sum of its lines.
     let mut planned: BTreeMap<ItemId, (u64, Vec<_>)> = BTreeMap::new();
     let mut add = |id: ItemId, location: Option<Arc<str>>, line: Line| {
@@ -223,7 +228,6 @@ fn plan_line(
     search: Option<&StockSearch>,
 ) -> Result<Option<Line>, Rejection> {
     let (fact, past) = (&request.fact, past_of(item, &at, &request.fact, search)?);
-    repeated_delivery::check_former_owner(state, item, &past)?;
     let is_transfer = matches!(request.booking, Booking::Transfer { .. });
     let quantity = |change: StockChange| {
         if is_transfer { change.units().saturating_abs() } else { change.units() }

@@ -80,7 +80,7 @@ pub(super) fn enter(
     Ok(())
 }
 
-/// Refuses a new item that has got a text of an expected one, unless the request has both.
+/// Refuses new items if the request lacks an expected item, and has the heir of one of its texts.
 fn check_former_owners(
     state: &State,
     request: &BookStock,
@@ -89,13 +89,14 @@ fn check_former_owners(
     let is_named = |id: ItemId| {
         request.lines.range((id, None)..).next().is_some_and(|((first, _), _)| *first == id)
     };
-    for former in state.items_expecting(reference).filter(|item| !is_named(item.id)) {
-        for heir in state.heirs_of(former, former.created_index).filter(|heir| is_named(*heir)) {
-            let heir = existing(state, heir)?;
-            if heir.expected_lines().iter().all(|line| *line.reference != *reference) {
-                let (name, former) = (heir.name(), former.name());
-                return Err(StockroomRefusal::NameMoved { name, former }.into());
-            }
+    let expected = BTreeMap::from_iter(state.items_expecting(reference).map(|it| (it.id, it)));
+    if request.lines.keys().all(|(id, _)| expected.contains_key(id)) {
+        return Ok(());
+    }
+    for former in expected.values().filter(|item| !is_named(item.id)) {
+        if let Some(heir) = state.heirs_of(former, 0).find(|heir| is_named(*heir)) {
+            let (name, former) = (existing(state, heir)?.name(), former.name());
+            return Err(StockroomRefusal::NameMoved { name, former, is_replaceable: true }.into());
         }
     }
     Ok(())

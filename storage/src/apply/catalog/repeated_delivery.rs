@@ -142,15 +142,26 @@ pub(super) fn check_age(
     }
 }
 
-/// Refuses a new line that seems to repeat the line of another item, because a text of that item
-/// has moved to this one since. The same file would otherwise book its units on both.
-pub(super) fn check_former_owner(
+/// Refuses new lines if the request lacks a booked item whose text has moved to one of its items.
+/// The same file would otherwise book those units again. The new line need not be of that heir,
+/// because codes can move along a chain of items.
+pub(super) fn check_former_owners(
     state: &State,
-    item: &Item,
-    past: &StockPast,
-) -> Result<(), StockroomRefusal> {
-    let booked = past.former_owner.filter(|(_, units)| *units != 0 && past.booked.is_none());
-    booked.and_then(|(id, _)| state.item(id)).map_or(Ok(()), |former| {
-        Err(StockroomRefusal::NameMoved { name: item.name(), former: former.name() })
-    })
+    reason: StockReason,
+    search: Option<&StockSearch>,
+) -> Result<(), Rejection> {
+    let shelves = || search.into_iter().flat_map(|search| &search.shelves);
+    let moved = shelves().find_map(|((heir, _), past)| {
+        let (former, _) = past.former_owner.filter(|(_, units)| *units != 0)?;
+        Some((*heir, state.item(former)?))
+    });
+    match moved.filter(|_| shelves().any(|(_, past)| past.booked.is_none())) {
+        Some((heir, former)) => Err(StockroomRefusal::NameMoved {
+            name: existing(state, heir)?.name(),
+            former: former.name(),
+            is_replaceable: matches!(reason, StockReason::Received | StockReason::Transfer),
+        }
+        .into()),
+        None => Ok(()),
+    }
 }
