@@ -55,6 +55,17 @@ async fn delivery_adds_up_rows_of_one_sku() {
 }
 
 #[tokio::test]
+async fn replacement_counts_each_unit_once() {
+    let moved = report(&[("booked", 5), ("booked", -5)]);
+    let line = "transfer --from main --to town --reference T --replace";
+    let ran = run(line, FILE, vec![moved]).await.0;
+    assert!(ran.out.contains("T replaced; 5 units moved."), "{}", ran.out);
+    let removed = report(&[("expected", 0)]);
+    let ran = run("receive --reference P --expected --replace", FILE, vec![removed]).await.0;
+    assert!(ran.out.contains("0 units of 0 items expected"), "{}", ran.out);
+}
+
+#[tokio::test]
 async fn count_shows_largest_differences_and_waiting_orders() {
     let lines = [vec![("booked", 1); 40], vec![("booked", 0), ("booked", -77)]].concat();
     let ran = run("count", FILE, vec![report(&lines)]).await.0;

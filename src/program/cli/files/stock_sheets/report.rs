@@ -102,14 +102,13 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
     });
     let is_new =
         |line: &&StockReportLine| ["booked", "expected", "collected"].contains(&&*line.status);
-    let booked = || report.lines.iter().filter(is_new);
+    let is_named = |line: &&StockReportLine| line.quantity > 0 || !terms.expected;
+    let booked = || report.lines.iter().filter(is_new).filter(is_named);
     let items = number_of(
         booked().map(|line| (line.item, &line.sku)).collect::<BTreeSet<_>>().len(),
         "item",
     );
-    let is_named = |line: &&StockReportLine| line.quantity > 0 || !terms.expected;
-    let locations: BTreeSet<_> =
-        booked().filter(is_named).filter_map(|line| line.location.as_ref()).collect();
+    let locations: BTreeSet<_> = booked().filter_map(|line| line.location.as_ref()).collect();
     let at = match (locations.first(), locations.len()) {
         (None, _) => String::new(),
         (Some(name), 1) => format!(" at {name}"),
@@ -154,7 +153,10 @@ fn headline(report: &StockReport, Job { purpose, terms, .. }: &Job) -> String {
         _ if terms.expected => format!("{given} of {items} expected{at}"),
         _ if is_correction => {
             let verb = if terms.undo { "taken back" } else { "replaced" };
-            format!("{reference} {verb}; {missing} removed, {received} added")
+            match purpose {
+                Purpose::Transfer => format!("{reference} {verb}; {received} moved"),
+                _ => format!("{reference} {verb}; {missing} removed, {received} added"),
+            }
         }
         Purpose::Transfer => format!("{given} of {items} moved"),
         Purpose::Safety => format!("safety stock of {items} set{at}"),
