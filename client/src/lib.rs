@@ -28,6 +28,11 @@
 //! # }
 //! ```
 
+/// Compiles the example of the README.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
+
 pub mod api;
 #[doc(hidden)]
 pub mod attempts;

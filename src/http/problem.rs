@@ -37,6 +37,7 @@ struct Fields {
     detail: String,
     outcome: Option<WriteOutcome>,
     item: Option<u64>,
+    sku: Option<String>,
     line: Option<usize>,
     requested: Option<u64>,
     available: Option<u64>,
@@ -63,6 +64,7 @@ impl ApiError {
             detail: detail.into(),
             outcome: None,
             item: None,
+            sku: None,
             line: None,
             requested: None,
             available: None,
@@ -131,6 +133,14 @@ impl ApiError {
     #[must_use]
     pub fn lines(mut self, lines: Vec<LineProblem>) -> Self {
         self.0.lines = lines;
+        self
+    }
+
+    /// Gives each refused line the SKU that the request has at its place.
+    #[must_use]
+    pub fn skus(mut self, skus: &[String]) -> Self {
+        self.0.sku = self.0.line.and_then(|line| skus.get(line)).cloned();
+        self.0.lines.iter_mut().for_each(|one| one.sku = skus.get(one.line).cloned());
         self
     }
 
@@ -271,6 +281,7 @@ impl ApiError {
         problem.outcome = fields.outcome;
         problem.retryable = fields.code.retryable();
         problem.item = fields.item;
+        problem.sku.clone_from(&fields.sku);
         problem.line = fields.line;
         problem.requested = fields.requested;
         problem.available = fields.available;

@@ -38,6 +38,7 @@ mod render;
 mod settings;
 mod shelf_filter;
 mod shortage;
+mod since;
 #[cfg(test)]
 mod tests;
 pub mod time_zone;

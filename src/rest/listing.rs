@@ -95,14 +95,18 @@ pub(super) fn cart(params: &mut Params) -> Option<Cart> {
         params.refuse(list, format!("names more than {LINES_MAX} items"));
     }
     if list.name == ItemQuery::SKUS.name {
-        let decoded = |sku: &str| sku.replace("%2C", ",").replace("%25", "%");
-        return Some(Cart::Skus(names.map(decoded).collect()));
+        return Some(Cart::Skus(names.map(unescaped_sku).collect()));
     }
     let ids = names.map(extract::number).collect::<Option<_>>();
     if ids.is_none() {
         params.refuse(list, "is not a list of item numbers with commas between them");
     }
     Some(Cart::Ids(ids.unwrap_or_default()))
+}
+
+/// An element of the parameter `skus`.
+pub(super) fn unescaped_sku(text: &str) -> String {
+    text.replace("%2C", ",").replace("%25", "%")
 }
 
 /// Takes the parameters that select, sort and continue a listing. Also returns the text of `q`.

@@ -29,37 +29,59 @@ impl Api {
 
     /// Like [`errors::rejection`].
     pub(crate) fn explained(&self, why: &Rejection, location: Option<&str>) -> ApiError {
-        let error = errors::rejection(why);
+        self.explained_with_skus(why, location, &[])
+    }
+
+    /// The same for a request whose lines have these SKUs. Its sender may know no other name.
+    pub(crate) fn explained_with_skus(
+        &self,
+        why: &Rejection,
+        location: Option<&str>,
+        skus: &[String],
+    ) -> ApiError {
+        let error = errors::rejection(why).skus(skus);
         let lines: Vec<Rejection> = match why {
-            Rejection::OutOfStock { .. } => vec![why.clone()],
             Rejection::Lines { lines } => lines.iter().map(|line| (*line).into()).collect(),
-            _ => return error,
+            _ => vec![why.clone()],
         };
-        if !lines.iter().any(|line| matches!(line, Rejection::OutOfStock { .. })) {
+        if skus.is_empty() && !lines.iter().any(|it| matches!(it, Rejection::OutOfStock { .. })) {
             return error;
         }
-        let mut sentences = Vec::from_iter(
-            lines
-                .iter()
-                .take(EXPLAINED_MAX)
-                .map(|line| self.shortage(line, location).unwrap_or_else(|| errors::detail(line))),
-        );
+        let mut sentences = Vec::from_iter(lines.iter().take(EXPLAINED_MAX).map(|line| {
+            let named = self.shortage(line, location, skus).or_else(|| barred(line, skus));
+            named.unwrap_or_else(|| errors::detail(line))
+        }));
         if let more @ 1.. = lines.len().saturating_sub(EXPLAINED_MAX) {
             sentences.push(format!("`lines` has {more} more."));
         }
         error.detail(sentences.join(" "))
     }
 
-    fn shortage(&self, line: &Rejection, location: Option<&str>) -> Option<String> {
-        let Rejection::OutOfStock { item: id, requested, available, .. } = *line else {
+    fn shortage(&self, why: &Rejection, location: Option<&str>, skus: &[String]) -> Option<String> {
+        let Rejection::OutOfStock { line, item: id, requested, available } = *why else {
             return None;
         };
         let item = self.node.peek(|state| state.item(id).cloned()).ok()??;
-        let name = item.sku.as_deref().map_or_else(|| format!("Item {id}"), str::to_owned);
+        let sku = skus.get(line as usize).map(String::as_str).or(item.sku.as_deref());
+        let name = sku.map_or_else(|| format!("Item {id}"), str::to_owned);
         let at = location.map(|name| format!(" at {name}")).unwrap_or_default();
         let mut text = format!("{name}: {requested} requested, {available} available{at}.");
         text.extend(reason(&item, location));
         Some(text)
+    }
+}
+
+/// The refusal of a line for another reason than its stock.
+fn barred(why: &Rejection, skus: &[String]) -> Option<String> {
+    match *why {
+        Rejection::NotForSale { line, .. } => {
+            Some(format!("{} is not for sale.", skus.get(line as usize)?))
+        }
+        Rejection::CustomerLimit { line, requested, available, limit, .. } => Some(format!(
+            "{} is limited to {limit} for each customer: {requested} requested, {available} left.",
+            skus.get(line as usize)?
+        )),
+        _ => None,
     }
 }
 

@@ -380,6 +380,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         changed: None,
         missing: Vec::new(),
         order_created_ms: None,
+        order_revision: None,
         pickup: None,
         is_stock_only: false,
         source: Default::default(),
@@ -582,6 +583,14 @@ fn additions_of_level_17_have_golden_bytes() {
     check_sealed(
         &Item { lacks_first_stock: true, ..item() },
         "110101540158020300050101060507fb2c0100000000000000000000000000000000000001",
+    );
+    let mut call = ChannelOrder::new("r".into(), ChannelCall::Hold { lines: vec![], ttl_ms: 1 });
+    (call.hold_revision, call.ends_hold) = (Some(7), true);
+    check_sealed(&call, "1101720000000001000000000000000000000000010701");
+    let hold = reservation(ReservationStatus::Held, None);
+    check_sealed(
+        &Reservation { order_revision: Some(7), ..hold },
+        "11010102015403040000000c00010163000506070000000000000000000000000107",
     );
     check_sealed(&Outcome::ReportIgnored(7), "111807");
     check_sealed(&Outcome::SkusDismissed(7), "111907");

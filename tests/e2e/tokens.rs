@@ -28,7 +28,7 @@ const ROUTES: [(&str, &str); 5] = [
     (
         "none",
         "GET /livez, GET /readyz, GET /clusterz, GET /openapi.json, GET /docs, GET /docs/{file}, \
-         GET /ui/, GET /ui/{file}",
+         GET /ui/, GET /ui/{file}, GET /llms.txt",
     ),
     (
         "read",
@@ -42,7 +42,7 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/policy/time-zone, \
          GET /v1/policy/money, GET /v1/identity, GET /v1/sales, GET /v1/locations, \
          GET /v1/channel-orders/{reference}, GET /v1/deliveries, GET /v1/counts, \
-         GET /v1/transfers, GET /v1/channels",
+         GET /v1/transfers, GET /v1/channels, GET /v1/stock, GET /v1/channel-orders",
     ),
     (
         "order",
@@ -59,7 +59,7 @@ const ROUTES: [(&str, &str); 5] = [
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
          POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import, \
-         DELETE /v1/items/{id}/withheld, \
+         DELETE /v1/items/{id}/withheld, POST /v1/items/batch, \
          DELETE /v1/unknown-skus, POST /v1/items/{id}/codes, \
          POST /v1/deliveries, POST /v1/counts, POST /v1/transfers, POST /v1/safety-stocks",
     ),
@@ -81,7 +81,7 @@ const ROUTES: [(&str, &str); 5] = [
 const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /v1/items, \
     GET /v1/items/{id}, GET /v1/items/{id}/prices, GET /v1/topics, GET /v1/policy/currency, \
     GET /v1/policy/money, GET /v1/policy/stock, GET /v1/policy/time-zone, GET /v1/locations, \
-    GET /v1/items/{id}/availability";
+    GET /v1/items/{id}/availability, GET /v1/stock";
 
 /// The operations that each narrow scope allows, besides `GET /v1/identity`.
 const NARROW: [(&str, [&str; 2]); 6] = [
@@ -108,7 +108,7 @@ const NARROW: [(&str, [&str; 2]); 6] = [
              POST /v1/returns, GET /v1/reservations, POST /v1/reservations, \
              GET /v1/reservations/{id}, DELETE /v1/reservations/{id}, \
              POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \
-             PUT /v1/reservations/{id}/lines",
+             PUT /v1/reservations/{id}/lines, GET /v1/channel-orders",
         ],
     ),
     ("catalog", [CATALOG_ROUTES, ""]),

@@ -1,8 +1,10 @@
 //! Orders that another system keeps. The store books their stock only.
 
+use std::time::SystemTime;
+
 use serde::{Deserialize, Serialize};
 
-use super::{ReservationDetails, object};
+use super::{ReservationDetails, Stock, object, times::rfc_3339};
 
 /// `PUT /v1/channel-orders/{reference}/hold`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +48,10 @@ pub struct ChannelHold {
     /// passed over if it has ended, or if the hold of another order counts on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<u64>,
+    /// The order's present revision. Only a report with a higher one can end this hold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1))]
+    pub revision: Option<u64>,
 }
 
 impl ChannelHold {
@@ -57,6 +63,18 @@ impl ChannelHold {
             backorder: None,
         });
         Self { lines: lines.collect(), ..Self::default() }
+    }
+
+    /// The same hold for the order that was created at this time.
+    #[must_use]
+    pub fn created_at(self, time: impl Into<SystemTime>) -> Self {
+        Self { created_at: Some(rfc_3339(time.into())), ..self }
+    }
+
+    /// The same hold with the order's present revision.
+    #[must_use]
+    pub fn revision(self, revision: u64) -> Self {
+        Self { revision: Some(revision), ..self }
     }
 }
 
@@ -88,6 +106,10 @@ pub struct ChannelHoldResult {
     /// The reservation of the units that the order lacks. Missing if it lacks none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<ReservationDetails>,
+    /// The stock after the call, under its SKUs and those of the items that it has freed. Missing
+    /// if the replica has not applied the call in time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock: Option<Stock>,
 }
 
 /// `PUT /v1/channel-orders/{reference}`: the present state of an order.
@@ -138,12 +160,34 @@ pub struct ChannelReport {
     /// passed over if it has ended, or if the hold of another order counts on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<u64>,
+    /// `true`: also free the units that the order still holds, as after a cancellation. That ends
+    /// only a hold with a `revision` below that of this report.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub end_hold: bool,
 }
 
 impl ChannelReport {
     /// A report with these lines.
     pub fn new(revision: u64, lines: impl IntoIterator<Item = ChannelReportLine>) -> Self {
         Self { revision, lines: lines.into_iter().collect(), ..Self::default() }
+    }
+
+    /// The same report for the order that was created at this time.
+    #[must_use]
+    pub fn created_at(self, time: impl Into<SystemTime>) -> Self {
+        Self { created_at: Some(rfc_3339(time.into())), ..self }
+    }
+
+    /// The same report, whose units have moved at this time.
+    #[must_use]
+    pub fn happened_at(self, time: impl Into<SystemTime>) -> Self {
+        Self { happened_at: Some(rfc_3339(time.into())), ..self }
+    }
+
+    /// The same report, which also frees the rest of an older hold if `ends` is true.
+    #[must_use]
+    pub fn end_hold(self, ends: bool) -> Self {
+        Self { end_hold: ends, ..self }
     }
 }
 
@@ -181,6 +225,12 @@ impl ChannelReportLine {
     pub fn new(sku: impl Into<String>, quantity: u64) -> Self {
         Self { sku: sku.into(), quantity, ..Self::default() }
     }
+
+    /// The same line, of which these units have left the shelf at this time.
+    #[must_use]
+    pub fn shipped_at(self, units: u64, time: impl Into<SystemTime>) -> Self {
+        Self { shipped: units, happened_at: Some(rfc_3339(time.into())), ..self }
+    }
 }
 
 /// A channel order, as its newest report has left it.
@@ -204,10 +254,50 @@ pub struct ChannelOrder {
     /// The location to which its units are bound. Missing for the pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_location: Option<String>,
-    /// `true` in the reply to a report that was not booked, because it has a lower revision and
-    /// other lines than this state.
+    /// In the reply to a report: what has become of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<ReportStatus>,
+    /// In the reply to a report: the stock after it, under its SKUs and those of the items that it
+    /// has freed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock: Option<Stock>,
+}
+
+/// `booked`; `booked_in_part`: see `unknown_skus`, and the lines with `waiting` units;
+/// `superseded`: nothing was booked, because the store has a higher revision with other lines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ReportStatus {
+    /// The store has these lines, and the order has all of its units.
+    Booked,
+    /// A SKU is unknown, or units wait for stock.
+    BookedInPart,
+    /// The store has a higher revision with other lines.
+    Superseded,
+}
+
+/// `GET /v1/channel-orders`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChannelOrderPage {
+    /// The orders, by their number. A page can be empty although further ones follow.
+    pub orders: Vec<ChannelOrder>,
+    /// The log index of these orders.
+    pub index: u64,
+    /// The cluster in which the index is valid. A restore changes it.
+    pub cluster_id: String,
+    /// The `since` of the next request.
+    pub next_since: String,
+    /// Whether further pages follow. Ask again at once with `next_since`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub ignored: bool,
+    pub has_more: bool,
+    /// `true`: the store was restored or replaced after `since`, so this is the first page of the
+    /// whole list. Report your orders again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restored: bool,
 }
 
 /// The booked units of an item.

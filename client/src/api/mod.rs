@@ -17,6 +17,7 @@ mod customers;
 mod edits;
 mod facts;
 mod files;
+mod item_batches;
 mod item_writes;
 mod items;
 mod journal;
@@ -25,6 +26,7 @@ mod machines;
 mod metadata;
 mod new_orders;
 pub(crate) mod object;
+mod orderable;
 mod orders;
 mod papers;
 mod past_orders;
@@ -36,6 +38,7 @@ mod sales;
 mod stock;
 mod stock_sheets;
 mod time_zone;
+mod times;
 mod tokens;
 
 use serde::{Deserialize, Serialize};
@@ -50,8 +53,8 @@ pub use batches::{
 };
 pub use changes::{ChangeDetails, ChangeDetailsPage};
 pub use channel_orders::{
-    ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine, ChannelReport,
-    ChannelReportLine,
+    ChannelHold, ChannelHoldLine, ChannelHoldResult, ChannelOrder, ChannelOrderLine,
+    ChannelOrderPage, ChannelReport, ChannelReportLine, ReportStatus,
 };
 pub use channels::{
     ChannelList, ChannelRefusal, ChannelStatus, DismissedSales, IgnoredReports, LeftOutOrders,
@@ -66,6 +69,9 @@ pub use confirmations::{ConfirmBody, ConfirmLine};
 pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
 pub use edits::{EditOrder, OrderAddition};
 pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};
+pub use item_batches::{
+    BATCH_ITEMS_MAX, ItemBatchResult, ItemResult, ItemResultStatus, NewItemBatch,
+};
 pub use item_writes::{ItemCodes, NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, SharedCode, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
@@ -78,6 +84,7 @@ pub use metadata::{
 pub use new_orders::{NewOrderBody, NewOrderLineBody};
 #[doc(hidden)]
 pub use object::Object;
+pub use orderable::{STOCK_SKUS_MAX, Stock, StockLine};
 pub use orders::{
     OrderDetails, OrderDetailsPage, OrderLineDetails, OrderReturn, OrderReturnLine, OrderShipment,
     OrderShipmentLine,
@@ -98,6 +105,7 @@ pub use sales::{SalesReport, SalesRow};
 pub use stock::{ChangeStockBody, LedgerDetailsPage, LedgerRowDetails, StockPolicy};
 pub use stock_sheets::{StockReport, StockReportLine, StockSheet, StockSheetLine};
 pub use time_zone::StoreTimeZone;
+pub use times::revision_at;
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 /// A short name of [`ItemDetails`].

@@ -46,6 +46,9 @@ pub struct ProblemDetails {
     /// SKU.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item: Option<u64>,
+    /// For a hold: the SKU of the refused line, as the request has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
     /// The order line (from 0) that is refused. Of several ones, the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<usize>,
@@ -119,6 +122,9 @@ pub struct LineProblem {
     pub line: usize,
     /// Its item.
     pub item: u64,
+    /// For a hold: its SKU, as the request has written it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
     /// `out_of_stock`, `price_changed`, `not_for_sale`, `customer_limit_exceeded` or `not_found`.
     /// Later versions may add names.
     pub code: String,
@@ -138,8 +144,7 @@ impl LineProblem {
     /// A refused line without the fields that only some codes have.
     #[doc(hidden)]
     pub fn new(line: usize, item: u64, code: &str) -> Self {
-        let code = code.to_owned();
-        Self { line, item, code, requested: None, available: None, price_cents: None }
+        Self { line, item, code: code.to_owned(), ..Self::default() }
     }
 }
 

@@ -2,12 +2,29 @@
 
 use reqwest::Method;
 
-use super::{Parts, Request};
+use super::{Parts, Request, items::escaped_sku};
 use crate::api::{
-    ChannelHold, ChannelHoldResult, ChannelList, ChannelOrder, ChannelReport, DismissedSales,
+    ChannelHold, ChannelHoldResult, ChannelList, ChannelOrder, ChannelOrderPage, ChannelReport,
+    DismissedSales, Stock,
 };
 
 requests! {
+    /// Reads what a hold would get of up to 200 SKUs. Any replica answers, also without a majority.
+    GetStock<'a>(skus: &'a [&'a str]) -> Stock {
+        let skus = Vec::from_iter(skus.iter().map(|sku| escaped_sku(sku))).join(",");
+        Parts::new(Method::GET, &["stock"]).query("skus", Some(skus)).default_consistency()
+    }
+
+    /// Reads a page of the stock that has changed after a `next_since`, or else of all items.
+    ListStockChanges<'a>(since: Option<&'a str>) -> Stock {
+        Parts::new(Method::GET, &["stock"]).query("since", since).default_consistency()
+    }
+
+    /// Reads a page of the caller's orders that have changed after a `next_since`, or else of all.
+    ListChannelOrders<'a>(since: Option<&'a str>) -> ChannelOrderPage {
+        Parts::new(Method::GET, &["channel-orders"]).query("since", since)
+    }
+
     /// Reserves the units that an order lacks, before the customer pays.
     HoldChannelOrder<'a>(reference: &'a str, hold: &'a ChannelHold) -> ChannelHoldResult {
         Parts::new(Method::PUT, &["channel-orders", reference, "hold"]).body(hold)

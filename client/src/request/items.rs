@@ -6,8 +6,8 @@ use super::{Parts, Request};
 use crate::{
     ItemFilter, Precondition,
     api::{
-        Availability, ItemCodes, ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody,
-        PricesDetails, PutItemBody, Topics,
+        Availability, ItemBatchResult, ItemCodes, ItemDetails, ItemDetailsPage, NewItemBatch,
+        NewItemBody, PatchItemBody, PricesDetails, PutItemBody, Topics,
     },
 };
 
@@ -68,6 +68,11 @@ requests! {
         Parts::new(Method::PATCH, &["skus", sku]).body(patch)
     }
 
+    /// Creates each of up to 1,000 items whose SKU no item has.
+    CreateItems<'a>(batch: &'a NewItemBatch) -> ItemBatchResult {
+        Parts::new(Method::POST, &["items", "batch"]).body(batch)
+    }
+
     /// Gives an item further codes. Refused if another item has one of them.
     AddCodes<'a>(id: u64, codes: &'a ItemCodes) -> ItemDetails {
         Parts::new(Method::POST, &["items", &id.to_string(), "codes"]).body(codes)
@@ -118,8 +123,10 @@ impl GetItems {
 
     /// A request for the items with these SKUs, at least one.
     pub fn with_skus(skus: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let escaped = |sku: &str| sku.replace('%', "%25").replace(',', "%2C");
-        Self { parameter: "skus", names: skus.into_iter().map(|s| escaped(s.as_ref())).collect() }
+        Self {
+            parameter: "skus",
+            names: skus.into_iter().map(|sku| escaped_sku(sku.as_ref())).collect(),
+        }
     }
 
     /// A request for the item that a text means, as its SKU, a code or a former SKU.
@@ -134,4 +141,9 @@ impl Request for GetItems {
     fn into_parts(self) -> Parts<Self::Reply> {
         Parts::new(Method::GET, &["items"]).query(self.parameter, Some(self.names.join(",")))
     }
+}
+
+/// A SKU as an element of the parameter `skus`.
+pub(super) fn escaped_sku(sku: &str) -> String {
+    sku.replace('%', "%25").replace(',', "%2C")
 }

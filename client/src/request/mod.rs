@@ -29,15 +29,16 @@ pub(crate) use self::parts::Parts;
 pub use self::{
     changes::ListChanges,
     channel_orders::{
-        DismissUnknownSkus, GetChannelOrder, HoldChannelOrder, ListChannels, ReportChannelOrder,
+        DismissUnknownSkus, GetChannelOrder, GetStock, HoldChannelOrder, ListChannelOrders,
+        ListChannels, ListStockChanges, ReportChannelOrder,
     },
     cluster::{
         ChangeMember, GetCluster, GetClusterSettings, GetPurge, PatchClusterSettings, RaiseLevel,
         SetMaintenance, StartPurge, Verify,
     },
     items::{
-        AddCodes, CreateItem, DeleteItem, GetAvailability, GetItem, GetItems, GetPrices, ListItems,
-        ListTopics, SetItem, Take, UpdateItem, UpdateItemOfSku,
+        AddCodes, CreateItem, CreateItems, DeleteItem, GetAvailability, GetItem, GetItems,
+        GetPrices, ListItems, ListTopics, SetItem, Take, UpdateItem, UpdateItemOfSku,
     },
     journal::{GetSales, JournalFilter, ListJournal, ListJournalDays},
     locations::{BookTransfer, DeleteLocation, ListLocations, SetLocation},

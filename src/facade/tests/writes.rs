@@ -16,11 +16,16 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 57] = [
+pub(super) const ALL: [Write; 58] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
     |_, _| request("GET", "/buy/1/", &Value::Null),
+    |_, n| {
+        let item = |sku| json!({ "sku": sku, "title": "T", "topic": "T", "price_cents": 1 });
+        let items = [item(format!("first-{n}")), item(format!("second-{n}"))];
+        request("POST", "/v1/items/batch", &json!({ "items": items }))
+    },
     |_, _| {
         request(
             "POST",

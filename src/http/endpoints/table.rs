@@ -53,6 +53,7 @@ table! {
     ITEMS = "/v1/items":
         read(&[Read, Catalog], CATALOG, All, &[]),
         write("POST", &[Stock, Shop], Shown, WithKey, &[]);
+    ITEMS_BATCH = "/v1/items/batch": write("POST", &[Stock, Shop], All, WithKey, &[Sheet]);
     ITEM = "/v1/items/{id}":
         read(&[Read, Catalog], CATALOG, InPath, &[]),
         write("PUT", &[Stock], InPath, WithKey, &[Versioned]),
@@ -138,9 +139,13 @@ table! {
     RESERVATION_LINES = "/v1/reservations/{id}/lines":
         write("PUT", &[Order, Checkout, Channel], All, WithKey, &[Versioned]);
 
+    // Not cached, because its reply has the held units of the caller's channel.
+    STOCK = "/v1/stock": read(&[Read, Catalog], CATALOG, NO, &[Stale]);
+    CHANNEL_ORDERS = "/v1/channel-orders": read(&[Read, Channel], ORDER, NO, &[]);
     CHANNEL_ORDER = "/v1/channel-orders/{reference}":
         read(&[Read, Channel], ORDER, NO, &[]),
-        write("PUT", &[Order, Channel], Ordered, WithKey, &[]);
+        // The order does not show the items of a hold that its report has ended.
+        write("PUT", &[Order, Channel], All, WithKey, &[]);
     // Like new lines of a reservation.
     CHANNEL_ORDER_HOLD = "/v1/channel-orders/{reference}/hold":
         write("PUT", &[Order, Channel], All, WithKey, &[]);
@@ -223,6 +228,8 @@ table! {
     CLUSTERZ = "/clusterz":
         read(&[], ANY, NO, &[Health, Polled, Observes]);
     OPENAPI = "/openapi.json":
+        read(&[], ANY, NO, &[]);
+    LLMS = "/llms.txt":
         read(&[], ANY, NO, &[]);
     DOCS = "/docs":
         read(&[], ANY, NO, &[]);

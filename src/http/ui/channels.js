@@ -14,7 +14,8 @@ const POLL_MS = 3000;
 const NONE = "No token has a channel, and no channel order was reported.";
 const UNKNOWN =
   "These sales have moved no stock. Giving the SKU to an item books them at once, so check the " +
-  "item. Give a new item no stock and enter its deliveries, or give it what is left.";
+  "item. A bundle is no code of one part: let its shop report the parts. Give a new item no " +
+  "stock and enter its deliveries, or give it what is left.";
 const FULL = "So many sales wait that each channel has only its own room for further ones.";
 
 const tokenOf = (row) => row.token ?? "No token";

@@ -15,6 +15,7 @@ const NONE: &str = "No token has a channel, and no channel order was reported. C
                     till with: pygmy token create NAME --scope channel --channel NAME";
 const UNKNOWN: &str = "These sales have moved no stock; `pygmy orders --unknown-sku` lists them.\n\
                        To book them on an item: pygmy patch-item ITEM --add-code SKU\n\
+                       A bundle is no code of one part: let its shop report the parts.\n\
                        Give a new item no stock and enter its deliveries, or what is left.\n\
                        If they are no goods: pygmy channels --dismiss SKU";
 const IGNORED: &str = "An ignored report had a lower revision and other lines than its order. That \

@@ -27,11 +27,9 @@ use crate::{
     openapi,
     query::{Choice, Number, Text, choice, number, query_parameters, schema, text},
     render::json_reply,
+    since::CATCH_UP_TIMEOUT,
 };
 
-/// How long a replica waits for an index that it has not applied. Shorter than a facade's timeout
-/// for one replica, so that the facade still gets the error and can try the next one.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(750);
 /// The maximum time that a request for a page of changes can wait for one.
 const WAIT_MS_MAX: u64 = 10_000;
 
@@ -176,10 +174,7 @@ async fn feed(
 ) -> Result<Response, ApiError> {
     let cluster = api.node.cluster().map(|id| id.to_string());
     if params.get(&ChangeQuery::IDS) == Some("cluster") {
-        let cluster = cluster.as_ref().ok_or_else(|| {
-            ApiError::new(Code::NoLeader, "This node belongs to no cluster yet. Retry.")
-        })?;
-        wanted.id_suffix = format!("@{cluster}");
+        wanted.id_suffix = format!("@{}", api.cluster_id()?);
     }
     let last_seen = match headers.get(LAST_EVENT_ID) {
         Some(value) if !value.is_empty() => {

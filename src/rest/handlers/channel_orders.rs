@@ -13,7 +13,7 @@ use axum::{
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
     self, Consistency, LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
-    RESERVATION_TTL_SECONDS_DEFAULT,
+    RESERVATION_TTL_SECONDS_DEFAULT, ReportStatus,
 };
 use pygmy_http::{
     endpoints::paths,
@@ -26,6 +26,7 @@ use pygmy_storage::model::{
 
 use super::{
     amendments::changed_order,
+    orderable::stock_after,
     orders::{check_customer_and_reference, is_seen},
     reservations::with_changed_items,
 };
@@ -81,17 +82,21 @@ pub(crate) async fn hold(
             .map(str::to_owned),
         named => named.clone().flatten(),
     };
+    let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
+    let skus = skus_of(&request);
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let mut shown = api::ChannelHoldResult::default();
     shown.reference = reference;
     shown.reservation = match &reply.applied.outcome {
         Outcome::Reservation(hold) => Some(render::reservation(hold)),
         Outcome::NothingHeld(()) => None,
-        Outcome::Rejected(Rejection::OutOfStock { .. } | Rejection::Lines { .. }) => {
-            return Ok(api.refused_units(&reply, location.as_deref()));
+        Outcome::Rejected(why) if is_about_lines(why) => {
+            let error = api.explained_with_skus(why, location.as_deref(), &skus);
+            return Ok(with_write_headers(&reply, error.into_response()));
         }
         _ => return Ok(refused(&reply)),
     };
+    shown.stock = stock_after(&api, &headers, &reply, skus, deadline).await;
     let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
     Ok(with_changed_items(&api, &reply, response))
 }
@@ -126,13 +131,41 @@ pub(crate) async fn report(
 ) -> Result<Response, ApiError> {
     let request = parse_write(|| params.finish().and_then(|()| to_report(&reference, body?.0)))?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
+    let skus = skus_of(&request);
     let reply = api.write(&headers, Command::ChannelOrder(request)).await?;
     let (Outcome::Amended(id) | Outcome::ReportIgnored(id)) = reply.applied.outcome else {
         return Ok(refused(&reply));
     };
     let mut shown = shown(&changed_order(&api, &reply, id, deadline).await?, reference);
-    shown.ignored = matches!(reply.applied.outcome, Outcome::ReportIgnored(_));
-    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &shown)))
+    let is_whole = shown.unknown_skus.is_empty() && shown.lines.iter().all(|it| it.waiting == 0);
+    shown.status = Some(match reply.applied.outcome {
+        Outcome::ReportIgnored(_) => ReportStatus::Superseded,
+        _ if is_whole => ReportStatus::Booked,
+        _ => ReportStatus::BookedInPart,
+    });
+    shown.stock = stock_after(&api, &headers, &reply, skus, deadline).await;
+    let response = with_write_headers(&reply, json_reply(StatusCode::OK, &shown));
+    Ok(with_changed_items(&api, &reply, response))
+}
+
+/// The SKUs of a call; those of a hold in the order of its lines.
+fn skus_of(request: &ChannelOrder) -> Vec<String> {
+    match &request.call {
+        ChannelCall::Hold { lines, .. } => lines.iter().map(|(sku, _)| sku.clone()).collect(),
+        ChannelCall::Report { lines, .. } => lines.keys().cloned().collect(),
+    }
+}
+
+fn is_about_lines(why: &Rejection) -> bool {
+    use Rejection::{CustomerLimit, Lines, NotForSale, OutOfStock, UnknownSku};
+    matches!(
+        why,
+        OutOfStock { .. }
+            | NotForSale { .. }
+            | CustomerLimit { .. }
+            | UnknownSku { .. }
+            | Lines { .. }
+    )
 }
 
 /// `GET /v1/channel-orders/{reference}`
@@ -174,7 +207,7 @@ fn refused(reply: &Reply) -> Response {
     with_write_headers(reply, errors::channel_rejection(why).into_response())
 }
 
-fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
+pub(super) fn shown(row: &FullOrder, reference: String) -> api::ChannelOrder {
     let mut shown = api::ChannelOrder::default();
     (shown.reference, shown.order) = (reference, row.order.id);
     shown.pickup_location = row.pickup_location().map(str::to_owned);
@@ -226,12 +259,18 @@ fn check<'a>(
     Ok(validator)
 }
 
+fn check_revision(validator: &mut Validator, revision: u64) {
+    let range = format_args!("must be from 1 to {REVISION_MAX}");
+    validator.check((1..=REVISION_MAX).contains(&revision), "/revision", range);
+}
+
 fn to_hold(reference: &str, mut body: api::ChannelHold) -> Result<ChannelOrder, ApiError> {
     body.lines.iter_mut().for_each(|line| drop_final_key(&mut line.sku));
     let lines = body.lines.iter().map(|line| (&*line.sku, [line.quantity, 0, 0]));
     let mut validator = check(reference, body.customer.as_deref(), lines)?;
     let ttl_ms = body.ttl_seconds.unwrap_or(RESERVATION_TTL_SECONDS_DEFAULT).saturating_mul(1000);
     validator.check(ttl_ms > 0, "/ttl_seconds", "must be at least 1");
+    body.revision.inspect(|revision| check_revision(&mut validator, *revision));
     validator.check_pickup(body.pickup_location.as_ref().and_then(Option::as_deref), "");
     let created_ms = validator.time_ms(body.created_at.as_deref(), "", "created_at");
     validator.finish()?;
@@ -244,6 +283,7 @@ fn to_hold(reference: &str, mut body: api::ChannelHold) -> Result<ChannelOrder, 
     (request.customer, request.created_ms) = (body.customer, created_ms);
     (request.pickup_location, request.reservation) = (body.pickup_location, body.reservation);
     (request.is_in_hand, request.backorders) = (body.in_hand, backorders);
+    request.hold_revision = body.revision;
     Ok(request)
 }
 
@@ -268,11 +308,7 @@ fn to_report(reference: &str, mut body: api::ChannelReport) -> Result<ChannelOrd
     let given =
         body.lines.iter().map(|one| (&*one.sku, [one.quantity, one.shipped, one.restocked]));
     let mut validator = check(reference, body.customer.as_deref(), given.clone())?;
-    validator.check(
-        (1..=REVISION_MAX).contains(&body.revision),
-        "/revision",
-        format_args!("must be from 1 to {REVISION_MAX}"),
-    );
+    check_revision(&mut validator, body.revision);
     let mut lines: BTreeMap<String, ReportedUnits> = BTreeMap::new();
     for (sku, [quantity, shipped, restocked]) in given.clone().take(LINES_MAX) {
         lines
@@ -307,6 +343,7 @@ fn to_report(reference: &str, mut body: api::ChannelReport) -> Result<ChannelOrd
     (request.customer, request.happened_ms) = (body.customer, happened_ms);
     (request.location, request.created_ms) = (body.location, created_ms);
     (request.pickup_location, request.reservation) = (body.pickup_location, body.reservation);
+    request.ends_hold = body.end_hold;
     for (line, at_ms) in dated {
         let units = ReportedUnits::new(line.quantity, line.shipped, line.restocked);
         request.add_dated(&line.sku, line.location.as_deref(), at_ms, units);

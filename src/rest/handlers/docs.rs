@@ -56,6 +56,26 @@ const START: &str = r##"window.onload = () => {
 };
 "##;
 
+/// For coding assistants, after <https://llmstxt.org>.
+const LLMS: &str = "\
+# Pygmy
+
+> One stock for web shops, tills and marketplaces. A shop keeps its own orders. It reads what it
+> can sell, asks for a hold before each payment, and reports the order after each change.
+
+## Connect a shop
+
+- [Connect your web shop](/docs/web-shop.md): the recipe, with the outbox, outages and restores
+- [The calls of a shop](/openapi.json?for=shop): a short OpenAPI document
+
+## Optional
+
+- [The whole API](/openapi.json): also orders with prices, deliveries, counts and the cluster
+";
+
+/// A link to the page in `docs/recipes`, so that the packed crate has it, too.
+const RECIPE: &str = include_str!("docs/web-shop.txt");
+
 /// The files of Swagger UI that the page uses.
 const FILES: [&str; 3] = ["swagger-ui.css", "swagger-ui-bundle.js", "favicon-32x32.png"];
 
@@ -79,7 +99,7 @@ pub(super) async fn docs() -> Response {
     responses(
         (status = 200, description = "The file. Scripts and style sheets are compressed \
             with gzip", content(
-            (String = "text/css"), (String = "text/javascript"), (String = "image/png"))),
+            (String = "text/css"), (String = "text/javascript"), (String = "image/png"), (String = "text/plain"))),
         NotFoundErrors,
     ),
 )]
@@ -89,6 +109,9 @@ pub(super) async fn docs_file(
     let name = file.map(|Path(name)| name).unwrap_or_default();
     if name == "start.js" {
         return Ok(page_part(START.into(), "text/javascript; charset=utf-8"));
+    }
+    if name == "web-shop.md" {
+        return Ok(page_part(RECIPE.into(), "text/plain; charset=utf-8"));
     }
     let served = match FILES.contains(&name.as_str()) {
         true => utoipa_swagger_ui::serve(&name, Arc::new(Config::from("/openapi.json"))),
@@ -103,6 +126,17 @@ pub(super) async fn docs_file(
         response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
     Ok(response)
+}
+
+/// Tells a coding assistant where to begin.
+#[utoipa::path(
+    get,
+    path = paths::LLMS,
+    tag = "documentation",
+    responses((status = 200, description = "Markdown", body = String, content_type = "text/plain")),
+)]
+pub(super) async fn llms() -> Response {
+    page_part(LLMS.into(), "text/plain; charset=utf-8")
 }
 
 fn page_part(bytes: Vec<u8>, content_type: &str) -> Response {

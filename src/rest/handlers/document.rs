@@ -7,6 +7,7 @@
 mod descriptions;
 mod examples;
 mod finish;
+mod shop;
 
 use std::sync::LazyLock;
 
@@ -21,6 +22,10 @@ use serde_json::Value;
 use utoipa::OpenApi;
 
 use super::Operations;
+use crate::{
+    extract::Params,
+    query::{Choice, choice, query_parameters},
+};
 
 /// The document without its operations.
 #[derive(OpenApi)]
@@ -32,7 +37,8 @@ use super::Operations;
             every error is an RFC 9457 problem document with a stable `code`. Numbers can have 63 \
             bits; JavaScript holds those up to 2^53 exactly. With `Prefer: return=minimal`, a \
             write whose reply has an `ETag` gets no body, and 204 in place of 200. The operations \
-            leave that out, because generated clients expect the body.",
+            leave that out, because generated clients expect the body. To connect a web shop, \
+            begin with [its few calls](/openapi.json?for=shop) and [the recipe](/docs/web-shop.md).",
     ),
     servers((url = "/")),
     tags(
@@ -59,16 +65,29 @@ pub(crate) static DOCUMENT: LazyLock<Value> = LazyLock::new(|| {
     finish::finish(document.expect("a document has string keys and plain values only"))
 });
 static DOCUMENT_BYTES: LazyLock<Bytes> = LazyLock::new(|| DOCUMENT.to_string().into());
+static SHOP_BYTES: LazyLock<Bytes> = LazyLock::new(|| shop::of(&DOCUMENT).to_string().into());
+
+query_parameters! {
+    /// The choice of a document.
+    DocumentQuery {
+        /// `shop`: only the calls of a web shop, with examples that work as they are.
+        FOR: Choice = choice("for", &["shop"]);
+    }
+}
 
 /// Returns this document.
 #[utoipa::path(
     get,
     path = paths::OPENAPI,
     tag = "documentation",
+    params(DocumentQuery),
     responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)),
 )]
-pub(super) async fn document() -> Response {
-    let mut response = (StatusCode::OK, DOCUMENT_BYTES.clone()).into_response();
+pub(super) async fn document(mut params: Params) -> Response {
+    // Other parameters are ignored, because tools add their own to bypass a cache.
+    let is_short = params.get(&DocumentQuery::FOR).is_some();
+    let bytes = if is_short { &SHOP_BYTES } else { &DOCUMENT_BYTES };
+    let mut response = (StatusCode::OK, Bytes::clone(bytes)).into_response();
     let json = HeaderValue::from_static("application/json");
     response.headers_mut().insert(CONTENT_TYPE, json);
     response

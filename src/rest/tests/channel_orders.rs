@@ -122,7 +122,8 @@ async fn only_higher_revision_changes_the_order() {
     let split = json!({ "revision": 2, "lines": [some("M", 1)[0], some("M", 2)[0]] });
     assert_eq!(ok(&store, report(1, [9, 9, 0])).await["lines"], stored["lines"]);
     for again in [put(PATH, &split), request("GET", PATH)] {
-        assert_eq!(ok(&store, again).await, stored);
+        let again = ok(&store, again).await;
+        assert_eq!([&again["revision"], &again["lines"]], [&stored["revision"], &stored["lines"]]);
     }
     assert_eq!(store.send(report(2, [4, 0, 0])).await.json()["code"], "revision_conflict");
     store.send(report(3, [1, 2, 0])).await.problem(Code::Invalid, NOT_APPLIED);
@@ -370,10 +371,10 @@ async fn ignored_report_says_so_and_is_counted() {
     let store = clothes().await;
     ok(&store, report(3, [2, 0, 0])).await;
     for repetition in [report(3, [2, 0, 0]), report(1, [2, 0, 0])] {
-        assert_eq!(ok(&store, repetition).await.get("ignored"), None);
+        assert_eq!(ok(&store, repetition).await["status"], "booked");
     }
     let cancellation = ok(&store, report(2, [0, 0, 0])).await;
-    assert_eq!(table(&json!([cancellation]), "ignored revision"), ["true 3"]);
+    assert_eq!(table(&json!([cancellation]), "status revision"), ["superseded 3"]);
     assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
     let channels = store.get("/v1/channels").await.json();
     assert_eq!(channels["channels"][0]["ignored_reports"]["count"], 1);

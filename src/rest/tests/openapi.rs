@@ -115,8 +115,11 @@ async fn handlers_read_the_documented_parameters() {
         }
         match read_parameters(&store, operation, &names).await {
             Some(read) => assert_eq!(read, expected, "{operation}"),
-            // A health check ignores unknown parameters.
-            None => assert!(expected.is_empty() || operation == "GET /readyz", "{operation}"),
+            // A health check and the document ignore unknown parameters.
+            None => {
+                let is_lenient = ["GET /readyz", "GET /openapi.json"].contains(&&**operation);
+                assert!(expected.is_empty() || is_lenient, "{operation}");
+            }
         }
     }
 }
@@ -137,6 +140,7 @@ fn document_has_the_checked_limits() {
         ("NewItem", "price_cents", "maximum", AMOUNT_MAX),
         ("NewItem", "stock", "maximum", AMOUNT_MAX),
         ("NewItem", "sku", "maxLength", SKU_BYTES_MAX as u64),
+        ("NewItemBatch", "items", "maxItems", pygmy_client::api::BATCH_ITEMS_MAX as u64),
         ("PatchItem", "title", "maxLength", TITLE_BYTES_MAX as u64),
         ("PatchItem", "topic", "maxLength", TOPIC_BYTES_MAX as u64),
         ("PatchItem", "price_cents", "maximum", AMOUNT_MAX),

@@ -13,13 +13,16 @@ use crate::{
     fixtures::store::{Store, TestRequest, get, post, put, request, settings},
 };
 
-async fn token(store: &Store, body: Value) -> impl Fn(TestRequest) -> TestRequest + use<> {
+pub(super) async fn token(
+    store: &Store,
+    body: Value,
+) -> impl Fn(TestRequest) -> TestRequest + use<> {
     let created = ok(store, post("/v1/tokens", &body)).await;
     let bearer = format!("Bearer {}", created["secret"].as_str().unwrap());
     move |request: TestRequest| request.header("authorization", &bearer)
 }
 
-fn secured(store: &Store) -> Store {
+pub(super) fn secured(store: &Store) -> Store {
     store.with_settings(Settings { require_token: true, ..settings() })
 }
 

@@ -106,7 +106,12 @@ pub(super) fn call(
             let fingerprint = codec::hash64(0, &codec::encode(&(&lines, &request.gone)));
             let reported =
                 Reported { revision: *revision, fingerprint, lines: &lines, is_baseline };
-            report(state, request, known, reported)
+            let held = known.hold.clone();
+            let outcome = report(state, request, known, reported)?;
+            if request.ends_hold && *revision >= last.revision {
+                hold::end(state, request, held.as_deref(), *revision);
+            }
+            Ok(outcome)
         }
     }
 }

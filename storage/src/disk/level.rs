@@ -165,6 +165,8 @@ pub const ONE_MEANING: Level = Level(17);
 pub(crate) const OWN_ROOM: Level = Level(17);
 /// The locations of a line are checked although its SKU is unknown.
 pub(crate) const PLACED_UNKNOWN_SKUS: Level = Level(17);
+/// The change that deletes an item has its codes.
+pub(crate) const FORMER_CODES: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

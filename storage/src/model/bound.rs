@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::ItemId;
+use crate::disk::Since;
 
 /// The longest time of a bound reservation, unless the policy allows more. Part of the effect of
 /// commands, so it never changes.
@@ -29,6 +30,9 @@ pub(crate) struct Earmark {
     /// These two tell the order of that hold from another one with that reference.
     pub(crate) channel: Option<Arc<str>>,
     pub(crate) created_ms: Option<u64>,
+    /// The revision with which that hold was asked for.
+    #[serde(with = "Since::<17>")]
+    pub(crate) revision: Option<u64>,
 }
 
 impl Pickup {

@@ -34,6 +34,9 @@ pub struct ChangeRow {
     /// The SKU that the item has lost by this change. A thin pointer, because few rows have one.
     #[serde(with = "Since::<15>")]
     pub former_sku: Option<Arc<String>>,
+    /// The further texts under which a shop may still list an item that this change has deleted.
+    #[serde(with = "Since::<17>")]
+    pub former_codes: Option<Arc<Vec<Arc<str>>>>,
 }
 
 impl Deref for ChangeRow {
@@ -53,7 +56,8 @@ impl ChangeRow {
         rows.into_iter().map(move |row| {
             let origin = last.filter(|last| last.index == row.index && row.source.is_none());
             let source = last.insert(origin.unwrap_or(row)).source.clone();
-            Self { change: row.change, source, former_sku: row.former_sku.clone() }
+            let (former_sku, former_codes) = (row.former_sku.clone(), row.former_codes.clone());
+            Self { change: row.change, source, former_sku, former_codes }
         })
     }
 
@@ -65,7 +69,7 @@ impl ChangeRow {
         bytes[8..16].copy_from_slice(&self.id.to_le_bytes());
         bytes[16..].copy_from_slice(&[self.kind as u8, self.action as u8, event as u8]);
         let hash = codec::hash128(RecordKind::Event as u8, &bytes);
-        if self.source.is_none() && self.former_sku.is_none() {
+        if self.source.is_none() && self.former_sku.is_none() && self.former_codes.is_none() {
             hash
         } else {
             hash ^ self.hash_of_texts()
@@ -79,7 +83,8 @@ impl ChangeRow {
             self.source.as_ref().map_or(0, |source| source.keys().fold(0, u64::wrapping_add));
         let hash = |bytes: &[u8]| codec::hash128(RecordKind::Event as u8, bytes);
         let sku = self.former_sku.as_ref().map_or(0, |sku| hash(sku.as_bytes()));
-        u128::from(names) ^ sku
+        let codes = self.former_codes.as_ref().map_or(0, |codes| hash(codes.join("\n").as_bytes()));
+        u128::from(names) ^ sku ^ codes.rotate_left(1)
     }
 }
 

@@ -58,6 +58,9 @@ pub struct Reservation {
     /// `None` if its units are those of the pool.
     #[serde(with = "Since::<16>")]
     pub pickup: Option<Pickup>,
+    /// The revision of its channel order when that order last took or renewed it.
+    #[serde(with = "Since::<17>")]
+    pub order_revision: Option<u64>,
 }
 
 /// The units of an item that a reservation waits for.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{Chunk, read_record};
 use crate::{
     Error, Result,
-    disk::{Added, Engine, Key, Level, Packer, Record, level::CHANGE_PATTERNS},
+    disk::{Added, Engine, Key, Level, Packer, Record, Since, level::CHANGE_PATTERNS},
     model::{Change, ChangeAction, ChangeKind, ChangeRow, Event, Source},
 };
 
@@ -37,18 +37,22 @@ struct Pattern {
     event: Option<Event>,
     source: Option<Arc<Source>>,
     former_sku: Option<Arc<String>>,
+    #[serde(with = "Since::<17>")]
+    former_codes: Option<Arc<Vec<Arc<str>>>>,
 }
 
 impl Pattern {
     fn of(row: &ChangeRow, step: u64) -> Self {
         let Change { kind, action, event, .. } = row.change;
         let (source, former_sku) = (row.source.clone(), row.former_sku.clone());
-        Self { step, kind, action, event, source, former_sku }
+        let former_codes = row.former_codes.clone();
+        Self { step, kind, action, event, source, former_sku, former_codes }
     }
 
     fn fits(&self, row: &ChangeRow, step: u64) -> bool {
         (self.event, self.kind, self.step, self.action) == (row.event, row.kind, step, row.action)
             && (&self.source, &self.former_sku) == (&row.source, &row.former_sku)
+            && self.former_codes == row.former_codes
     }
 }
 
@@ -98,13 +102,15 @@ fn decode(record: &Record, what: &str) -> Result<Chunk<ChangeRow>> {
     let Patterned { first, patterns, rows } = record.decode(what)?;
     let mut last = Last::default();
     let rows = rows.into_iter().map(|(position, distance)| {
-        let Pattern { step, kind, action, event, source, former_sku } = patterns.get(position)?;
+        let Pattern { step, kind, action, event, source, former_sku, former_codes } =
+            patterns.get(position)?;
         last.index = last.index.wrapping_add(*step);
         let id = &mut last.ids[*kind as usize];
         *id = id.wrapping_add_signed(distance);
         let change =
             Change { index: last.index, kind: *kind, id: *id, action: *action, event: *event };
-        Some(ChangeRow { change, source: source.clone(), former_sku: former_sku.clone() })
+        let (former_sku, former_codes) = (former_sku.clone(), former_codes.clone());
+        Some(ChangeRow { change, source: source.clone(), former_sku, former_codes })
     });
     let rows = rows.collect::<Option<_>>();
     Ok(Chunk { first, rows: rows.ok_or_else(|| Error::corrupt(what, "a pattern is missing"))? })
@@ -119,7 +125,7 @@ mod tests {
 
     fn row(index: u64, kind: ChangeKind, id: u64, event: Event) -> ChangeRow {
         let change = Change { index, kind, id, action: event.action(kind), event: Some(event) };
-        ChangeRow { change, source: None, former_sku: None }
+        ChangeRow { change, source: None, former_sku: None, former_codes: None }
     }
 
     fn by(actor: &str, row: ChangeRow) -> ChangeRow {
@@ -187,6 +193,16 @@ mod tests {
             b"\x04\x00\x0a\x01\x03\x01\x02\x02\x02",
         ];
         assert_eq!((level, bytes), (CHANGE_PATTERNS, golden.concat()));
+    }
+
+    #[test]
+    fn codes_of_deleted_item_have_golden_bytes() {
+        let former_codes = Some(Arc::new(vec!["c".into()]));
+        let rows = [ChangeRow { former_codes, ..row(7, ChangeKind::Item, 5, Event::Deleted) }];
+        let record = encoded(&rows, Level::new(17));
+        assert_eq!(decode(&record, "").unwrap().rows, rows);
+        let golden = b"\xfb\x00\x04\x01\x07\x00\x02\x01\x02\x00\x00\x01\x01\x01c\x01\x00\x0a";
+        assert_eq!((record.level, &record.bytes[..]), (Level::new(17), &golden[..]));
     }
 
     #[test]

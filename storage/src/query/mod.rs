@@ -1,11 +1,13 @@
 //! Layer 6: reads from a [`View`]: a state together with its history.
 
+mod channel_orders;
 mod erasure_parts;
 mod erasure_plan;
 pub mod journal;
 mod ledger;
 mod ledger_selection;
 mod order_listing;
+mod orderable;
 mod orders;
 mod papers;
 mod past_orders;
@@ -26,6 +28,7 @@ pub(crate) use self::orders::*;
 pub use self::{
     ledger::{LedgerCursor, LedgerPage, Movement, MovementReason},
     order_listing::{OrderFilter, OrderListing, OrderPage},
+    orderable::{Orderable, StockCursor, StockPage, add_texts},
     past_orders::Searches,
     reservations::ReservationFilter,
     sales::{SalesGroup, SalesQuery, SalesSums},

@@ -4,8 +4,8 @@ use std::{num::Wrapping, sync::Arc};
 
 use super::State;
 use crate::{
-    disk::level::{CHANGE_EVENTS, FORMER_SKUS},
-    model::{Change, ChangeKind, ChangeRow, Event, ItemId, LogIndex, Source},
+    disk::level::{CHANGE_EVENTS, FORMER_CODES, FORMER_SKUS},
+    model::{Change, ChangeKind, ChangeRow, Event, Item, ItemId, LogIndex, Source},
     packed::{CHUNK_ROWS, Sequence},
 };
 
@@ -154,38 +154,53 @@ impl State {
     /// Adds an event of the current entry to the change history.
     pub(crate) fn push_change(&mut self, kind: ChangeKind, id: u64, event: Event) {
         let source = self.source_of_change(None);
-        self.push_row((kind, id), event, source, None);
+        self.changes.push(self.change_row(kind, id, event, source));
     }
 
     /// The same for a reservation or an order that may be of another channel than the entry.
     pub(crate) fn push_change_in(
         &mut self,
         channel: &Option<Arc<str>>,
-        of: (ChangeKind, u64),
+        (kind, id): (ChangeKind, u64),
         event: Event,
     ) {
         let source = self.source_of_change(Some(channel));
-        self.push_row(of, event, source, None);
+        self.changes.push(self.change_row(kind, id, event, source));
     }
 
     /// Adds an event by which an item may have lost a SKU.
     pub(crate) fn push_item_change(&mut self, id: u64, event: Event, former_sku: Option<&str>) {
+        let row = self.item_row(id, event, former_sku);
+        self.changes.push(row);
+    }
+
+    /// Adds the deletion of an item, whose texts no other record has afterwards.
+    pub(crate) fn push_deletion(&mut self, item: &Item) {
+        let lost = item.codes.iter().flat_map(|codes| codes.lost()).map(|(text, _)| text);
+        let codes = item.further_codes().iter().chain(item.former_skus()).chain(lost);
+        let codes = Vec::from_iter(codes.filter(|_| self.level() >= FORMER_CODES).cloned());
+        let former_codes = (!codes.is_empty()).then(|| Arc::new(codes));
+        let row = self.item_row(item.id, Event::Deleted, item.sku.as_deref());
+        self.changes.push(ChangeRow { former_codes, ..row });
+    }
+
+    fn item_row(&mut self, id: u64, event: Event, former_sku: Option<&str>) -> ChangeRow {
         let former_sku =
             former_sku.filter(|_| self.level() >= FORMER_SKUS).map(|sku| Arc::new(sku.to_owned()));
         let source = self.source_of_change(None);
-        self.push_row((ChangeKind::Item, id), event, source, former_sku);
+        ChangeRow { former_sku, ..self.change_row(ChangeKind::Item, id, event, source) }
     }
 
-    fn push_row(
-        &mut self,
-        (kind, id): (ChangeKind, u64),
+    fn change_row(
+        &self,
+        kind: ChangeKind,
+        id: u64,
         event: Event,
         source: Option<Arc<Source>>,
-        former_sku: Option<Arc<String>>,
-    ) {
+    ) -> ChangeRow {
         let (index, action) = (self.index(), event.action(kind));
         let event = (self.level() >= CHANGE_EVENTS).then_some(event);
         let change = Change { index, kind, id, action, event };
-        self.changes.push(ChangeRow { change, source, former_sku });
+        ChangeRow { change, source, former_sku: None, former_codes: None }
     }
 }

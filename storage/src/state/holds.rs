@@ -1,10 +1,19 @@
 //! The held reservations, and the newest ended ones.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use super::{Effects, Findings, State, Table, channel_counts::ChannelCounts, text_map::TextMap};
+use super::{
+    Effects, Findings, State, Table,
+    channel_counts::ChannelCounts,
+    held_units::{HeldUnits, counted_lines},
+    text_map::TextMap,
+};
 use crate::model::{
-    ChangeKind, Earmark, Event, ItemId, LogIndex, LogTimeMs, Queue, Reservation, ReservationId,
+    ChangeKind, Earmark, Event, Item, ItemId, LogIndex, LogTimeMs, Queue, Reservation,
+    ReservationId,
 };
 
 /// The newest reservations are searched one by one. Under load most of them end before they would
@@ -55,6 +64,8 @@ pub(crate) struct Holds {
     waiting_units: imbl::OrdMap<Queue, u64>,
     /// Derived: those with units of each queue on the shelf, except for the [`UNLISTED`] newest.
     holding: ByQueue,
+    /// Derived: the units in holds of channel orders, except for the [`UNLISTED`] newest.
+    held_units: HeldUnits,
     /// Derived: the held reservations of channel orders, by their reference.
     by_reference: TextMap,
     /// Derived: the held reservations that channel orders have earmarked, by the same reference.
@@ -181,6 +192,34 @@ impl Holds {
         newest.filter(has_units).chain(listed.filter_map(|id| self.all.get(&id)))
     }
 
+    /// The units of these items that the channel orders of a channel hold.
+    pub(crate) fn units_of_channel<'a>(
+        &self,
+        channel: &Option<Arc<str>>,
+        items: impl Iterator<Item = &'a Arc<Item>>,
+    ) -> BTreeMap<ItemId, u64> {
+        let (mut own, mut unseen) = (BTreeMap::new(), 0u64);
+        for item in items.filter(|item| item.held() > 0) {
+            if own.insert(item.id, 0).is_none() {
+                unseen = unseen.saturating_add(item.held());
+            }
+        }
+        // The search ends when it has seen all held units, usually after the caller's own hold.
+        let mut newest = self.all.range(self.listed_up_to() + 1..).rev();
+        while unseen > 0 {
+            let Some((_, row)) = newest.next() else { break };
+            for line in counted_lines(row) {
+                let Some(units) = own.get_mut(&line.item) else { continue };
+                *units += if row.source.channel == *channel { line.quantity } else { 0 };
+                unseen = unseen.saturating_sub(line.quantity);
+            }
+        }
+        if unseen > 0 {
+            own.iter_mut().for_each(|(item, units)| *units += self.held_units.get(*item, channel));
+        }
+        own
+    }
+
     fn listed_up_to(&self) -> ReservationId {
         self.count.saturating_sub(UNLISTED)
     }
@@ -201,6 +240,7 @@ impl Holds {
         self.count += 1;
         if let Some(row) = self.all.get(&self.listed_up_to()).filter(|row| row.ended.is_none()) {
             self.holding.extend(holding(row));
+            self.held_units.add(row);
         }
         self.count
     }
@@ -209,8 +249,12 @@ impl Holds {
     pub(crate) fn skip_ids_up_to(&mut self, id: ReservationId) {
         let before = self.listed_up_to();
         self.count = self.count.max(id);
-        let aged = self.all.range(before..=self.listed_up_to());
-        self.holding.extend(aged.flat_map(|(_, row)| holding(row)));
+        for (_, row) in self.all.range(before..=self.listed_up_to()) {
+            if row.id > before {
+                self.holding.extend(holding(row));
+                self.held_units.add(row);
+            }
+        }
     }
 
     /// Stores a reservation, replacing the one with its number.
@@ -242,6 +286,7 @@ impl Holds {
         }
         if row.ended.is_none() && row.id <= self.listed_up_to() {
             self.holding.extend(holding(row));
+            self.held_units.add(row);
         }
     }
 
@@ -277,6 +322,7 @@ impl Holds {
             for entry in holding(row) {
                 self.holding.remove(&entry);
             }
+            self.held_units.remove(row);
         }
     }
 
@@ -295,7 +341,8 @@ impl Holds {
         findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
         });
-        findings.expect(derived.by_channel == self.by_channel, || {
+        let by_channel = (&derived.by_channel, &derived.held_units);
+        findings.expect(by_channel == (&self.by_channel, &self.held_units), || {
             "the numbers by channel do not match the reservations".to_owned()
         });
         let by_reference = (&derived.by_reference, &derived.by_earmark);

@@ -15,6 +15,7 @@ mod channel_counts;
 mod check;
 mod cluster;
 mod customer_counts;
+mod held_units;
 mod holds;
 mod id_runs;
 mod item_names;

@@ -28,6 +28,7 @@ mod locations;
 mod long_history;
 mod maintenance;
 mod old_keys;
+mod orderable;
 mod orders;
 mod overlapping_imports;
 mod past_orders;

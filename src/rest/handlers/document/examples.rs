@@ -27,6 +27,10 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "create_item" => {
             json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250, "stock": 40 })
         }
+        "create_items" => json!({ "items": [{
+            "sku": "RR-2", "title": "Paxos in Prose", "topic": "Misc", "price_cents": 990,
+            "stock": 40,
+        }] }),
         // Without the stock, because programs that are written after this example would undo sales.
         "put_item" => json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250 }),
         "patch_item" | "patch_item_of_sku" => json!({ "price_cents": 1495 }),

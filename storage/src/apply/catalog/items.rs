@@ -186,7 +186,7 @@ pub(crate) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     skip_used_ids(state);
     customer_limits::remove_of_item(state, before.id);
     state.catalog.remove(before.id, state.level());
-    state.push_item_change(before.id, Event::Deleted, before.sku.as_deref());
+    state.push_deletion(&before);
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
 

@@ -71,8 +71,19 @@ pub(super) fn earmark(
         extend(state, id, ttl_ms).ok();
         let (reference, channel) =
             (request.reference.as_str().into(), state.source().channel.clone());
-        let earmark = Earmark { reference, ends_ms, channel, created_ms: request.created_ms };
+        let (created_ms, revision) = (request.created_ms, request.hold_revision);
+        let earmark = Earmark { reference, ends_ms, channel, created_ms, revision };
         state.holds.set_earmark(id, Some(Arc::new(earmark)));
+    }
+}
+
+/// Ends the earmark of a hold that is older than a report with this revision.
+pub(super) fn end_earmark(state: &mut State, request: &ChannelOrder, revision: u64) {
+    let Some(id) = state.holds.earmarked_by(&request.reference) else { return };
+    let earmark = state.holds.all().get(&id).and_then(|row| row.earmark_at(state.log_time_ms()));
+    let own = earmark.filter(|earmark| check_order(state, request, earmark).is_ok());
+    if own.and_then(|earmark| earmark.revision).is_some_and(|own| own < revision) {
+        state.holds.set_earmark(id, None);
     }
 }
 

@@ -50,6 +50,21 @@ pub(super) fn hold(
     Ok(outcome)
 }
 
+/// Frees what a report has left of the hold, unless the hold may be newer than that report. The
+/// report of a declined payment can arrive while the customer pays again.
+pub(super) fn end(
+    state: &mut State,
+    request: &ChannelOrder,
+    hold: Option<&Reservation>,
+    revision: u64,
+) {
+    if let Some(hold) = hold.filter(|hold| hold.order_revision.is_some_and(|own| own < revision)) {
+        // It is no longer held if the report has sold all of its units.
+        release(state, hold.id).ok();
+    }
+    aside::end_earmark(state, request, revision);
+}
+
 fn reserve(
     state: &mut State,
     request: &ChannelOrder,
@@ -93,15 +108,26 @@ fn reserve(
             let expires_ms =
                 expiry(state, ttl_ms)?.max(if is_unbound { 0 } else { hold.expires_ms });
             let order_created_ms = hold.order_created_ms.or(order_created_ms);
-            let renewed =
-                Reservation { customer, expires_ms, order_created_ms, pickup, ..hold.clone() };
+            // A renewal without a revision may be newer than any report.
+            let order_revision =
+                request.hold_revision.map(|new| new.max(hold.order_revision.unwrap_or(0)));
+            let renewed = Reservation {
+                customer,
+                expires_ms,
+                order_created_ms,
+                pickup,
+                order_revision,
+                ..hold.clone()
+            };
             replace(state, renewed, WantedLines { lines: &lines, stay_apart: false }, &backorders)
         }
         None => {
             let customer = customer.as_deref().map(str::to_owned);
             let reference = Some(request.reference.clone());
             let new = Reserve { lines, ttl_ms, customer, reference, ..Reserve::default() };
-            reserve_as(state, &new, pickup, Holder::Channel { order_created_ms }, &backorders)
+            let holder =
+                Holder::Channel { order_created_ms, order_revision: request.hold_revision };
+            reserve_as(state, &new, pickup, holder, &backorders)
         }
     };
     match held.map_err(|refusal| at_places(refusal, &places))? {

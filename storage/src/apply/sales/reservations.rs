@@ -23,7 +23,7 @@ pub(crate) enum Holder {
     /// A client that will confirm it.
     Checkout,
     /// A channel order, whose report will sell the units.
-    Channel { order_created_ms: Option<u64> },
+    Channel { order_created_ms: Option<u64>, order_revision: Option<u64> },
 }
 
 pub(crate) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
@@ -64,6 +64,10 @@ pub(crate) fn reserve_as(
     }
     let id = state.holds.take_id();
     plan.counts.store(state, Owner::reservation(id));
+    let (order_created_ms, order_revision) = match holder {
+        Holder::Checkout => (None, None),
+        Holder::Channel { order_created_ms, order_revision } => (order_created_ms, order_revision),
+    };
     let reservation = Reservation {
         id,
         total_cents: plan.total_cents,
@@ -81,11 +85,9 @@ pub(crate) fn reserve_as(
         source: state.source().clone(),
         missing,
         is_stock_only: matches!(holder, Holder::Channel { .. }),
-        order_created_ms: match holder {
-            Holder::Checkout => None,
-            Holder::Channel { order_created_ms } => order_created_ms,
-        },
+        order_created_ms,
         pickup,
+        order_revision,
     };
     let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))

@@ -41,6 +41,12 @@ pub struct ChannelOrder {
     /// For a hold: whether the lines with these SKUs accept a back-order.
     #[serde(with = "Since::<16>")]
     pub backorders: BTreeMap<String, bool>,
+    /// For a hold: its place among the revisions of the order's reports.
+    #[serde(with = "Since::<17>")]
+    pub hold_revision: Option<u64>,
+    /// For a report: whether it frees the rest of a hold that has a lower revision.
+    #[serde(with = "Since::<17>")]
+    pub ends_hold: bool,
 }
 
 /// A promise or a fact.
@@ -69,6 +75,8 @@ impl ChannelOrder {
             is_in_hand: false,
             reservation: None,
             backorders: BTreeMap::new(),
+            hold_revision: None,
+            ends_hold: false,
         }
     }
 

@@ -160,6 +160,7 @@ impl Store {
                 missing: Vec::new(),
                 is_stock_only: false,
                 order_created_ms: None,
+                order_revision: None,
                 pickup: None,
                 source: Default::default(),
             }));

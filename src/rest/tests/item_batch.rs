@@ -1,0 +1,53 @@
+//! A shop creates many items in one call.
+
+use pygmy_http::problem::Code;
+use serde_json::{Value, json};
+
+use super::{
+    edits::{NOT_APPLIED, assert_consistent, clothes},
+    facts::table,
+    shipping::{ok, units},
+    shops::{secured, token},
+};
+use crate::fixtures::store::{TestRequest, post};
+
+fn item(sku: Option<&str>, title: &str, codes: &[&str]) -> Value {
+    json!({ "sku": sku, "title": title, "topic": "T", "price_cents": 1, "stock": 3, "codes": codes })
+}
+
+fn batch(items: &[Value]) -> TestRequest {
+    post("/v1/items/batch", &json!({ "items": items }))
+}
+
+#[tokio::test]
+async fn batch_decides_each_item_and_changes_none() {
+    let open = clothes().await;
+    let shop = token(&open, json!({ "name": "north", "shop": true })).await;
+    let store = secured(&open);
+    let items = [
+        item(Some("BAD"), "", &[]),
+        item(Some("NEW"), "New", &["code"]),
+        item(Some("M"), "Other", &[]),
+        item(Some("code"), "Other", &[]),
+        item(Some("THIEF"), "Other", &["L"]),
+        item(None, "Nameless", &[]),
+    ];
+    let keyed = || shop(batch(&items).header("idempotency-key", "k"));
+    let first = ok(&store, keyed()).await;
+    assert_eq!(
+        table(&first["results"], "status"),
+        ["refused", "created", "exists", "exists", "refused", "refused"]
+    );
+    assert_eq!(first["results"][3]["item"], first["results"][1]["item"]);
+    assert!(first["results"][0]["detail"].as_str().unwrap().contains("title"), "{first}");
+    assert_eq!(ok(&store, keyed()).await, first);
+    assert_eq!(ok(&store, shop(batch(&items))).await["results"][1]["status"], "exists");
+    assert_eq!(units(&open, 1).await, [10, 0, 0, 10]);
+
+    let other = shop(batch(&items[2..3]).header("idempotency-key", "k"));
+    store.send(other).await.problem(Code::IdempotencyKeyReused, NOT_APPLIED);
+    let too_many = vec![items[1].clone(); 1001];
+    store.send(shop(batch(&too_many))).await.problem(Code::Invalid, NOT_APPLIED);
+    assert_eq!(ok(&store, shop(batch(&[]))).await["results"], json!([]));
+    assert_consistent(&store);
+}

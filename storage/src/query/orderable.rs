@@ -1,0 +1,157 @@
+//! What a shop can sell under each of its texts, and the texts for which that has changed.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::View;
+use crate::{
+    Result,
+    model::{ChangeKind, ChangeRow, Item, ItemId, LogIndex, barcode::usual_forms},
+    packed::CHUNK_ROWS,
+    state::State,
+};
+
+/// The rows of the change history that one page reads. Most of them repeat an item or name none.
+const ROWS_PER_PAGE: u64 = 16 * CHUNK_ROWS;
+
+/// What a new hold from the pool finds under a text. The default is that of an unknown text.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Orderable {
+    pub item: Option<ItemId>,
+    /// The most units that the hold gets.
+    pub max_quantity: u64,
+    /// The units that can be sold without a back-order.
+    pub available: u64,
+    pub backordered: u64,
+    /// The units in the holds of the channel that asks.
+    pub held: u64,
+    pub is_tracked: bool,
+}
+
+impl Orderable {
+    fn of(item: &Item, held: u64) -> Self {
+        let (in_stock, available) = match (item.is_inactive, item.is_untracked) {
+            (true, _) => (0, 0),
+            (false, true) => (u64::MAX, 0),
+            (false, false) => (item.sellable(), item.available()),
+        };
+        let limit = if item.customer_limit == 0 { u64::MAX } else { item.customer_limit };
+        Self {
+            item: Some(item.id),
+            max_quantity: in_stock.min(limit),
+            available,
+            backordered: item.backordered(),
+            held,
+            is_tracked: !item.is_untracked,
+        }
+    }
+}
+
+/// How far a shop has read the stock. All replicas of a cluster number the changes alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StockCursor {
+    /// The first change that it has not seen.
+    pub change: u64,
+    /// The next item of a pass over the whole catalog, which began before that change.
+    pub pass: Option<ItemId>,
+}
+
+/// The texts of some items.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StockPage {
+    pub texts: BTreeSet<String>,
+    pub next: StockCursor,
+    pub has_more: bool,
+}
+
+impl State {
+    /// One answer for each text, as a channel sees it.
+    pub fn orderable(&self, texts: &[String], channel: &Option<Arc<str>>) -> Vec<Orderable> {
+        let items = Vec::from_iter(texts.iter().map(|text| self.item_with_code(text)));
+        let held = self.holds.units_of_channel(channel, items.iter().flatten().copied());
+        let of = |item: &Arc<Item>| Orderable::of(item, held.get(&item.id).copied().unwrap_or(0));
+        items.into_iter().map(|item| item.map(of).unwrap_or_default()).collect()
+    }
+}
+
+/// Adds the texts under which a shop may list an item, with those that the item has lost from a log
+/// index on.
+pub fn add_texts(texts: &mut BTreeSet<String>, item: &Item, lost_from: LogIndex) {
+    let lost = item.codes.iter().flat_map(|codes| codes.lost());
+    let lost = lost.filter(|(_, index)| *index >= lost_from).map(|(text, _)| text);
+    for text in item.names().map(|(_, text)| text).chain(lost) {
+        add_forms(texts, text);
+    }
+}
+
+fn add_forms(texts: &mut BTreeSet<String>, text: &str) {
+    texts.extend(usual_forms(text));
+    if !texts.contains(text) {
+        texts.insert(text.to_owned());
+    }
+}
+
+impl View {
+    /// The texts of at most `limit` items that have changed from a cursor on. Without a cursor, or
+    /// if its changes are pruned, a pass over all items begins. May wait for the disk.
+    pub fn stock_page(&self, cursor: Option<StockCursor>, limit: usize) -> Result<StockPage> {
+        let changed = match cursor {
+            Some(StockCursor { change, pass: Some(first) }) => {
+                Some(self.pass(change, first, limit))
+            }
+            Some(StockCursor { change, pass: None }) => self.changed_texts(change, limit)?,
+            None => None,
+        };
+        Ok(changed.unwrap_or_else(|| self.pass(self.state.change_count(), 0, limit)))
+    }
+
+    fn pass(&self, change: u64, first: ItemId, limit: usize) -> StockPage {
+        let (mut texts, mut items) = (BTreeSet::new(), self.state.catalog.items().range(first..));
+        for (_, item) in items.by_ref().take(limit) {
+            add_texts(&mut texts, item, 0);
+        }
+        let pass = items.next().map(|(id, _)| *id);
+        let has_more = pass.is_some() || change < self.state.change_count();
+        StockPage { texts, next: StockCursor { change, pass }, has_more }
+    }
+
+    /// `None` if the history lacks the first change.
+    fn changed_texts(&self, first: u64, limit: usize) -> Result<Option<StockPage>> {
+        let log = &self.state.changes;
+        if !(log.first_chunk() * CHUNK_ROWS..=log.next()).contains(&first) {
+            return Ok(None);
+        }
+        let end = log.next().min(first + ROWS_PER_PAGE);
+        let (mut items, mut texts, mut next) = (BTreeSet::new(), BTreeSet::new(), first);
+        let mut has_room = true;
+        while has_room && next < end {
+            let packed;
+            let rows: &mut dyn Iterator<Item = &ChangeRow> = if next < log.rows().base() {
+                let Some(chunk) = self.history.change_rows(next / CHUNK_ROWS)? else {
+                    return Ok(None);
+                };
+                packed = chunk;
+                &mut packed.rows.iter().skip((next % CHUNK_ROWS) as usize)
+            } else {
+                &mut log.rows().from(next)
+            };
+            for (number, row) in (next..end).zip(rows) {
+                if row.kind == ChangeKind::Item {
+                    has_room = items.len() < limit || items.contains(&row.id);
+                    if !has_room {
+                        break;
+                    }
+                    row.former_sku.iter().for_each(|sku| add_forms(&mut texts, sku));
+                    for code in row.former_codes.iter().flat_map(|codes| codes.iter()) {
+                        add_forms(&mut texts, code);
+                    }
+                    if let Some(item) = items.insert(row.id).then(|| self.item(row.id)).flatten() {
+                        add_texts(&mut texts, item, row.index);
+                    }
+                }
+                next = number + 1;
+            }
+        }
+        let has_more = next < log.next();
+        Ok(Some(StockPage { texts, next: StockCursor { change: next, pass: None }, has_more }))
+    }
+}
