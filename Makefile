@@ -25,6 +25,7 @@ IMAGE ?= localhost/pygmy
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
 	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check demo \
+	postman-check shop-calls \
 	kubernetes-check
 
 help:
@@ -71,6 +72,7 @@ help:
 	@echo
 	@echo "Check clients, web pages and image:"
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
+	@echo "make postman-check                      send the short OpenAPI document through Postman"
 	@echo "make client-libraries-check             lint them, and test them and the Rust client with faults"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
 	@echo "make vendure-lint-check                 check the plugin for Vendure with tsc and ESLint"
@@ -91,6 +93,7 @@ help:
 	@echo "make cost-record                        record those counts"
 	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
 	@echo "    [BEFORE=COMMIT]                     measure Pygmy and other stores; docs/benchmarks.md"
+	@echo "make shop-calls                         time the calls of a web shop in a large store"
 	@echo "make routes                             time each everyday call in a small and a large store"
 	@echo "make endurance [ORDERS=10000000]        limit the growth of a store's memory, measure it and an"
 	@echo "    [NODES=3] [GROWTH_ONLY=1]           offline follower; deletes the data of this checkout"
@@ -232,8 +235,14 @@ bench:
 	scripts/measure/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) \
 		--seconds $(SECONDS) --out $(OUT) --document docs/benchmarks.md $(ARGS)
 
+postman-check:
+	scripts/check/postman-check.sh
+
 routes:
 	scripts/measure/routes.sh
+
+shop-calls:
+	scripts/measure/shop-calls.sh
 
 endurance:
 	scripts/measure/endurance.sh
