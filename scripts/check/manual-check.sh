@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the commands of the tutorial, the concepts and the recipes: documents/manual.py. Without a
-# page, it also tests the recipes for tills: tills-check.sh.
+# page, it also tests the recipes for tills and for a web shop: tills-check.sh, web-shop-check.sh.
 #
 #   scripts/check/manual-check.sh [PAGE]...
 #
@@ -14,3 +14,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 program=${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}
 python3 -B scripts/check/documents/manual.py "$program" "$@"
 (($# > 0)) || PYGMY_BIN=$program scripts/check/tills-check.sh
+(($# > 0)) || PYGMY_BIN=$program scripts/check/web-shop-check.sh

@@ -8,11 +8,13 @@ the default ports and leaves no process behind. These are the rules for a page:
 - Each command of a ```sh block must succeed, unless its comment begins with "exits with N".
 - A ```text or ```json block directly after it has its output. A line "..." stands for any lines.
   Times, versions and log indexes are not compared.
-- A ```python block must be a part of a program in examples/recipes.
+- A ```python block must be a part of a program in examples/recipes or examples/web-shop.
+- The recipe for a web shop stands alone, so its first block is its set-up, and has the network.
 """
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -24,6 +26,7 @@ from pages import Block, Mismatch, blocks
 ROOT = Path(__file__).resolve().parents[3]
 # It installs the client from the network, and leaves the shell in a directory with the programs.
 SETUP = ROOT / "docs/recipes/README.md"
+WEB_SHOP = ROOT / "docs/recipes/web-shop.md"
 PATTERNS = ("docs/start.md", "docs/concepts/*.md", "docs/recipes/*.md", "docs/api/receipts.md")
 REFUSED = re.compile(r"^(.*?) +# exits with (\d+).*", re.MULTILINE)
 TIME = re.compile(r"\d{4}-\d\d-\d\d([T ][\d:.]+Z)?")
@@ -93,7 +96,7 @@ def set_up(program: Path, scratch: Path) -> Path:
     for name in [name for name in os.environ if name.startswith("PYGMY_")]:
         del os.environ[name]
     os.environ["TMPDIR"] = str(scratch)
-    os.environ["PIP_CONSTRAINT"] = str(ROOT / "scripts/requirements/clients.txt")
+    os.environ["PIP_CONSTRAINT"] = str(ROOT / "scripts/requirements/web-shop.txt")
     report = Block(str(SETUP), 'pwd; echo "$PATH"\n')
     directory, os.environ["PATH"] = run([*blocks(SETUP, "sh"), report], scratch, []).splitlines()
     # On a machine that has joined a cluster, commands would take their address from there.
@@ -102,16 +105,27 @@ def set_up(program: Path, scratch: Path) -> Path:
     return Path(directory)
 
 
+def set_up_alone(step: Block, checkout: Path) -> tuple[Path, Block]:
+    """Runs a page's own set-up, and returns its directory and a block that restores its PATH."""
+    report = Block(step.place, 'pwd; echo "$PATH"\n')
+    directory, path = run([step, report], checkout, []).splitlines()
+    return Path(directory), Block(step.place, f"PATH={shlex.quote(path)}\n")
+
+
 def check(page: Path, prepared: Path) -> int:
     """Returns the number of blocks that have run."""
-    programs = [file.read_text("utf-8") for file in prepared.glob("*.py")]
+    files = [*prepared.glob("*.py"), *ROOT.glob("examples/web-shop/shop/*.py")]
+    programs = [file.read_text("utf-8") for file in files]
     for excerpt in blocks(page, "python"):
         if not any(excerpt.code in program for program in programs):
-            raise Mismatch(f"{excerpt.place}: no program in examples/recipes has this code")
+            raise Mismatch(f"{excerpt.place}: no program in examples has this code")
     if not (steps := list(blocks(page, "sh"))):
         raise Mismatch(f"{page} has no commands")
-    directory = prepared.with_name(page.stem)
-    shutil.copytree(prepared, directory, ignore=shutil.ignore_patterns("venv"))
+    if page == WEB_SHOP:
+        directory, steps[0] = set_up_alone(steps[0], prepared.parent)
+    else:
+        directory = prepared.with_name(page.stem)
+        shutil.copytree(prepared, directory, ignore=shutil.ignore_patterns("venv"))
     launcher = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     launcher += ["--map-root-user"] if os.geteuid() else []
     run([Block(str(page), "ip link set lo up\n"), *steps], directory, launcher)
