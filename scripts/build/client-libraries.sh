@@ -37,20 +37,23 @@ case ${1:-} in
 esac
 # shellcheck source=scripts/lib/client-packages.sh
 source scripts/lib/client-packages.sh
+readonly COMMONJS=$PACKAGES/commonjs
 export PYTHONDONTWRITEBYTECODE=1
 
 # Writes types.py and openapi.ts into DIR.
 generate() {
-    local document note='Generated from the OpenAPI document by `make client-types`. Do not edit.'
+    local python typescript note='Generated from the OpenAPI document by `make client-types`. Do not edit.'
     # A node builds the document for its first request, which takes seconds on a busy machine.
     local REQUEST_MS=20000
     venv clients
     copy_typescript
     cluster
-    document=$(python3 scripts/build/client_document.py "$URL")
+    python=$(python3 scripts/build/client_document.py "$URL" python)
+    typescript=$(python3 scripts/build/client_document.py "$URL" typescript)
     end_cluster
-    printf '%s\n' "$document" >"$DIR/openapi.json"
-    "$VENV/bin/datamodel-codegen" --input "$DIR/openapi.json" --input-file-type openapi \
+    printf '%s\n' "$python" >"$DIR/python.json"
+    printf '%s\n' "$typescript" >"$DIR/openapi.json"
+    "$VENV/bin/datamodel-codegen" --input "$DIR/python.json" --input-file-type openapi \
         --openapi-scopes schemas paths parameters --use-operation-id-as-name \
         --output-model-type typing.TypedDict --no-use-closed-typed-dict \
         --target-python-version 3.11 --use-schema-description --use-field-description \
@@ -67,7 +70,7 @@ lint() {
     "${ruff[@]}" format --no-cache --diff "${PYTHON_SOURCES[@]}" tests/clients
     "$VENV/bin/mypy" --strict --cache-dir "$PACKAGES/mypy" "${PYTHON_SOURCES[@]}"
     # ESLint reads only files below its configuration.
-    cp examples/*/*.ts tests/clients/*.mjs "$NODE_COPY"
+    cp examples/*/*.ts tests/clients/*.mjs tests/clients/commonjs/*.ts "$NODE_COPY"
     (cd "$NODE_COPY" && "$NODE_TOOLS/eslint" --max-warnings 0)
 }
 
@@ -79,6 +82,20 @@ find_nginx() {
             cd - >/dev/null && dpkg-deb --extract "$DIR"/nginx_*.deb "$TARGET/nginx"
     ) || die "nginx is missing, and its Debian package cannot be unpacked; install nginx"
 }
+
+# Installs the package into a CommonJS project with Jest, whose packages stay for the next run.
+install_commonjs_project() (
+    mkdir -p "$COMMONJS" && find "$COMMONJS" -maxdepth 1 -type f -delete
+    cp tests/clients/commonjs/* "$COMMONJS"
+    cd "$COMMONJS"
+    if ! cmp -s package-lock.json node_modules/installed.json; then
+        say "installing tests/clients/commonjs/package-lock.json"
+        npm ci --loglevel error --no-audit --no-fund --ignore-scripts --prefer-offline
+        cp package-lock.json node_modules/installed.json
+    fi
+    rm -rf node_modules/pygmy-client
+    cp -r "$DIR/typescript/node_modules/pygmy-client" node_modules
+)
 
 case $1 in
     packages)
@@ -100,11 +117,12 @@ case $1 in
         install_wheel "$DIR/python" gunicorn uvicorn
         install_npm_package "$DIR/typescript"
         cp tests/clients/*.mjs "$DIR/typescript"
+        install_commonjs_project
         # With the features of `cargo test --workspace`, which has built them before in .ci/run.
         cargo build --workspace --example client-program --example checkout
         PYGMY_BIN=$BIN CLIENTS_DIR=$DIR RUST_PROGRAM=$TARGET/debug/examples/client-program \
-            "$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet tests/clients \
-            "${@:2}"
+            PACKAGES_DIR=$PACKAGES "$VENV/bin/pytest" -p no:cacheprovider \
+            --basetemp "$DIR/tests" --quiet tests/clients "${@:2}"
         say "passed in $SECONDS s"
         ;;
 esac

@@ -19,7 +19,8 @@ copy_typescript() {
     local installed=$NODE_COPY/node_modules/installed.json
     cmp -s client/typescript/package-lock.json "$installed" && return
     say "installing client/typescript/package-lock.json"
-    (cd "$NODE_COPY" && npm ci --silent --no-audit --no-fund && cp package-lock.json "$installed")
+    (cd "$NODE_COPY" && npm ci --silent --no-audit --no-fund --ignore-scripts &&
+        cp package-lock.json "$installed")
 }
 
 build_wheel() {
@@ -33,8 +34,8 @@ build_wheel() {
 
 build_npm_package() {
     rm -f "$PACKAGES"/*.tgz
-    copy_typescript && (cd "$NODE_COPY" && "$NODE_TOOLS/tsc" &&
-        npm pack --silent --pack-destination "$PACKAGES")
+    copy_typescript && (cd "$NODE_COPY" && node build.js &&
+        npm pack --silent --ignore-scripts --pack-destination "$PACKAGES")
 }
 
 # install_wheel DIRECTORY [PACKAGE]...: into a new virtual environment there.

@@ -12,6 +12,7 @@ from loopback import NODES, ROOT, TIMEOUT_S, free_address, send, until, write_pr
 
 BIN = os.path.abspath(os.environ["PYGMY_BIN"])
 INSTALLED = Path(os.environ["CLIENTS_DIR"])
+PACKAGES = Path(os.environ["PACKAGES_DIR"])
 RUST_PROGRAM = Path(os.environ["RUST_PROGRAM"]).absolute()
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYGMY_")}
 
@@ -63,8 +64,11 @@ class Store:
 
     def start_restored(self, backup):
         """Gives the lost numbers again, which is the worst case for a client."""
+        pygmy("restore", "--single", "--data", self.directory / "data", "--skip-orders", 0, backup)
+        self.start_single()
+
+    def start_single(self) -> None:
         data, address = self.directory / "data", free_address()
-        pygmy("restore", "--single", "--data", data, "--skip-orders", 0, backup)
         self.start("single", "serve", "--single", "--data", data, "--listen", address)
         self.url = f"http://{address}"
         self.call("GET", "/v1/policy")

@@ -23,7 +23,7 @@ async function all(rows) {
 const commands = {
   order: ({ body, key }) => store.placeOrder(body, { key }),
   prepare: ({ body }) => store.prepare("POST", "/v1/orders", { body }),
-  evaluate: ({ expression }) => eval(expression),
+  evaluate: async ({ expression }) => eval(expression),
   resume: (pending) => store.resume(pending),
   async checkout({ items }) {
     const lines = (await store.getItems(items)).map(({ id, price_cents }) => {
@@ -45,12 +45,14 @@ const commands = {
       if (ids.includes(until)) return { ids, position: page.position };
     }
   },
-  method({ name, arguments: values, fields, if_version }) {
+  async method({ name, arguments: values, fields, if_version, timeout_s }) {
     const method = name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
     const { dry_run: dryRun, ...body } = fields ?? {};
-    const options = { ifVersion: if_version ?? undefined, dryRun };
-    const value = store[method](...values, ...(fields ? [body] : []), options);
-    return name.startsWith("list_") ? all(value) : value;
+    const timeoutMs = timeout_s ? 1000 * timeout_s : undefined;
+    const options = { ifVersion: if_version ?? undefined, dryRun, timeoutMs };
+    const value = await store[method](...values, ...(fields ? [body] : []), options);
+    if (value instanceof Map) return Object.fromEntries(value);
+    return value?.[Symbol.asyncIterator] ? all(value) : value;
   },
   request: ({ method, path, ...parts }) => store.request(method, path, parts),
   /** Aborts an order when the next line arrives. */
@@ -70,6 +72,8 @@ function describe(error) {
     message: inspect(error, { depth: null, showHidden: true }),
     pending: error.pending ?? null,
     lines: error.lines?.map(({ item }) => item),
+    sku: error.sku ?? null,
+    skus: error.lines?.map(({ sku }) => sku ?? null),
   };
 }
 

@@ -5,6 +5,7 @@ import inspect
 import json
 import pickle
 import sys
+from datetime import datetime
 
 import pygmy_client as pygmy
 
@@ -33,7 +34,8 @@ class Program:
         return await result(self.store.prepare("POST", "/v1/orders", body=body))
 
     async def evaluate(self, expression):
-        return await result(eval(expression, {"store": self.store, "asyncio": asyncio}))
+        names = {"store": self.store, "asyncio": asyncio, "datetime": datetime}
+        return await result(eval(expression, names))
 
     async def resume(self, **pending):
         return await result(self.store.resume(pending))
@@ -61,11 +63,11 @@ class Program:
             ids += [change["id"] for change in page["changes"]]
         return {"ids": ids, "position": page["position"]}
 
-    async def method(self, name, arguments, fields, if_version):
+    async def method(self, name, arguments, fields, if_version, **limit):
         version = {} if if_version is None else {"if_version": if_version}
         named = {"from_" if key == "from" else key: value for key, value in (fields or {}).items()}
-        value = getattr(self.store, name)(*arguments, **named, **version)
-        if name.startswith("list_"):
+        value = getattr(self.store, name)(*arguments, **named, **version, **limit)
+        if name.startswith("list_") or name.endswith("_changes"):
             return [row async for row in each(value)]
         return await result(value)
 
@@ -89,6 +91,8 @@ def describe(error):
         "message": f"{error} {error!r}",
         "pending": getattr(error, "pending", None),
         "lines": [line["item"] for line in error.lines] if is_refused else None,
+        "sku": error.sku if is_refused else None,
+        "skus": [line.get("sku") for line in error.lines] if is_refused else None,
         "class": type(error).__name__,
     }
 

@@ -8,6 +8,7 @@ import tomllib
 import pytest
 
 from cluster import pygmy
+from commands import method
 from loopback import ROOT, TIMEOUT_S, until
 from proxy import answer, break_tls, lose_reply, refuse
 
@@ -15,12 +16,6 @@ from proxy import answer, break_tls, lose_reply, refuse
 @pytest.fixture(params=["python", "asyncio", "typescript"])
 def language(request):
     return request.param
-
-
-def method(name, *arguments, if_version=None, **fields):
-    """Returns the command that calls a method of the client."""
-    call = {"name": name, "arguments": arguments, "fields": fields or None}
-    return {"do": "method", **call, "if_version": if_version}
 
 
 def test_methods_reach_their_routes(store, client, body):
@@ -85,6 +80,7 @@ def test_channel_order_is_held_and_reported(store, client, body):
     held = shop.ok(**method("hold_channel_order", reference, lines=lines))
     assert held["reservation"]["reference"] == reference
     booked = shop.ok(**method("report_channel_order", reference, revision=1, lines=lines))
+    del booked["status"], booked["stock"]
     assert shop.ok(**method("get_channel_order", reference)) == booked
     other = method("report_channel_order", reference, revision=1, lines=[])
     shop.fails("refused", "revision_conflict", **other)
@@ -320,6 +316,13 @@ BAD_PYTHON = [
     "store.get_order('.')",
     "store.get_items([None])",
     "store.get_items_by_sku([None])",
+    "store.get_stock([None])",
+    "store.get_stock([''])",
+    "store.get_stock('LAMP')",
+    "store.get_stock(['LAMP'], timeout_s=0)",
+    "store.hold_channel_order('web:1', lines=[], created_at=datetime(2026, 1, 1))",
+    "store.report_channel_order('web:1', lines=[], revision=datetime(2026, 1, 1))",
+    "store.get_sales(from_=datetime(2026, 1, 1))",
     "store.request('GET', '/v1/orders', query={'reference': float('nan')})",
     "store.request('GET', '/v1/orders', query={'customer': None})",
 ]
@@ -340,6 +343,12 @@ BAD_TYPESCRIPT = [
     "store.getOrder('')",
     "store.getOrder('.')",
     "store.getItems([undefined])",
+    "store.getStock([undefined])",
+    "store.getStock([''])",
+    "store.getStock('LAMP')",
+    "store.getStock(['LAMP'], { timeoutMs: 0 })",
+    "store.reportChannelOrder('web:1', { lines: [], revision: new Date('soon') })",
+    "store.getSales({ from: new Date('soon') })",
     "store.listOrdersOf({}).next()",
     "store.listOrders({ reference: NaN }).next()",
     "store.listOrders({ customer: undefined }).next()",

@@ -1,26 +1,17 @@
-// The methods of the client.
+// The methods of the client, except those of shop.ts.
 
-import { type Call, type ClientOptions, Core } from "./core.js";
+import type { ClientOptions, Core } from "./core.js";
 import { isRefused, ownProblem, type PendingWrite, Refused } from "./errors.js";
 import type * as t from "./openapi.js";
+import { type ReadOptions, Requests, type Rows, type Values, withQuery } from "./requests.js";
+import type { WriteOptions } from "./requests.js";
 import type { Input, Method, Output, PathOf, Query } from "./routes.js";
-import { required, toJson, toSegment, toText } from "./values.js";
+import { ShopMethods } from "./shop.js";
+import { required, toJson, toListed, toText, type WithDates } from "./values.js";
 
 /** The store replies to a request for changes after this time if there is none. */
 const FEED_WAIT_MS = 5000;
 const FEED_LIMIT = 1000;
-
-export interface ReadOptions {
-  /** Ends the call. A write that may have been applied then throws `OutcomeUnknown`. */
-  signal?: AbortSignal | undefined;
-}
-
-export interface WriteOptions extends ReadOptions {
-  /** The idempotency key. Without it, each call generates one. */
-  key?: string | undefined;
-  /** Changes the object only if it has this version. */
-  ifVersion?: number | undefined;
-}
 
 export interface SheetOptions extends Omit<WriteOptions, "ifVersion"> {
   /** Reports the result, and changes nothing. */
@@ -39,26 +30,19 @@ export interface FeedPage {
   position: Position;
 }
 
-// The parameters that may be undefined. Any other one selects rows, so `undefined` is probably a
-// missing value, such as the name of a guest.
-const UNSET_PARAMETERS = new Set(
-  "consistency cursor dry_run from limit max_staleness_ms min_index sort time_zone to".split(" "),
-);
-
 type FeedOptions = ReadOptions & { kinds?: readonly string[]; location?: string | undefined };
-type Values = Record<string, string | number | boolean | null | undefined>;
-type Parts = WriteOptions & { path?: Values; query?: Values; body?: unknown };
-type Rows<Row> = AsyncGenerator<Row, void>;
 
 /** A client of a store. Concurrent calls may share it. */
-export class Client {
+export class Client extends ShopMethods {
   readonly #core: Core;
-  readonly #consistency: t.Consistency | undefined;
+  readonly #requests: Requests;
 
   /** `urls` are facades or nodes of one store, as a list or separated by commas. */
   constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-    this.#core = new Core(urls, options);
-    this.#consistency = options.consistency;
+    const requests = new Requests(urls, options);
+    super(requests);
+    this.#requests = requests;
+    this.#core = requests.core;
   }
 
   /** The newest log index of all replies. Reads with `session` consistency reflect it. */
@@ -79,7 +63,7 @@ export class Client {
     path: P,
     input: Input<M, P> & WriteOptions,
   ): Promise<Output<M, P>> {
-    return this.#send(method, path, input);
+    return this.#requests.send(method, path, input);
   }
 
   /** Returns a write of `request` without sending it. Store it, and pass it to `resume`. */
@@ -88,7 +72,7 @@ export class Client {
     path: P,
     input: Input<M, P> & WriteOptions,
   ): Promise<PendingWrite> {
-    return this.#core.prepare(this.#call(method, path, input));
+    return this.#core.prepare(this.#requests.toCall(method, path, input));
   }
 
   /**
@@ -152,32 +136,35 @@ export class Client {
   }
 
   /** Adds units, or sets their number. */
-  changeStock(id: number, body: t.ChangeStock, options?: WriteOptions): Promise<t.Item> {
+  changeStock(id: number, body: WithDates<t.ChangeStock>, options?: WriteOptions): Promise<t.Item> {
     return this.request("POST", "/v1/items/{id}/stock", { ...options, path: { id }, body });
   }
 
   /** Adds the units of all lines, or of none. Each item is booked once for the `reference`. */
-  bookDelivery(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+  bookDelivery(body: WithDates<t.StockSheet>, options: SheetOptions = {}): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
-    return this.#send("POST", "/v1/deliveries", { ...options, query, body });
+    return this.#requests.send("POST", "/v1/deliveries", { ...options, query, body });
   }
 
   /** Sets the units on hand, and keeps the movements after `happened_at`. */
-  bookCount(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+  bookCount(body: WithDates<t.StockSheet>, options: SheetOptions = {}): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
-    return this.#send("POST", "/v1/counts", { ...options, query, body });
+    return this.#requests.send("POST", "/v1/counts", { ...options, query, body });
   }
 
   /** Moves the units of all lines between two locations, or those of none. */
-  bookTransfer(body: t.Transfer, options: SheetOptions = {}): Promise<t.StockReport> {
+  bookTransfer(body: WithDates<t.Transfer>, options: SheetOptions = {}): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
-    return this.#send("POST", "/v1/transfers", { ...options, query, body });
+    return this.#requests.send("POST", "/v1/transfers", { ...options, query, body });
   }
 
   /** Sets the units that a location keeps out of `available`. */
-  setSafetyStocks(body: t.StockSheet, options: SheetOptions = {}): Promise<t.StockReport> {
+  setSafetyStocks(
+    body: WithDates<t.StockSheet>,
+    options: SheetOptions = {},
+  ): Promise<t.StockReport> {
     const query = { dry_run: options.dryRun };
-    return this.#send("POST", "/v1/safety-stocks", { ...options, query, body });
+    return this.#requests.send("POST", "/v1/safety-stocks", { ...options, query, body });
   }
 
   /** Iterates over the deliveries, those with the newest change first. */
@@ -259,7 +246,7 @@ export class Client {
   }
 
   /** Sells all lines, or none. */
-  placeOrder(body: t.NewOrder, options?: WriteOptions): Promise<t.Order> {
+  placeOrder(body: WithDates<t.NewOrder>, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders", { ...options, body });
   }
 
@@ -269,7 +256,7 @@ export class Client {
   }
 
   /** Ships the given lines of an order, or all that are left. */
-  ship(id: number, body: t.ShipOrder = {}, options?: WriteOptions): Promise<t.Order> {
+  ship(id: number, body: WithDates<t.ShipOrder> = {}, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/ship", { ...options, path: { id }, body });
   }
 
@@ -279,22 +266,34 @@ export class Client {
   }
 
   /** Cancels an order, or the units in `lines`, and frees the unshipped units. */
-  cancelOrder(id: number, body: t.CancelOrder = {}, options?: WriteOptions): Promise<t.Order> {
+  cancelOrder(
+    id: number,
+    body: WithDates<t.CancelOrder> = {},
+    options?: WriteOptions,
+  ): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/cancel", { ...options, path: { id }, body });
   }
 
   /** Takes back units of an order, or refunds an amount. */
-  returnOrder(id: number, body: t.ReturnOrder, options?: WriteOptions): Promise<t.Order> {
+  returnOrder(
+    id: number,
+    body: WithDates<t.ReturnOrder>,
+    options?: WriteOptions,
+  ): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/return", { ...options, path: { id }, body });
   }
 
   /** Takes back goods without a receipt, as an order whose units are all returned. */
-  returnWithoutOrder(body: t.NewReturn, options?: WriteOptions): Promise<t.Order> {
+  returnWithoutOrder(body: WithDates<t.NewReturn>, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/returns", { ...options, body });
   }
 
   /** Refunds lines, the shipping or an amount, and moves no goods. */
-  refundOrder(id: number, body: t.RefundOrder, options?: WriteOptions): Promise<t.Order> {
+  refundOrder(
+    id: number,
+    body: WithDates<t.RefundOrder>,
+    options?: WriteOptions,
+  ): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/refund", { ...options, path: { id }, body });
   }
 
@@ -314,31 +313,6 @@ export class Client {
     options?: ReadOptions,
   ): Rows<t.Order> {
     yield* this.listOrders({ ...query, customer: required("the customer", customer) }, options);
-  }
-
-  /** Holds what another system's order lacks of these totals. Empty lines release the hold. */
-  holdChannelOrder(
-    reference: string,
-    body: t.ChannelHold,
-    options?: Omit<WriteOptions, "ifVersion">,
-  ): Promise<t.ChannelHoldResult> {
-    const input = { ...options, path: { reference }, body };
-    return this.request("PUT", "/v1/channel-orders/{reference}/hold", input);
-  }
-
-  /** Books the present state of another system's order. An older revision changes nothing. */
-  reportChannelOrder(
-    reference: string,
-    body: t.ChannelReport,
-    options?: Omit<WriteOptions, "ifVersion">,
-  ): Promise<t.ChannelOrder> {
-    const input = { ...options, path: { reference }, body };
-    return this.request("PUT", "/v1/channel-orders/{reference}", input);
-  }
-
-  getChannelOrder(reference: string, options?: ReadOptions): Promise<t.ChannelOrder> {
-    const input = { ...options, path: { reference } };
-    return this.request("GET", "/v1/channel-orders/{reference}", input);
   }
 
   /** Iterates over sales and refunds. */
@@ -411,59 +385,22 @@ export class Client {
 
   async #readItems(name: string, values: unknown[], options?: ReadOptions): Promise<t.Item[]> {
     const texts = values.map((value) => toText(`one of the ${name}`, value));
-    const listed = texts.map((text) => text.replace(/[%,]/g, encodeURIComponent)).join(",");
+    const listed = texts.map(toListed).join(",");
     // The store ignores an empty parameter, and would list all items.
     if (!listed) {
       return [];
     }
     const input = { ...options, query: { [name]: listed } };
-    return (await this.#send<t.ItemPage>("GET", "/v1/items", input)).items;
+    return (await this.#requests.send<t.ItemPage>("GET", "/v1/items", input)).items;
   }
 
   async *#rows<Row>(path: string, name: string, query: Values = {}, options = {}): Rows<Row> {
     let { cursor } = query;
     do {
       const input = { ...options, query: { ...query, cursor } };
-      const page = await this.#send<Record<string, unknown>>("GET", path, input);
+      const page = await this.#requests.send<Record<string, unknown>>("GET", path, input);
       cursor = page.next_cursor as string | null;
       yield* page[name] as Row[];
     } while (cursor);
   }
-
-  async #send<Reply>(method: Method, route: string, parts?: Parts): Promise<Reply> {
-    return (await this.#core.call(this.#call(method, route, parts))).document as Reply;
-  }
-
-  #call(method: Method, route: string, parts: Parts = {}): Call {
-    const { key, ifVersion, signal } = parts;
-    const { consistency = this.#consistency, ...query } = parts.query ?? {};
-    const filled = route.replace(/{(\w+)}/g, (_, name: string) =>
-      toSegment(name, parts.path?.[name]),
-    );
-    const headers: Record<string, string> = {};
-    if (method === "GET" && consistency) {
-      headers["Pygmy-Consistency"] = String(consistency);
-      if (consistency === "session" && query.min_index == null) {
-        headers["Pygmy-Min-Index"] = String(this.sessionIndex);
-      }
-    }
-    const call = { method, path: withQuery(filled, query), headers, signal };
-    const write = method !== "GET" && { body: toJson(parts.body), key, ifVersion };
-    return { ...call, ...write };
-  }
-}
-
-function withQuery(path: string, query: Values): string {
-  const given = new URLSearchParams();
-  for (const [name, value] of Object.entries(query)) {
-    if (value != null) {
-      given.set(name, toText(name, value));
-    } else if (!UNSET_PARAMETERS.has(name)) {
-      throw new TypeError(
-        `${name} is ${String(value)}, so nothing was sent: without this filter the store would ` +
-          "return all rows. Give it a value, or leave the field out",
-      );
-    }
-  }
-  return given.size > 0 ? `${path}?${given.toString()}` : path;
 }

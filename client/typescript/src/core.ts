@@ -1,6 +1,7 @@
 // A call with its retries, and the state that the calls of a client share.
 
 import { Attempts, type LogDate, Reply } from "./attempts.js";
+import { ATTEMPT_MIN_MS, checkTimeout, Deadline } from "./deadline.js";
 import { isMisdirected, mark } from "./echo.js";
 import {
   KEY_FORGOTTEN,
@@ -17,8 +18,6 @@ import { required } from "./values.js";
 
 /** Longer than the deadline of a facade, which can then wait for the end of an election. */
 const ATTEMPT_MS = 12_000;
-/** A retry with less time would probably end with an unknown outcome. */
-const ATTEMPT_MIN_MS = 100;
 /** All attempts together while no address accepts a connection. */
 const UNREACHABLE_MS = 2000;
 const PAUSE_MIN_MS = 50;
@@ -58,7 +57,7 @@ export interface ClientOptions {
   token?: string | undefined;
   /** The time for all attempts of a call together; by default 15,000. */
   timeoutMs?: number | undefined;
-  /** The level of reads; by default `linearizable`. */
+  /** The level of reads; by default `linearizable`, and `stale` for stock. */
   consistency?: Consistency | undefined;
   /** In place of the global `fetch`: for example `trusting` of `pygmy-client/node`. */
   fetch?: Fetch | undefined;
@@ -75,6 +74,8 @@ export interface Call {
   signal?: AbortSignal | undefined;
   /** The time for which the store delays its reply on purpose. */
   waitMs?: number;
+  /** In place of the time limit of the client. */
+  deadline?: Deadline | undefined;
 }
 
 /** No connection, a lost one, or a timeout. */
@@ -113,9 +114,7 @@ export class Core {
     if (new Set(this.#urls.map((url) => url.split(":")[0])).size !== 1) {
       throw new TypeError("name at least one address; all or none must begin with https://");
     }
-    if (!(timeoutMs > 0 && timeoutMs < Infinity)) {
-      throw new TypeError(`timeoutMs is ${timeoutMs}; it must be a positive number`);
-    }
+    checkTimeout(timeoutMs);
     if (token !== undefined) {
       if (!/^[!-~]+$/.test(token.trim())) {
         throw new TypeError("the token must consist of visible ASCII characters");
@@ -128,7 +127,7 @@ export class Core {
 
   /** Sends a call until it has a final reply or its time is over. `since` makes it a retry. */
   async call(call: Call, since?: LogDate): Promise<Reply> {
-    const deadline = performance.now() + this.#timeoutMs + (call.waitMs ?? 0);
+    const deadline = call.deadline ?? new Deadline(this.#timeoutMs + (call.waitMs ?? 0));
     if (call.method === "GET") {
       checkPath(call.path);
       const conflict = await this.#compareClusters(deadline, call.signal);
@@ -146,7 +145,7 @@ export class Core {
 
   /** Dates a write without sending it. */
   async prepare(call: Call): Promise<PendingWrite> {
-    const [write, deadline] = [checkedWrite(call), performance.now() + this.#timeoutMs];
+    const [write, deadline] = [checkedWrite(call), new Deadline(this.#timeoutMs)];
     const conflict = await this.#compareClusters(deadline, call.signal);
     if (conflict) {
       throw new Refused(conflict);
@@ -179,7 +178,12 @@ export class Core {
     }
   }
 
-  async #write(call: Write, isShared: boolean, deadline: number, given?: LogDate): Promise<Reply> {
+  async #write(
+    call: Write,
+    isShared: boolean,
+    deadline: Deadline,
+    given?: LogDate,
+  ): Promise<Reply> {
     const conflict = await this.#compareClusters(deadline, call.signal);
     // Other calls may have removed or replaced the remembered date by now.
     const since = given ? this.#earliest(call.key, given) : this.#unsettled.get(call.key);
@@ -201,14 +205,14 @@ export class Core {
     }
   }
 
-  async #retry(call: Call, attempts: Attempts | undefined, deadline: number): Promise<Reply> {
+  async #retry(call: Call, attempts: Attempts | undefined, deadline: Deadline): Promise<Reply> {
     const headers = { ...this.#headers, ...headersOf(call) };
-    let limit = Math.min(deadline, performance.now() + UNREACHABLE_MS);
+    let limit = Math.min(deadline.at, performance.now() + UNREACHABLE_MS);
     let pause = PAUSE_MIN_MS;
     for (let untried = this.#urls.length - 1; !call.signal?.aborted; untried -= 1) {
       const address = this.#current;
       const dated = { ...call, headers: { ...headers, ...attempts?.begin() } };
-      const timeoutMs = within(deadline, ATTEMPT_MS + (call.waitMs ?? 0));
+      const timeoutMs = deadline.within(ATTEMPT_MS + (call.waitMs ?? 0), untried > 0 ? 2 : 1);
       const last = await this.#attempt(address, untried, dated, timeoutMs);
       const reply = last instanceof Reply ? last : undefined;
       if (last instanceof Reply) {
@@ -231,13 +235,13 @@ export class Core {
         break;
       }
       if (last instanceof Reply || last.wasSent) {
-        limit = deadline;
+        limit = deadline.at;
       }
       if (!(reply?.status === 429 && reply.problem)) {
         this.#leave(address);
       }
       const after = Math.min(1000 * (reply?.number("Retry-After") ?? 0), PAUSE_MAX_MS);
-      const left = (untried > 0 ? deadline : limit) - performance.now();
+      const left = (untried > 0 ? deadline.at : limit) - performance.now();
       if (left <= Math.max(after, pause) + ATTEMPT_MIN_MS) {
         throw this.#error(call, attempts, address, last);
       }
@@ -342,15 +346,15 @@ export class Core {
   }
 
   /** Requests a log index from the first address that is reachable. */
-  async #requestDate(deadline: number, signal: AbortSignal | undefined): Promise<void> {
+  async #requestDate(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
     for (let untried = this.#urls.length - 1; untried >= 0 && !signal?.aborted; untried -= 1) {
       const [address, now] = [this.#current, performance.now()];
-      if (now >= deadline) {
+      if (now >= deadline.at) {
         break;
       }
       // Without an index, a retry may be refused. So the last address gets more time.
       const lookupMs = this.#laterLookupMs(address, untried);
-      const ms = within(deadline, untried > 0 ? LIVENESS_MS + lookupMs : (deadline - now) / 2);
+      const ms = deadline.within(untried > 0 ? LIVENESS_MS + lookupMs : (deadline.at - now) / 2, 2);
       const reply = await this.#send(address, { method: "HEAD", path: "/livez", signal }, ms);
       if (reply instanceof Reply && reply.status < 500) {
         this.#note(reply);
@@ -371,7 +375,7 @@ export class Core {
   }
 
   /** Refuses addresses of different clusters, which may run side by side after a restore. */
-  async #compareClusters(deadline: number, signal?: AbortSignal): Promise<Problem | undefined> {
+  async #compareClusters(deadline: Deadline, signal?: AbortSignal): Promise<Problem | undefined> {
     const isDue = this.#hasMoved && performance.now() - this.#checkedAt >= CHECK_INTERVAL_MS;
     if (this.#urls.length === 1 || !isDue) {
       return undefined;
@@ -384,7 +388,7 @@ export class Core {
     const headers = this.#headers;
     const call = { method: "GET", path: "/v1/cluster", headers, signal: others.signal };
     const reports = this.#urls.map(async (url, address) => {
-      const ms = within(deadline, STATUS_MS + (signal?.aborted ? 0 : this.#lookupMs(address)));
+      const ms = deadline.within(STATUS_MS + (signal?.aborted ? 0 : this.#lookupMs(address)), 4);
       const reply = await this.#send(address, call, ms);
       if (reply instanceof Reply) {
         timer ??= setTimeout(abort, STATUS_MS);
@@ -446,10 +450,6 @@ function parseAddress(text: string, needsTls: boolean): string {
   return new URL(full).href.replace(/\/+$/, "");
 }
 
-function within(deadline: number, ms: number): number {
-  return Math.max(Math.min(ms, deadline - performance.now()), ATTEMPT_MIN_MS);
-}
-
 /** Ends early if the signal is aborted. */
 function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
@@ -482,12 +482,14 @@ function headersOf(call: Call): Record<string, string> {
 
 /** Reads an error of `fetch`. A request counts as sent unless its cause proves the opposite. */
 function lost(error: unknown): NoReply {
-  if (error instanceof Error && error.cause) {
-    return lost(error.cause);
+  // Under Jest, the errors of Node.js are no instances of the global `Error`.
+  const { cause, errors } = (error ?? {}) as { cause?: unknown; errors?: unknown };
+  if (cause) {
+    return lost(cause);
   }
-  if (error instanceof AggregateError && error.errors.length > 0) {
+  if (Array.isArray(errors) && errors.length > 0) {
     // A host name has several addresses.
-    return error.errors.map(lost).reduce((one, other) => (one.wasSent ? one : other));
+    return errors.map(lost).reduce((one, other) => (one.wasSent ? one : other));
   }
   const { message, code = "", syscall } = (error ?? {}) as Record<string, string | undefined>;
   const isUnsent = syscall === "connect" || syscall === "getaddrinfo" || NOT_CONNECTED.test(code);

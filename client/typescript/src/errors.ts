@@ -39,8 +39,29 @@ export type RefusalCode =
   | "version_mismatch"
   | "wrong_state";
 
+/**
+ * Makes `instanceof` true also for the errors of another copy of this package. A program has two if
+ * it loads the package both with `import` and with `require`.
+ */
+function shareBetweenCopies(type: { prototype: object }, name: string): void {
+  const mark = Symbol.for(`pygmy-client.${name}`);
+  Object.defineProperty(type.prototype, mark, { value: true });
+  Object.defineProperty(type, Symbol.hasInstance, {
+    value(this: typeof type, value: object): boolean {
+      // A program's own subclass inherits this function, but has no mark.
+      return this === type
+        ? mark in Object(value)
+        : Object.prototype.isPrototypeOf.call(this.prototype, value);
+    },
+  });
+}
+
 /** The error of a call. */
 export class PygmyError extends Error {
+  static {
+    shareBetweenCopies(this, "PygmyError");
+  }
+
   /** Whether a write took effect, over all its attempts. */
   readonly outcome: WriteOutcome = "not_applied";
   /** The problem document of the last attempt, if it had one. */
@@ -54,22 +75,38 @@ export class PygmyError extends Error {
 
 /** The store was unreachable or could not reply until the deadline. Nothing was changed. */
 export class Unavailable extends PygmyError {
+  static {
+    shareBetweenCopies(this, "Unavailable");
+  }
+
   override readonly name = "Unavailable";
 }
 
 /** The reply to a read is not one of a store. */
 export class UnexpectedReply extends PygmyError {
+  static {
+    shareBetweenCopies(this, "UnexpectedReply");
+  }
+
   override readonly name = "UnexpectedReply";
 }
 
 /** The write was applied, but the store cannot show its result. Read the object. */
 export class ResultLost extends PygmyError {
+  static {
+    shareBetweenCopies(this, "ResultLost");
+  }
+
   override readonly name = "ResultLost";
   override readonly outcome = "applied";
 }
 
 /** The write may have been applied, or may yet be. Store `pending`, and pass it to `resume`. */
 export class OutcomeUnknown extends PygmyError {
+  static {
+    shareBetweenCopies(this, "OutcomeUnknown");
+  }
+
   override readonly name = "OutcomeUnknown";
   override readonly outcome = "unknown";
   readonly pending: PendingWrite;
@@ -85,15 +122,22 @@ export class OutcomeUnknown extends PygmyError {
 
 /** The store refused the request. No attempt took effect, and none will. */
 export class Refused extends PygmyError {
+  static {
+    shareBetweenCopies(this, "Refused");
+  }
+
   override readonly name = "Refused";
   declare readonly problem: Problem;
   readonly code: RefusalCode | (string & {});
   /** Each refused line of an order or a reservation. `code` is that of the first one. */
   readonly lines: LineProblem[];
+  /** The first SKU for which a hold is refused, as the call has written it. */
+  readonly sku: string | undefined;
 
   constructor(problem: Problem) {
     super(problem.detail, problem);
     this.code = problem.code;
+    this.sku = problem.sku ?? undefined;
     const isAboutLine = problem.line != null && problem.item != null;
     this.lines = problem.lines ?? (isAboutLine ? [problem as LineProblem] : []);
   }

@@ -39,6 +39,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/channel-orders": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Lists the reported orders that have changed, in the form of their reports */
+        get: operations["list_channel_orders"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/channel-orders/{reference}": {
         parameters: {
             query?: never;
@@ -379,6 +396,23 @@ export interface paths {
         put?: never;
         /** Creates an item; the store assigns its number */
         post: operations["create_item"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/items/batch": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Creates many items, except those whose SKU an item has */
+        post: operations["create_items"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1061,6 +1095,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/stock": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Shows what a hold would get: of some SKUs, or of the items that have changed */
+        get: operations["get_stock"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/tokens": {
         parameters: {
             query?: never;
@@ -1344,6 +1395,11 @@ export interface components {
             reservation?: number | null;
             /**
              * Format: int64
+             * @description The order's present revision. Only a report with a higher one can end this hold.
+             */
+            revision?: number | null;
+            /**
+             * Format: int64
              * @description Seconds until it expires; 900 if left out. The policy sets the maximum.
              */
             ttl_seconds?: number | null;
@@ -1365,6 +1421,7 @@ export interface components {
             /** @description The order's reference. */
             reference: string;
             reservation?: components["schemas"]["Reservation"] | null;
+            stock?: components["schemas"]["Stock"] | null;
         };
         /** @description `GET /v1/channels`. */
         ChannelList: {
@@ -1380,8 +1437,6 @@ export interface components {
              * @description The reported `created_at`, RFC 3339 UTC. Missing if no report has had one.
              */
             created_at?: string | null;
-            /** @description `true` in the reply to a report that was not booked, because it has a lower revision and other lines than this state. */
-            ignored?: boolean;
             /** @description One line for each booked item. That of a removed item has 0 units. */
             lines: components["schemas"]["ChannelOrderLine"][];
             /**
@@ -1398,6 +1453,8 @@ export interface components {
              * @description The highest reported revision.
              */
             revision: number;
+            status?: components["schemas"]["ReportStatus"] | null;
+            stock?: components["schemas"]["Stock"] | null;
             /** @description The reported SKUs that no item has. Nothing is booked for them. */
             unknown_skus: string[];
         };
@@ -1430,6 +1487,24 @@ export interface components {
              * @description Unshipped units that wait for stock.
              */
             waiting: number;
+        };
+        /** @description `GET /v1/channel-orders`. */
+        ChannelOrderPage: {
+            /** @description The cluster in which the index is valid. A restore changes it. */
+            cluster_id: string;
+            /** @description Whether further pages follow. Ask again at once with `next_since`. */
+            has_more?: boolean;
+            /**
+             * Format: int64
+             * @description The log index of these orders.
+             */
+            index: number;
+            /** @description The `since` of the next request. */
+            next_since: string;
+            /** @description The orders, by their number. A page can be empty although further ones follow. */
+            orders: components["schemas"]["ChannelOrder"][];
+            /** @description `true`: the store was restored or replaced after `since`, so this is the first page of the whole list. Report your orders again. */
+            restored?: boolean;
         };
         /** @description The requests of a token that were refused with one code. */
         ChannelRefusal: {
@@ -1464,6 +1539,8 @@ export interface components {
             created_at?: string | null;
             /** @description The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8. */
             customer?: string | null;
+            /** @description `true`: also free the units that the order still holds, as after a cancellation. That ends only a hold with a `revision` below that of this report. */
+            end_hold?: boolean;
             /**
              * Format: date-time
              * @description When the units have moved, RFC 3339 with an offset; without it, now.
@@ -2208,6 +2285,11 @@ export interface components {
             /** @description The counts that have found those units, oldest first. Missing if there are none. */
             withheld_by?: components["schemas"]["WithholdingCount"][];
         };
+        /** @description The reply to a batch of items. */
+        ItemBatchResult: {
+            /** @description One result for each item, in the order of the request. */
+            results: components["schemas"]["ItemResult"][];
+        };
         /** @description `POST /v1/items/{id}/codes`. */
         ItemCodes: {
             /** @description Barcodes or numbers of suppliers, each of 1 to 64 bytes and without `|`. */
@@ -2257,6 +2339,25 @@ export interface components {
             /** @description The `cursor` of the next page; null on the last. */
             next_cursor?: string | null;
         };
+        /** @description What has become of one item of a batch. */
+        ItemResult: {
+            /** @description Why it was refused. */
+            detail?: string | null;
+            /**
+             * Format: int64
+             * @description The number of the new item, or of the one that has the SKU.
+             */
+            item?: number | null;
+            /** @description Its SKU in the request. */
+            sku: string;
+            /** @description Whether the store has the item now. */
+            status: components["schemas"]["ItemResultStatus"];
+        };
+        /**
+         * @description `created`; `exists`: an item has this SKU already, and was not changed; `refused`: see `detail`.
+         * @enum {string}
+         */
+        ItemResultStatus: "created" | "exists" | "refused";
         /** @description A join token without its secret. */
         JoinToken: {
             /**
@@ -2488,6 +2589,8 @@ export interface components {
              * @description `out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together.
              */
             requested?: number | null;
+            /** @description For a hold: its SKU, as the request has written it. */
+            sku?: string | null;
         };
         /** @description A place at which goods lie. */
         Location: {
@@ -2782,6 +2885,11 @@ export interface components {
             topic: string;
             /** @description `false`: orders take no units of it, as for postage and downloads. */
             track_stock?: boolean | null;
+        };
+        /** @description `POST /v1/items/batch`. */
+        NewItemBatch: {
+            /** @description The items, each with a `sku`. */
+            items: components["schemas"]["NewItem"][];
         };
         /** @description `POST /v1/cluster/join-tokens`. */
         NewJoinToken: {
@@ -3858,6 +3966,8 @@ export interface components {
             requested?: number | null;
             /** @description Whether the same request may succeed later. */
             retryable: boolean;
+            /** @description For a hold: the SKU of the refused line, as the request has written it. */
+            sku?: string | null;
             /** @description `wrong_state`: the status of the order or of the reservation. */
             state?: string | null;
             /**
@@ -4004,6 +4114,11 @@ export interface components {
             /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
             unique_reference?: boolean | null;
         };
+        /**
+         * @description `booked`; `booked_in_part`: see `unknown_skus`, and the lines with `waiting` units; `superseded`: nothing was booked, because the store has a higher revision with other lines.
+         * @enum {string}
+         */
+        ReportStatus: "booked" | "booked_in_part" | "superseded";
         /** @description The requests to one node or facade in the last hour. */
         RequestHistory: {
             /** @description One sample for each 5 seconds, oldest first. */
@@ -4310,6 +4425,58 @@ export interface components {
             reference?: string | null;
             /** @description Unless it is `false`, the order gets only one change of this kind with this `reference`. */
             unique_reference?: boolean | null;
+        };
+        /** @description The stock under some SKUs at one log index. */
+        Stock: {
+            /** @description The cluster in which the index is valid. A restore changes it. */
+            cluster_id: string;
+            /** @description Whether further pages follow. Ask again at once with `next_since`. */
+            has_more?: boolean;
+            /**
+             * Format: int64
+             * @description The log index of these numbers. Of two answers from one cluster, keep that with the higher.
+             */
+            index: number;
+            /** @description One line for each SKU. */
+            items: components["schemas"]["StockLine"][];
+            /** @description For the list of changes: the `since` of the next request. Store it with the lines. */
+            next_since?: string | null;
+            /** @description `true`: the store was restored or replaced after `since`, so this is the first page of the whole list. Report your orders again. */
+            restored?: boolean;
+        };
+        /** @description What a new hold finds under a SKU. */
+        StockLine: {
+            /**
+             * Format: int64
+             * @description The units that can be sold without a back-order. 0 if the item is inactive or not tracked.
+             */
+            available: number;
+            /**
+             * Format: int64
+             * @description The units that are promised beyond the stock.
+             */
+            backordered: number;
+            /**
+             * Format: int64
+             * @description The units in the holds of the caller's channel. `available` already lacks them.
+             */
+            held: number;
+            /**
+             * Format: int64
+             * @description The number of its item. Missing if no item has this text.
+             */
+            item?: number | null;
+            /**
+             * Format: int64
+             * @description The most units that a hold gets, with back-orders, and within the limit for each customer.
+             */
+            max_quantity: number;
+            /** @description Whether a hold gets one unit. */
+            orderable: boolean;
+            /** @description The SKU of the request. In a list: the SKU, a code or a former SKU of an item. */
+            sku: string;
+            /** @description Whether the store counts the units of the item. */
+            tracked: boolean;
         };
         /** @description All that one reference has delivered, moved or counted. */
         StockPaper: {
@@ -4754,6 +4921,7 @@ export type ChannelHoldResult = components['schemas']['ChannelHoldResult'];
 export type ChannelList = components['schemas']['ChannelList'];
 export type ChannelOrder = components['schemas']['ChannelOrder'];
 export type ChannelOrderLine = components['schemas']['ChannelOrderLine'];
+export type ChannelOrderPage = components['schemas']['ChannelOrderPage'];
 export type ChannelRefusal = components['schemas']['ChannelRefusal'];
 export type ChannelReport = components['schemas']['ChannelReport'];
 export type ChannelReportLine = components['schemas']['ChannelReportLine'];
@@ -4788,9 +4956,12 @@ export type ImportChange = components['schemas']['ImportChange'];
 export type ImportColumn = components['schemas']['ImportColumn'];
 export type Invalidated = components['schemas']['Invalidated'];
 export type Item = components['schemas']['Item'];
+export type ItemBatchResult = components['schemas']['ItemBatchResult'];
 export type ItemCodes = components['schemas']['ItemCodes'];
 export type ItemLocation = components['schemas']['ItemLocation'];
 export type ItemPage = components['schemas']['ItemPage'];
+export type ItemResult = components['schemas']['ItemResult'];
+export type ItemResultStatus = components['schemas']['ItemResultStatus'];
 export type JoinToken = components['schemas']['JoinToken'];
 export type JournalDay = components['schemas']['JournalDay'];
 export type JournalDays = components['schemas']['JournalDays'];
@@ -4818,6 +4989,7 @@ export type MoneyPolicy = components['schemas']['MoneyPolicy'];
 export type NarrowScope = components['schemas']['NarrowScope'];
 export type NewBatchOrder = components['schemas']['NewBatchOrder'];
 export type NewItem = components['schemas']['NewItem'];
+export type NewItemBatch = components['schemas']['NewItemBatch'];
 export type NewJoinToken = components['schemas']['NewJoinToken'];
 export type NewOrder = components['schemas']['NewOrder'];
 export type NewOrderBatch = components['schemas']['NewOrderBatch'];
@@ -4859,6 +5031,7 @@ export type PurgeStatus = components['schemas']['PurgeStatus'];
 export type PutItem = components['schemas']['PutItem'];
 export type PutLocation = components['schemas']['PutLocation'];
 export type RefundOrder = components['schemas']['RefundOrder'];
+export type ReportStatus = components['schemas']['ReportStatus'];
 export type RequestHistory = components['schemas']['RequestHistory'];
 export type RequestSample = components['schemas']['RequestSample'];
 export type Reservation = components['schemas']['Reservation'];
@@ -4873,6 +5046,8 @@ export type SalesRow = components['schemas']['SalesRow'];
 export type Scope = components['schemas']['Scope'];
 export type SharedCode = components['schemas']['SharedCode'];
 export type ShipOrder = components['schemas']['ShipOrder'];
+export type Stock = components['schemas']['Stock'];
+export type StockLine = components['schemas']['StockLine'];
 export type StockPaper = components['schemas']['StockPaper'];
 export type StockPaperLine = components['schemas']['StockPaperLine'];
 export type StockPaperPage = components['schemas']['StockPaperPage'];
@@ -4957,6 +5132,37 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ChangePage"];
                     "text/event-stream": string;
+                };
+            };
+        };
+    };
+    list_channel_orders: {
+        parameters: {
+            query?: {
+                /** @description The `next_since` of the last reply. Without it, the list has everything. */
+                since?: string;
+                /** @description The maximum number of rows on the page. */
+                limit?: number;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ChannelOrderPage"];
                 };
             };
         };
@@ -5760,6 +5966,30 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Item"];
+                };
+            };
+        };
+    };
+    create_items: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewItemBatch"];
+            };
+        };
+        responses: {
+            /** @description The results, in the order of the request */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ItemBatchResult"];
                 };
             };
         };
@@ -7365,6 +7595,39 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Item"];
+                };
+            };
+        };
+    };
+    get_stock: {
+        parameters: {
+            query?: {
+                /** @description Up to 200 SKUs, separated by commas. Within a SKU, `,` is `%2C` and `%` is `%25`. */
+                skus?: string;
+                /** @description Without `skus`: the maximum number of items on the page. */
+                limit?: number;
+                /** @description The `next_since` of the last reply. Without it, the list has everything. */
+                since?: string;
+                /** @description `linearizable`: the reply reflects every write that was confirmed before the request. `session`: it reflects at least `min_index`. `stale`: it reflects the state of the replica. */
+                consistency?: components["schemas"]["Consistency"];
+                /** @description With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply. */
+                min_index?: number;
+                /** @description With `stale`: the maximum age of the state in milliseconds. The reply reflects every write that was confirmed earlier than that. */
+                max_staleness_ms?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The stock */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Stock"];
                 };
             };
         };

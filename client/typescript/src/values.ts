@@ -1,10 +1,20 @@
 // The values of a request as text. JavaScript would turn a bad one into another value: JSON has
 // `null` for `NaN`, and the store reads `null` as "not given".
 
+/** A body in which each time, and the revision, can also be a `Date`. */
+export type WithDates<Body> = {
+  [Name in keyof Body]: Name extends `${string}_at` | "revision"
+    ? Body[Name] | (NonNullable<Body[Name]> extends string | number ? Date : never)
+    : WithDates<Body[Name]>;
+};
+
 /** The JSON of a body. A field that is `undefined` is left out. */
 export function toJson(body: unknown): string | undefined {
   return JSON.stringify(body, function (this: Record<string, unknown>, name, value: unknown) {
     const given = this[name];
+    if (this === body && name === "revision" && isDate(given)) {
+      value = 1000 * given.getTime();
+    }
     const isLost =
       typeof value === "function" ||
       typeof value === "symbol" ||
@@ -22,6 +32,12 @@ export function toJson(body: unknown): string | undefined {
 
 /** A value for a URL or a header. */
 export function toText(what: string, value: unknown): string {
+  if (isDate(value)) {
+    if (Number.isNaN(value.getTime())) {
+      throw invalid(what, value);
+    }
+    return value.toISOString();
+  }
   const text = String(value);
   const isBadNumber = typeof value === "number" && !Number.isSafeInteger(value);
   if (value == null || isBadNumber || (typeof value === "object" && text.startsWith("[object "))) {
@@ -45,6 +61,16 @@ export function toSegment(what: string, value: unknown): string {
     throw new TypeError(`${what} has only dots, which would name another route`);
   }
   return encodeURIComponent(required(what, value));
+}
+
+/** A SKU for a list that is separated by commas. */
+export function toListed(sku: string): string {
+  return sku.replace(/[%,]/g, encodeURIComponent);
+}
+
+/** Unlike `instanceof`, this also holds for a date from outside the sandbox of a test. */
+function isDate(value: unknown): value is Date {
+  return Object.prototype.toString.call(value) === "[object Date]";
 }
 
 function invalid(what: string, value: unknown): TypeError {

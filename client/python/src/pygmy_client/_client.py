@@ -14,6 +14,7 @@ from ._attempts import Reply
 from ._core import Core, NoReply, Pause, Send, Steps
 from ._operations import Operations
 from ._pools import LoopPools, ProcessPools
+from ._shop import ShopOperations
 from .types import Consistency
 
 T = TypeVar("T")
@@ -22,7 +23,7 @@ Pools = TypeVar("Pools", ProcessPools, LoopPools)
 TIMED_OUT = NoReply("no reply in time", was_sent=True)
 
 
-class _Base(Operations, Generic[Pools]):
+class _Base(ShopOperations, Operations, Generic[Pools]):
     _pools_type: type[Pools]
 
     def __init__(
@@ -42,7 +43,7 @@ class _Base(Operations, Generic[Pools]):
             ca_file: A PEM file with the authorities to trust, in place of those of the system.
                 It means TLS, so an address with `http://` is an error.
             timeout_s: The time for all attempts of a call together.
-            consistency: The level of reads; by default `linearizable`.
+            consistency: The level of reads; by default `linearizable`, and `stale` for stock.
         """
         self._core = Core(urls, token, timeout_s, consistency, needs_tls=bool(ca_file))
         # Loading the authorities of the system is slow, so plain HTTP gets none.

@@ -15,10 +15,11 @@ import threading
 import time
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, NoReturn, TypeAlias, TypeVar
+from typing import Any, TypeAlias, TypeVar
 from urllib.parse import urlsplit
 
 from ._attempts import Attempts, Reply
+from ._deadline import ATTEMPT_MIN_S, Deadline, check_timeout
 from ._echo import is_misdirected, mark
 from ._errors import (
     KEY_FORGOTTEN,
@@ -31,6 +32,7 @@ from ._errors import (
     own_problem,
     refusal,
 )
+from ._values import to_plain
 from .types import Consistency, Problem
 
 CONNECT_S = 2.0
@@ -38,8 +40,6 @@ CONNECT_S = 2.0
 LOOKUP_S = 6.0
 # Longer than the deadline of a facade, which can then wait for the end of an election.
 ATTEMPT_S = 12.0
-# A retry with less time would probably end with an unknown outcome.
-ATTEMPT_MIN_S = 0.1
 # All attempts together while no address accepts a connection.
 UNREACHABLE_S = 2.0
 PAUSE_MIN_S = 0.05
@@ -98,6 +98,8 @@ class Call:
     headers: Mapping[str, str] = field(default_factory=dict)
     wait_s: float = 0
     """The time for which the store delays its reply on purpose."""
+    deadline: Deadline | None = None
+    """In place of the time limit of the client."""
 
 
 class Core:
@@ -115,8 +117,7 @@ class Core:
         self.urls = [_parse(url, needs_tls) for url in listed]
         if len({url.split(":")[0] for url in self.urls}) != 1:
             raise ValueError("name at least one address; all or none must begin with https://")
-        if not 0 < timeout_s < math.inf:
-            raise ValueError(f"timeout_s is {timeout_s}; it must be a positive number")
+        check_timeout(timeout_s)
         self._headers = {"Accept": "application/json"}
         if token is not None:
             if not re.fullmatch("[!-~]+", token.strip()):
@@ -140,7 +141,7 @@ class Core:
 
     def call(self, call: Call, since: Date | None = None) -> Steps[Reply]:
         """Sends a call until it has a final reply or its time is over. `since` makes it a retry."""
-        deadline = time.monotonic() + self._timeout_s + call.wait_s
+        deadline = call.deadline or Deadline(self._timeout_s + call.wait_s, is_rationed=False)
         if call.method == "GET":
             _check_path(call.path)
             if conflict := (yield from self._compare_clusters(deadline)):
@@ -155,7 +156,7 @@ class Core:
     def prepare(self, call: Call) -> Steps[PendingWrite]:
         """Dates a write without sending it."""
         call, key = _checked_write(call)
-        deadline = time.monotonic() + self._timeout_s
+        deadline = Deadline(self._timeout_s, is_rationed=False)
         if conflict := (yield from self._compare_clusters(deadline)):
             raise refusal(conflict)
         # The known date may be from before a restore, and a retry cannot renew it.
@@ -191,7 +192,7 @@ class Core:
         return CONNECT_S + LOOKUP_S if has_lookup else CONNECT_S
 
     def _write(
-        self, call: Call, key: str, since: Date | None, is_shared: bool, deadline: float
+        self, call: Call, key: str, since: Date | None, is_shared: bool, deadline: Deadline
     ) -> Steps[Reply]:
         conflict = yield from self._compare_clusters(deadline)
         # Other calls may have removed or replaced the remembered date by now.
@@ -211,15 +212,15 @@ class Core:
                 with self._lock:
                     self._unsettled.pop(key, None)
 
-    def _retry(self, call: Call, attempts: Attempts | None, deadline: float) -> Steps[Reply]:
+    def _retry(self, call: Call, attempts: Attempts | None, deadline: Deadline) -> Steps[Reply]:
         headers = {**self._headers, **_headers_of(call)}
         body = None if call.body is None else json.dumps(call.body, separators=(",", ":")).encode()
-        pause, limit = PAUSE_MIN_S, min(deadline, time.monotonic() + UNREACHABLE_S)
+        pause, limit = PAUSE_MIN_S, min(deadline.at, time.monotonic() + UNREACHABLE_S)
         untried = len(self.urls)
         while True:
             address, untried = self._current, untried - 1
             url = self.urls[address]
-            timeout_s = _within(deadline, ATTEMPT_S + call.wait_s)
+            timeout_s = deadline.within(ATTEMPT_S + call.wait_s, parts=2 if untried > 0 else 1)
             marked = headers | mark(call.method, url + call.path)
             dated = marked | attempts.begin() if attempts else marked
             connect_s = self._connect_s(address, untried)
@@ -241,11 +242,11 @@ class Core:
                 raise self._error(call, attempts, url, reply)
             is_reply = isinstance(reply, Reply)
             if is_reply or reply.was_sent:
-                limit = deadline
+                limit = deadline.at
             if not (is_reply and reply.status == 429 and reply.problem):
                 self._leave(address)
             after = min(reply.number("retry-after") or 0, PAUSE_MAX_S) if is_reply else 0
-            left = (deadline if untried > 0 else limit) - time.monotonic()
+            left = (deadline.at if untried > 0 else limit) - time.monotonic()
             if left <= max(after, pause) + ATTEMPT_MIN_S:
                 raise self._error(call, attempts, url, reply)
             yield Pause(max(after, pause * random.uniform(0.5, 1)))
@@ -292,15 +293,15 @@ class Core:
         index, cluster = self._unsettled.get(key, since)
         return min(since[0], index), since[1] or cluster
 
-    def _request_date(self, deadline: float) -> Steps[None]:
+    def _request_date(self, deadline: Deadline) -> Steps[None]:
         """Requests a log index from the first address that is reachable."""
         for untried in reversed(range(len(self.urls))):
             address, now = self._current, time.monotonic()
-            if now >= deadline:
+            if now >= deadline.at:
                 break
             # Without an index, a retry may be refused. So the last address gets more time.
             connect_s = self._connect_s(address, untried)
-            timeout_s = _within(deadline, connect_s if untried else (deadline - now) / 2)
+            timeout_s = deadline.within(connect_s if untried else (deadline.at - now) / 2, parts=2)
             livez = f"{self.urls[address]}/livez"
             reply = yield Send("HEAD", livez, timeout_s, connect_s=connect_s)
             if isinstance(reply, Reply) and reply.status < 500:
@@ -308,7 +309,7 @@ class Core:
                 break
             self._leave(address)
 
-    def _compare_clusters(self, deadline: float) -> Steps[Problem | None]:
+    def _compare_clusters(self, deadline: Deadline) -> Steps[Problem | None]:
         """Refuses addresses of different clusters, which may run side by side after a restore."""
         is_due = self._has_moved and time.monotonic() - self._checked_at >= CHECK_INTERVAL_S
         if len(self.urls) == 1 or not is_due:
@@ -319,7 +320,7 @@ class Core:
         for url in self.urls[self._current :] + self.urls[: self._current]:
             if time.monotonic() > limit:
                 break
-            timeout_s = _within(deadline, STATUS_S)
+            timeout_s = deadline.within(STATUS_S, parts=2 * len(self.urls))
             reply = yield Send("GET", f"{url}/v1/cluster", timeout_s, self._headers)
             if isinstance(reply, Reply) and (cluster := (reply.document or {}).get("cluster_id")):
                 clusters[url] = str(cluster)
@@ -348,12 +349,7 @@ def _checked_write(call: Call) -> tuple[Call, str]:
     key = secrets.token_hex(16) if call.key is None else call.key
     if not re.fullmatch("[!-~]{1,255}", key):
         raise ValueError("the idempotency key must be 1 to 255 visible ASCII characters")
-    body = json.loads(json.dumps(call.body), parse_float=_no_float, parse_constant=_no_float)
-    return replace(call, key=key, body=body), key
-
-
-def _no_float(text: str) -> NoReturn:
-    raise ValueError(f"the body has the number {text}; use integers, and cents for amounts")
+    return replace(call, key=key, body=to_plain(call.body)), key
 
 
 def _parse(text: str, needs_tls: bool) -> str:
@@ -374,10 +370,6 @@ def _has_host_name(url: str) -> bool:
     except ValueError:
         return True
     return False
-
-
-def _within(deadline: float, seconds: float) -> float:
-    return max(min(seconds, deadline - time.monotonic()), ATTEMPT_MIN_S)
 
 
 def _has_order_keys(call: Call) -> bool:

@@ -61,8 +61,13 @@ class OutcomeUnknown(PygmyError):
 
     outcome = "unknown"
 
-    def __init__(self, message: str, problem: Problem | None, pending: PendingWrite) -> None:
+    def __init__(
+        self, message: str, problem: Problem | None = None, pending: PendingWrite | None = None
+    ) -> None:
+        """Only a test leaves out `pending`. It then gets a write that `resume` does not send."""
         super().__init__(message, problem)
+        if pending is None:
+            pending = PendingWrite(method="", path="", body=None, if_version=None, key="", since=0)
         self.args = (message, problem, pending)
         self.pending = pending
 
@@ -76,6 +81,22 @@ class Refused(PygmyError):
     """The store refused the request. No attempt took effect, and none will."""
 
     problem: Problem
+
+    def __init__(
+        self, message: str, problem: Problem | None = None, *, sku: str | None = None
+    ) -> None:
+        """A test needs no problem: `OutOfStock("sold out", sku="LAMP")` has a code and a line."""
+        if problem is None:
+            codes = (code for code, kind in _REFUSALS.items() if isinstance(self, kind))
+            problem = own_problem(400, next(codes, "refused"), "Refused", message)
+        if sku is not None:
+            problem = {**problem, "line": 0, "item": 0, "sku": sku}
+        super().__init__(message, problem)
+
+    @property
+    def sku(self) -> str | None:
+        """The first SKU for which a hold is refused, as the call has written it."""
+        return self.problem.get("sku")
 
     @property
     def lines(self) -> list[LineProblem]:

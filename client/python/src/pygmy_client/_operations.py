@@ -1,32 +1,23 @@
-"""The methods of both clients. The fields of a body or a query are keyword arguments."""
+"""The methods of both clients, except those of `_shop`.
+
+The fields of a body or a query are keyword arguments.
+"""
 
 import re
 from collections.abc import Iterable, Mapping
+from datetime import datetime
 from typing import Any, Literal, NotRequired, TypedDict, Unpack
-from urllib.parse import quote, urlencode
 
 from . import types as t
 from ._binding import Listing, Operation, Pages
-from ._core import Call, Core, Steps
+from ._core import Call, Steps
 from ._errors import PendingWrite, Refused, own_problem, refusal
+from ._requests import Requests
+from ._values import listed_sku, required, to_path, to_text, with_query
 
 # The store replies to a request for changes after this time if there is none.
 FEED_WAIT_MS = 5000
 FEED_LIMIT = 1000
-# The parameters that may be None. Any other one selects rows, so None is probably a missing value,
-# such as the name of a guest.
-_UNSET_PARAMETERS = {
-    "consistency",
-    "cursor",
-    "dry_run",
-    "from",
-    "limit",
-    "max_staleness_ms",
-    "min_index",
-    "sort",
-    "time_zone",
-    "to",
-}
 
 
 class Position(TypedDict):
@@ -51,15 +42,13 @@ class TransferFields(TypedDict):
     reference: NotRequired[str | None]
     unique_reference: NotRequired[bool | None]
     already_moved: NotRequired[bool]
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     replace: NotRequired[bool]
     undo: NotRequired[bool]
 
 
-class Operations:
+class Operations(Requests):
     """A write takes its idempotency `key`, or generates one. `if_version` sets `If-Match`."""
-
-    _core: Core
 
     @property
     def session_index(self) -> int:
@@ -84,7 +73,7 @@ class Operations:
         """Sends JSON to any route below `/v1/`, with the same retries as the other methods."""
         if method == "GET":
             return self._read(path, query or {})
-        return self._write(method, _with_query(path, query or {}), body, key, if_version)
+        return self._write(method, with_query(path, query or {}), body, key, if_version)
 
     @Operation
     def prepare(
@@ -98,7 +87,7 @@ class Operations:
         if_version: int | None = None,
     ) -> Steps[PendingWrite]:
         """Returns a write of `request` without sending it. Store it, and pass it to `resume`."""
-        call = Call(method, _with_query(path, query or {}), body, key, if_version)
+        call = Call(method, with_query(path, query or {}), body, key, if_version)
         return self._core.prepare(call)
 
     @Operation
@@ -118,18 +107,17 @@ class Operations:
     @Operation
     def get_item(self, item: int, /) -> Steps[t.Item]:
         """Reads an item."""
-        return self._read(_path("items", item), {})
+        return self._read(to_path("items", item), {})
 
     @Operation
     def get_items(self, ids: Iterable[int], /) -> Steps[list[t.Item]]:
         """Reads the items of a cart at one log index, in this order, without the unknown ones."""
-        return self._read_items("ids", (_text("an item", item) for item in ids))
+        return self._read_items("ids", (to_text("an item", item) for item in ids))
 
     @Operation
     def get_items_by_sku(self, skus: Iterable[str], /) -> Steps[list[t.Item]]:
         """Does the same as `get_items` for SKUs."""
-        escaped = (_text("a SKU", sku).replace("%", "%25").replace(",", "%2C") for sku in skus)
-        return self._read_items("skus", escaped)
+        return self._read_items("skus", (listed_sku(to_text("a SKU", sku)) for sku in skus))
 
     @Listing
     def list_items(self, **query: Unpack[t.ListItemsParametersQuery]) -> Pages[t.Item]:
@@ -152,12 +140,12 @@ class Operations:
         **body: Unpack[t.PatchItem],
     ) -> Steps[t.Item]:
         """Changes the given fields of an item."""
-        return self._write("PATCH", _path("items", item), body, key, if_version)
+        return self._write("PATCH", to_path("items", item), body, key, if_version)
 
     @Operation
     def patch_item_by_sku(
         self,
-        sku: str,
+        present_sku: str,
         /,
         *,
         key: str | None = None,
@@ -165,14 +153,14 @@ class Operations:
         **body: Unpack[t.PatchItem],
     ) -> Steps[t.Item]:
         """Does the same as `patch_item` for the item with this SKU."""
-        return self._write("PATCH", _path("skus", sku), body, key, if_version)
+        return self._write("PATCH", to_path("skus", present_sku), body, key, if_version)
 
     @Operation
     def add_item_codes(
         self, item: int, /, *, key: str | None = None, **body: Unpack[t.ItemCodes]
     ) -> Steps[t.Item]:
         """Gives an item further barcodes, or numbers of its suppliers."""
-        return self._write("POST", _path("items", item, "codes"), body, key)
+        return self._write("POST", to_path("items", item, "codes"), body, key)
 
     @Operation
     def change_stock(
@@ -185,21 +173,21 @@ class Operations:
         **body: Unpack[t.ChangeStock],
     ) -> Steps[t.Item]:
         """Adds units, or sets their number."""
-        return self._write("POST", _path("items", item, "stock"), body, key, if_version)
+        return self._write("POST", to_path("items", item, "stock"), body, key, if_version)
 
     @Operation
     def book_delivery(
         self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
     ) -> Steps[t.StockReport]:
         """Adds the units of all lines, or of none. Each item is booked once for the `reference`."""
-        return self._write("POST", _with_query("/v1/deliveries", {"dry_run": dry_run}), body, key)
+        return self._write("POST", with_query("/v1/deliveries", {"dry_run": dry_run}), body, key)
 
     @Operation
     def book_count(
         self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
     ) -> Steps[t.StockReport]:
         """Sets the units on hand, and keeps the movements after `happened_at`."""
-        return self._write("POST", _with_query("/v1/counts", {"dry_run": dry_run}), body, key)
+        return self._write("POST", with_query("/v1/counts", {"dry_run": dry_run}), body, key)
 
     @Operation
     def book_transfer(
@@ -211,7 +199,7 @@ class Operations:
         **body: Unpack[TransferFields],
     ) -> Steps[t.StockReport]:
         """Moves the units of all lines, or of none. `from_` is the field `from`."""
-        path = _with_query("/v1/transfers", {"dry_run": dry_run})
+        path = with_query("/v1/transfers", {"dry_run": dry_run})
         return self._write("POST", path, {"from": from_, **body}, key)
 
     @Operation
@@ -219,7 +207,7 @@ class Operations:
         self, *, key: str | None = None, dry_run: bool = False, **body: Unpack[t.StockSheet]
     ) -> Steps[t.StockReport]:
         """Sets the units that a location keeps out of `available`."""
-        path = _with_query("/v1/safety-stocks", {"dry_run": dry_run})
+        path = with_query("/v1/safety-stocks", {"dry_run": dry_run})
         return self._write("POST", path, body, key)
 
     @Listing
@@ -256,12 +244,12 @@ class Operations:
         self, name: str, /, *, key: str | None = None, **body: Unpack[t.PutLocation]
     ) -> Steps[t.Location]:
         """Creates or replaces a location."""
-        return self._write("PUT", _path("locations", name), body, key)
+        return self._write("PUT", to_path("locations", name), body, key)
 
     @Operation
     def delete_location(self, name: str, /, *, key: str | None = None) -> Steps[None]:
         """Removes a location. That is refused while it holds goods, or a token has it."""
-        return self._write("DELETE", _path("locations", name), None, key)
+        return self._write("DELETE", to_path("locations", name), None, key)
 
     @Operation
     def reserve(
@@ -281,7 +269,7 @@ class Operations:
         **body: Unpack[t.ReservationLines],
     ) -> Steps[t.Reservation]:
         """Replaces the lines of a reservation in one step. A refusal keeps the old ones."""
-        path = _path("reservations", reservation, "lines")
+        path = to_path("reservations", reservation, "lines")
         return self._write("PUT", path, body, key, if_version)
 
     @Operation
@@ -295,7 +283,7 @@ class Operations:
         **body: Unpack[t.ExtendReservation],
     ) -> Steps[t.Reservation]:
         """Lets a reservation expire `ttl_seconds` from now."""
-        path = _path("reservations", reservation, "extend")
+        path = to_path("reservations", reservation, "extend")
         return self._write("POST", path, body, key, if_version)
 
     @Operation
@@ -309,7 +297,7 @@ class Operations:
         **body: Unpack[t.ConfirmReservation],
     ) -> Steps[t.Order]:
         """Sells the units of a reservation."""
-        path = _path("reservations", reservation, "confirm")
+        path = to_path("reservations", reservation, "confirm")
         return self._write("POST", path, body, key, if_version)
 
     @Operation
@@ -317,12 +305,12 @@ class Operations:
         self, reservation: int, /, *, key: str | None = None, if_version: int | None = None
     ) -> Steps[t.Reservation]:
         """Ends a reservation, so that its units can be sold again."""
-        return self._write("DELETE", _path("reservations", reservation), None, key, if_version)
+        return self._write("DELETE", to_path("reservations", reservation), None, key, if_version)
 
     @Operation
     def get_reservation(self, reservation: int, /) -> Steps[t.Reservation]:
         """Reads a reservation."""
-        return self._read(_path("reservations", reservation), {})
+        return self._read(to_path("reservations", reservation), {})
 
     @Listing
     def list_reservations(
@@ -347,7 +335,7 @@ class Operations:
         **body: Unpack[t.EditOrder],
     ) -> Steps[t.Order]:
         """Adds units to an order and removes unshipped ones, all or nothing."""
-        return self._write("POST", _path("orders", order, "edit"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "edit"), body, key, if_version)
 
     @Operation
     def ship(
@@ -360,7 +348,7 @@ class Operations:
         **body: Unpack[t.ShipOrder],
     ) -> Steps[t.Order]:
         """Ships the given lines of an order, or all that are left."""
-        return self._write("POST", _path("orders", order, "ship"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "ship"), body, key, if_version)
 
     @Operation
     def unship(
@@ -373,7 +361,7 @@ class Operations:
         **body: Unpack[t.UnshipOrder],
     ) -> Steps[t.Order]:
         """Takes a shipment back. Its units are on the shelf again, and belong to the order."""
-        return self._write("POST", _path("orders", order, "unship"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "unship"), body, key, if_version)
 
     @Operation
     def cancel_order(
@@ -386,7 +374,7 @@ class Operations:
         **body: Unpack[t.CancelOrder],
     ) -> Steps[t.Order]:
         """Cancels an order, or the units in `lines`, and frees the unshipped units."""
-        return self._write("POST", _path("orders", order, "cancel"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "cancel"), body, key, if_version)
 
     @Operation
     def return_order(
@@ -399,7 +387,7 @@ class Operations:
         **body: Unpack[t.ReturnOrder],
     ) -> Steps[t.Order]:
         """Takes back units of an order, or refunds an amount."""
-        return self._write("POST", _path("orders", order, "return"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "return"), body, key, if_version)
 
     @Operation
     def return_without_order(
@@ -419,16 +407,16 @@ class Operations:
         **body: Unpack[t.RefundOrder],
     ) -> Steps[t.Order]:
         """Refunds lines, the shipping or an amount, and moves no goods."""
-        return self._write("POST", _path("orders", order, "refund"), body, key, if_version)
+        return self._write("POST", to_path("orders", order, "refund"), body, key, if_version)
 
     @Operation
     def get_order(self, order: int, /) -> Steps[t.Order]:
         """Reads an order."""
-        return self._read(_path("orders", order), {})
+        return self._read(to_path("orders", order), {})
 
     @Listing
     def list_orders(
-        self, *, from_: str | None = None, **query: Unpack[t.ListOrdersParametersQuery]
+        self, *, from_: str | datetime | None = None, **query: Unpack[t.ListOrdersParametersQuery]
     ) -> Pages[t.Order]:
         """Iterates over the matching orders. `from_` is the parameter `from`."""
         return self._pages("/v1/orders", "orders", {"from": from_, **query})
@@ -439,49 +427,30 @@ class Operations:
         name: str,
         /,
         *,
-        from_: str | None = None,
+        from_: str | datetime | None = None,
         **query: Unpack[t.ListOrdersParametersQuery],
     ) -> Pages[t.Order]:
         """Iterates over the orders of the customer with this name. A missing name is an error."""
-        customer = _required("the customer", name)
+        customer = required("the customer", name)
         return self._pages("/v1/orders", "orders", {"from": from_, **query, "customer": customer})
-
-    @Operation
-    def hold_channel_order(
-        self, reference: str, /, *, key: str | None = None, **body: Unpack[t.ChannelHold]
-    ) -> Steps[t.ChannelHoldResult]:
-        """Holds what another system's order lacks of these totals. Empty lines release the hold."""
-        return self._write("PUT", _path("channel-orders", reference, "hold"), body, key)
-
-    @Operation
-    def report_channel_order(
-        self, reference: str, /, *, key: str | None = None, **body: Unpack[t.ChannelReport]
-    ) -> Steps[t.ChannelOrder]:
-        """Books the present state of another system's order. An older revision changes nothing."""
-        return self._write("PUT", _path("channel-orders", reference), body, key)
-
-    @Operation
-    def get_channel_order(self, reference: str, /) -> Steps[t.ChannelOrder]:
-        """Reads the booked state of another system's order."""
-        return self._read(_path("channel-orders", reference), {})
 
     @Listing
     def list_journal(
-        self, *, from_: str | None = None, **query: Unpack[t.ListJournalParametersQuery]
+        self, *, from_: str | datetime | None = None, **query: Unpack[t.ListJournalParametersQuery]
     ) -> Pages[t.JournalRow]:
         """Iterates over sales and refunds. `from_` is the parameter `from`."""
         return self._pages("/v1/journal", "rows", {"from": from_, **query})
 
     @Listing
     def list_sales(
-        self, *, from_: str | None = None, **query: Unpack[t.GetSalesParametersQuery]
+        self, *, from_: str | datetime | None = None, **query: Unpack[t.GetSalesParametersQuery]
     ) -> Pages[t.SalesRow]:
         """Iterates over units and money of a period, `by` item, channel, location or day."""
         return self._pages("/v1/sales", "rows", {"from": from_, **query})
 
     @Operation
     def get_sales(
-        self, *, from_: str | None = None, **query: Unpack[t.GetSalesParametersQuery]
+        self, *, from_: str | datetime | None = None, **query: Unpack[t.GetSalesParametersQuery]
     ) -> Steps[t.SalesReport]:
         """Reads one page of `list_sales`, with the `totals` of all pages."""
         return self._read("/v1/sales", {"from": from_, **query})
@@ -524,12 +493,12 @@ class Operations:
     ) -> Steps[FeedPage]:
         query: dict[str, object] = {"limit": FEED_LIMIT, "wait_ms": wait_ms}
         if position:
-            query["after"] = _required("`after` of the position", position["after"])
+            query["after"] = required("`after` of the position", position["after"])
         if listed := ",".join(kinds):
             query["kinds"] = listed
         if location is not None:
             query["location"] = location
-        path = _with_query("/v1/changes", query)
+        path = with_query("/v1/changes", query)
         detail = "The store was restored or replaced, so the position of this feed is not valid."
         restored = own_problem(410, "history_gone", "History gone", detail)
         try:
@@ -544,27 +513,12 @@ class Operations:
         reached = Position(cluster=cluster, after=page["next_after"])
         return FeedPage(changes=page["changes"], position=reached)
 
-    def _read(self, path: str, query: Mapping[str, object]) -> Steps[Any]:
-        headers = {}
-        consistency = query.get("consistency") or self._core.consistency
-        if consistency:
-            headers["Pygmy-Consistency"] = str(consistency)
-        if consistency == "session" and query.get("min_index") is None:
-            headers["Pygmy-Min-Index"] = str(self.session_index)
-        call = Call("GET", _with_query(path, {**query, "consistency": None}), headers=headers)
-        return (yield from self._core.call(call)).document
-
     def _read_items(self, parameter: str, names: Iterable[object]) -> Steps[list[t.Item]]:
         # The store ignores an empty parameter, and would list all items.
         if not (listed := ",".join(map(str, names))):
             return []
         page: t.ItemPage = yield from self._read("/v1/items", {parameter: listed})
         return page["items"]
-
-    def _write(
-        self, method: str, path: str, body: object, key: str | None, if_version: int | None = None
-    ) -> Steps[Any]:
-        return (yield from self._core.call(Call(method, path, body, key, if_version))).document
 
     def _pages(self, path: str, rows: str, query: Mapping[str, object]) -> Pages[Any]:
         following: Mapping[str, object] | None = query
@@ -579,38 +533,3 @@ class Operations:
             return list(page[rows])
 
         return next_page
-
-
-def _text(what: str, value: object) -> str:
-    """Returns a value for a URL, which would otherwise have `None` or `nan` as a name."""
-    if value is None or isinstance(value, bool | float):
-        raise ValueError(f"{what} is {value!r}; it must be an integer or a string")
-    return str(value)
-
-
-def _required(what: str, value: object) -> str:
-    if not (text := _text(what, value)).strip():
-        raise ValueError(f"{what} is empty; it needs a value")
-    return text
-
-
-def _path(*segments: object) -> str:
-    texts = [_required("a part of the path", segment) for segment in segments]
-    if {".", ".."}.intersection(texts):
-        raise ValueError("a part of the path has only dots, which would name another route")
-    return "/v1/" + "/".join(quote(text, safe="") for text in texts)
-
-
-def _with_query(path: str, query: Mapping[str, object]) -> str:
-    for name, value in query.items():
-        if value is None and name not in _UNSET_PARAMETERS:
-            raise ValueError(
-                f"{name} is None, so nothing was sent: without this filter the store would return "
-                "all rows. Give it a value, or leave the argument out"
-            )
-    given = {
-        name: str(value).lower() if isinstance(value, bool) else _text(name, value)
-        for name, value in query.items()
-        if value is not None
-    }
-    return f"{path}{'&' if '?' in path else '?'}{urlencode(given)}" if given else path

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
@@ -77,7 +78,7 @@ class ChangeStock(TypedDict):
 
     delta: NotRequired[int | None]
     """Units to add, or to remove if negative."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     location: NotRequired[str | None]
     """Where it has happened; by default at the token's location."""
@@ -141,7 +142,7 @@ class ChannelRefusal(TypedDict):
 class ChannelReportLine(TypedDict):
     """The units of a SKU. Its lines add up, and their sums have `restocked` ≤ `shipped` ≤ `quantity`."""
 
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When all shipped and restocked units of this line have moved, RFC 3339 with an offset."""
     location: NotRequired[str | None]
     """Where all shipped and restocked units of this line have moved."""
@@ -414,6 +415,10 @@ class ItemLocation(TypedDict):
     """Units that have left although the books did not have them. Missing if there are none."""
 
 
+ItemResultStatus: TypeAlias = Literal['created', 'exists', 'refused']
+"""`created`; `exists`: an item has this SKU already, and was not changed; `refused`: see `detail`."""
+
+
 class JournalDay(TypedDict):
     """The sums of one day in one currency."""
 
@@ -538,6 +543,8 @@ class LineProblem(TypedDict):
     """`price_changed`: the current price of the item, in cents."""
     requested: NotRequired[int | None]
     """`out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together."""
+    sku: NotRequired[str | None]
+    """For a hold: its SKU, as the request has written it."""
 
 
 class Location(TypedDict):
@@ -717,6 +724,13 @@ class NewItem(TypedDict):
     """The topic it is listed under. At most 200 bytes in UTF-8."""
     track_stock: NotRequired[bool | None]
     """`false`: orders take no units of it, as for postage and downloads."""
+
+
+class NewItemBatch(TypedDict):
+    """`POST /v1/items/batch`."""
+
+    items: list[NewItem]
+    """The items, each with a `sku`."""
 
 
 class NewJoinToken(TypedDict):
@@ -1162,6 +1176,10 @@ class PutLocation(TypedDict):
     """Whether `new_goods` is `false` by default. Unchanged if left out. Until a location gets it, it has that of `main`, which at first is `true`."""
 
 
+ReportStatus: TypeAlias = Literal['booked', 'booked_in_part', 'superseded']
+"""`booked`; `booked_in_part`: see `unknown_skus`, and the lines with `waiting` units; `superseded`: nothing was booked, because the store has a higher revision with other lines."""
+
+
 class RequestSample(TypedDict):
     """The requests of one interval. Percentiles are estimated from a histogram, and null without requests."""
 
@@ -1327,7 +1345,7 @@ class ShipOrder(TypedDict):
 
     already_shipped: NotRequired[bool]
     """`true`: the parcel has left, so units that wait for stock are accepted, too."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The shipped units. Without lines, all that are not shipped yet."""
@@ -1337,6 +1355,27 @@ class ShipOrder(TypedDict):
     """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
     unique_reference: NotRequired[bool | None]
     """Unless it is `false`, the order gets only one change of this kind with this `reference`."""
+
+
+class StockLine(TypedDict):
+    """What a new hold finds under a SKU."""
+
+    available: int
+    """The units that can be sold without a back-order. 0 if the item is inactive or not tracked."""
+    backordered: int
+    """The units that are promised beyond the stock."""
+    held: int
+    """The units in the holds of the caller's channel. `available` already lacks them."""
+    item: NotRequired[int | None]
+    """The number of its item. Missing if no item has this text."""
+    max_quantity: int
+    """The most units that a hold gets, with back-orders, and within the limit for each customer."""
+    orderable: bool
+    """Whether a hold gets one unit."""
+    sku: str
+    """The SKU of the request. In a list: the SKU, a code or a former SKU of an item."""
+    tracked: bool
+    """Whether the store counts the units of the item."""
 
 
 class StockPaperLine(TypedDict):
@@ -1412,7 +1451,7 @@ class StockReportLine(TypedDict):
 class StockSheetLine(TypedDict):
     """Delivered or counted units of an item."""
 
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """For a count: when this item was counted; without it, at the time of the request."""
     item: NotRequired[int | None]
     """The item number. Either `item` or `sku` names the item."""
@@ -1499,7 +1538,7 @@ Transfer = TypedDict(
     {
         'already_moved': NotRequired[bool],
         'from': str,
-        'happened_at': NotRequired[str | None],
+        'happened_at': NotRequired[str | datetime | None],
         'lines': list[StockSheetLine],
         'reference': NotRequired[str | None],
         'replace': NotRequired[bool],
@@ -1570,6 +1609,31 @@ WriteOutcome: TypeAlias = Literal['applied', 'not_applied', 'unknown']
 """Whether a write took effect."""
 
 
+class ChannelReportFields(TypedDict):
+    """The arguments of `report_channel_order`."""
+
+    baseline: NotRequired[bool]
+    """`true`: if this is the first report, its shipped and restocked units move no stock."""
+    created_at: NotRequired[str | datetime | None]
+    """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
+    customer: NotRequired[str | None]
+    """The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8."""
+    end_hold: NotRequired[bool]
+    """`true`: also free the units that the order still holds, as after a cancellation. That ends only a hold with a `revision` below that of this report."""
+    happened_at: NotRequired[str | datetime | None]
+    """When the units have moved, RFC 3339 with an offset; without it, now."""
+    lines: list[ChannelReportLine]
+    """All lines. A missing SKU has 0 units, also shipped ones."""
+    location: NotRequired[str | None]
+    """Where the units move that this report changes; without it, where the order is bound, or at the location of the token."""
+    pickup_location: NotRequired[str | None]
+    """Binds the unshipped units to this location, or with null to the pool. Without it, an open order stays where it is, and another one is bound like its hold."""
+    reservation: NotRequired[int | None]
+    """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it."""
+    revision: int | datetime
+    """A number that rises with each change of the order. An older report changes nothing."""
+
+
 class BackupParametersQuery(TypedDict):
     consistency: NotRequired[Consistency]
     min_index: NotRequired[int]
@@ -1585,6 +1649,14 @@ class ListChangesParametersQuery(TypedDict):
     actor: NotRequired[str]
     channel: NotRequired[str]
     location: NotRequired[str]
+
+
+class ListChannelOrdersParametersQuery(TypedDict):
+    since: NotRequired[str]
+    limit: NotRequired[int]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
 
 
 class GetChannelOrderParametersQuery(TypedDict):
@@ -1631,13 +1703,13 @@ class ListCountsParametersQuery(TypedDict):
 class BookCountParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     reference: NotRequired[str]
-    happened_at: NotRequired[str]
+    happened_at: NotRequired[str | datetime]
     map: NotRequired[str]
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
     decimal: NotRequired[Literal['point', 'comma']]
     location: NotRequired[str]
-    saved_at: NotRequired[str]
+    saved_at: NotRequired[str | datetime]
     part: NotRequired[str]
     full: NotRequired[bool]
     cursor: NotRequired[str]
@@ -1658,7 +1730,7 @@ class ListDeliveriesParametersQuery(TypedDict):
 class BookDeliveryParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     reference: NotRequired[str]
-    happened_at: NotRequired[str]
+    happened_at: NotRequired[str | datetime]
     map: NotRequired[str]
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
@@ -1679,8 +1751,8 @@ ExportParametersQuery = TypedDict(
                 'items', 'orders', 'journal', 'ledger', 'sales', 'stock', 'differences'
             ]
         ],
-        'from': NotRequired[str],
-        'to': NotRequired[str],
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
         'reference': NotRequired[str],
         'time_zone': NotRequired[str],
         'for': NotRequired[Literal['exchange', 'spreadsheet']],
@@ -1792,14 +1864,14 @@ class GetItemPricesParametersQuery(TypedDict):
 
 class DismissWithheldParametersQuery(TypedDict):
     location: NotRequired[str]
-    happened_at: NotRequired[str]
+    happened_at: NotRequired[str | datetime]
 
 
 ListJournalParametersQuery = TypedDict(
     'ListJournalParametersQuery',
     {
-        'from': NotRequired[str],
-        'to': NotRequired[str],
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
@@ -1816,8 +1888,8 @@ ListJournalParametersQuery = TypedDict(
 ListJournalDaysParametersQuery = TypedDict(
     'ListJournalDaysParametersQuery',
     {
-        'from': NotRequired[str],
-        'to': NotRequired[str],
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
@@ -1850,8 +1922,8 @@ ListOrdersParametersQuery = TypedDict(
         'reference': NotRequired[str],
         'status': NotRequired[Literal['placed', 'cancelled']],
         'label': NotRequired[str],
-        'from': NotRequired[str],
-        'to': NotRequired[str],
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
         'time_zone': NotRequired[str],
         'sort': NotRequired[Literal['id', '-id']],
         'actor': NotRequired[str],
@@ -1930,7 +2002,7 @@ class GetReservationParametersQuery(TypedDict):
 class SetSafetyStocksParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     reference: NotRequired[str]
-    happened_at: NotRequired[str]
+    happened_at: NotRequired[str | datetime]
     map: NotRequired[str]
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
@@ -1941,8 +2013,8 @@ class SetSafetyStocksParametersQuery(TypedDict):
 GetSalesParametersQuery = TypedDict(
     'GetSalesParametersQuery',
     {
-        'from': NotRequired[str],
-        'to': NotRequired[str],
+        'from': NotRequired[str | datetime],
+        'to': NotRequired[str | datetime],
         'time_zone': NotRequired[str],
         'actor': NotRequired[str],
         'channel': NotRequired[str],
@@ -1959,6 +2031,15 @@ GetSalesParametersQuery = TypedDict(
 
 class PatchItemOfSkuParametersQuery(TypedDict):
     take: NotRequired[bool]
+
+
+class GetStockParametersQuery(TypedDict):
+    skus: NotRequired[str]
+    limit: NotRequired[int]
+    since: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
 
 
 class ListTokensParametersQuery(TypedDict):
@@ -1989,7 +2070,7 @@ BookTransferParametersQuery = TypedDict(
     {
         'dry_run': NotRequired[bool],
         'reference': NotRequired[str],
-        'happened_at': NotRequired[str],
+        'happened_at': NotRequired[str | datetime],
         'map': NotRequired[str],
         'encoding': NotRequired[str],
         'decimal': NotRequired[Literal['point', 'comma']],
@@ -2015,7 +2096,7 @@ class VerifyParametersQuery(TypedDict):
 class CancelOrder(TypedDict):
     """`POST /v1/orders/{id}/cancel`."""
 
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """Only these unshipped units; the order stays placed. Without it, the whole order."""
@@ -2036,7 +2117,7 @@ class CancelOrder(TypedDict):
 class ChannelHold(TypedDict):
     """`PUT /v1/channel-orders/{reference}/hold`."""
 
-    created_at: NotRequired[str | None]
+    created_at: NotRequired[str | datetime | None]
     """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
     customer: NotRequired[str | None]
     """The customer, for the limits of items. At most 200 bytes in UTF-8."""
@@ -2048,37 +2129,10 @@ class ChannelHold(TypedDict):
     """Binds the units to this location, or with null to the pool. Without it, they are bound like the reported order."""
     reservation: NotRequired[int | None]
     """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it."""
+    revision: NotRequired[int | datetime | None]
+    """The order's present revision. Only a report with a higher one can end this hold."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; 900 if left out. The policy sets the maximum."""
-
-
-class ChannelHoldResult(TypedDict):
-    """The reply to a hold."""
-
-    reference: str
-    """The order's reference."""
-    reservation: NotRequired[Reservation | None]
-
-
-class ChannelOrder(TypedDict):
-    """A channel order, as its newest report has left it."""
-
-    created_at: NotRequired[str | None]
-    """The reported `created_at`, RFC 3339 UTC. Missing if no report has had one."""
-    ignored: NotRequired[bool]
-    """`true` in the reply to a report that was not booked, because it has a lower revision and other lines than this state."""
-    lines: list[ChannelOrderLine]
-    """One line for each booked item. That of a removed item has 0 units."""
-    order: int
-    """Its number among all orders."""
-    pickup_location: NotRequired[str | None]
-    """The location to which its units are bound. Missing for the pool."""
-    reference: str
-    """The order's reference."""
-    revision: int
-    """The highest reported revision."""
-    unknown_skus: list[str]
-    """The reported SKUs that no item has. Nothing is booked for them."""
 
 
 class ChannelReport(TypedDict):
@@ -2086,11 +2140,13 @@ class ChannelReport(TypedDict):
 
     baseline: NotRequired[bool]
     """`true`: if this is the first report, its shipped and restocked units move no stock."""
-    created_at: NotRequired[str | None]
+    created_at: NotRequired[str | datetime | None]
     """When its own system first used the reference, RFC 3339 with an offset. If the stored order has another time, the call is refused with `reference_reused`."""
     customer: NotRequired[str | None]
     """The customer, if this is the first report; without it, that of the hold. At most 200 bytes in UTF-8."""
-    happened_at: NotRequired[str | None]
+    end_hold: NotRequired[bool]
+    """`true`: also free the units that the order still holds, as after a cancellation. That ends only a hold with a `revision` below that of this report."""
+    happened_at: NotRequired[str | datetime | None]
     """When the units have moved, RFC 3339 with an offset; without it, now."""
     lines: list[ChannelReportLine]
     """All lines. A missing SKU has 0 units, also shipped ones."""
@@ -2397,6 +2453,19 @@ class ItemPage(TypedDict):
     """The `cursor` of the next page; null on the last."""
 
 
+class ItemResult(TypedDict):
+    """What has become of one item of a batch."""
+
+    detail: NotRequired[str | None]
+    """Why it was refused."""
+    item: NotRequired[int | None]
+    """The number of the new item, or of the one that has the SKU."""
+    sku: str
+    """Its SKU in the request."""
+    status: ItemResultStatus
+    """Whether the store has the item now."""
+
+
 class JoinToken(TypedDict):
     """A join token without its secret."""
 
@@ -2475,7 +2544,7 @@ class NewBatchOrder(TypedDict):
     """Refuse the order if its total is not this one."""
     handed_over: NotRequired[bool]
     """As in a single order."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """With `already_sold`: the time of the sale, RFC 3339 with an offset."""
     idempotency_key: NotRequired[str | None]
     """The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8."""
@@ -2519,7 +2588,7 @@ class NewOrder(TypedDict):
     """Refuse the order if its total is not this one."""
     handed_over: NotRequired[bool]
     """With `already_sold`: the customer has the goods, as at a till. It also takes units from unshipped orders, and needs no shipment."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """With `already_sold`: the time of the sale, RFC 3339 with an offset."""
     lines: list[NewOrderLine]
     """The ordered items; all lines are sold, or none."""
@@ -2556,7 +2625,7 @@ class NewReturn(TypedDict):
 
     channel: NotRequired[str | None]
     """The sales channel; without it, that of the token."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: list[ReturnedLine]
     """The returned units, each by `item` or `sku`."""
@@ -2657,7 +2726,7 @@ class PastRefund(TypedDict):
 class RefundOrder(TypedDict):
     """`POST /v1/orders/{id}/refund`."""
 
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The units that are paid back. They stay where they are."""
@@ -2687,7 +2756,7 @@ class RequestHistory(TypedDict):
 class ReturnOrder(TypedDict):
     """`POST /v1/orders/{id}/return`."""
 
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: NotRequired[list[ReturnedLine]]
     """The returned units. Without lines it is a refund alone, which needs `refund_cents`."""
@@ -2718,6 +2787,23 @@ class SalesReport(TypedDict):
     """The rows: by date, and then those with the most sold units first."""
     totals: list[SalesRow]
     """The sums of all pages, for each currency."""
+
+
+class Stock(TypedDict):
+    """The stock under some SKUs at one log index."""
+
+    cluster_id: str
+    """The cluster in which the index is valid. A restore changes it."""
+    has_more: NotRequired[bool]
+    """Whether further pages follow. Ask again at once with `next_since`."""
+    index: int
+    """The log index of these numbers. Of two answers from one cluster, keep that with the higher."""
+    items: list[StockLine]
+    """One line for each SKU."""
+    next_since: NotRequired[str | None]
+    """For the list of changes: the `since` of the next request. Store it with the lines."""
+    restored: NotRequired[bool]
+    """`true`: the store was restored or replaced after `since`, so this is the first page of the whole list. Report your orders again."""
 
 
 class StockPaper(TypedDict):
@@ -2802,7 +2888,7 @@ class StockSheet(TypedDict):
     """For a count: adds up its parts, and books them."""
     full: NotRequired[bool]
     """For a count: also sets the items of its location to 0 that it has not counted."""
-    happened_at: NotRequired[str | None]
+    happened_at: NotRequired[str | datetime | None]
     """When it has happened, RFC 3339 with an offset; by default now."""
     lines: list[StockSheetLine]
     """The units. Lines of one item and location add up. Only `undo`, `finish` and `full` need none."""
@@ -2818,7 +2904,7 @@ class StockSheet(TypedDict):
     """The number of the delivery note, or a name for the count. Dry runs and safety stocks need none. At most 200 bytes in UTF-8."""
     replace: NotRequired[bool]
     """For a delivery: the lines replace all that the reference has, at the time of the original."""
-    saved_at: NotRequired[str | None]
+    saved_at: NotRequired[str | datetime | None]
     """For a count without `happened_at`: when its file was saved. It counts as of that time. An item gets `recount` if a delivery, return or transfer without a time was booked since."""
     undo: NotRequired[bool]
     """Takes a delivery back, closes an expected one, or discards an open count or its `part`."""
@@ -2839,6 +2925,15 @@ class Availability(TypedDict):
     """The units on all shelves."""
 
 
+class ChannelHoldResult(TypedDict):
+    """The reply to a hold."""
+
+    reference: str
+    """The order's reference."""
+    reservation: NotRequired[Reservation | None]
+    stock: NotRequired[Stock | None]
+
+
 class ChannelList(TypedDict):
     """`GET /v1/channels`."""
 
@@ -2846,6 +2941,51 @@ class ChannelList(TypedDict):
     """A row for each token that has a channel or has reported channel orders, sorted by channel."""
     unknown_skus_full: NotRequired[bool]
     """`true` if so many sales wait for their SKUs that each channel has only its own room for further ones. A row then has `left_out` if that is full, too."""
+
+
+class ChannelOrder(TypedDict):
+    """A channel order, as its newest report has left it."""
+
+    created_at: NotRequired[str | None]
+    """The reported `created_at`, RFC 3339 UTC. Missing if no report has had one."""
+    lines: list[ChannelOrderLine]
+    """One line for each booked item. That of a removed item has 0 units."""
+    order: int
+    """Its number among all orders."""
+    pickup_location: NotRequired[str | None]
+    """The location to which its units are bound. Missing for the pool."""
+    reference: str
+    """The order's reference."""
+    revision: int
+    """The highest reported revision."""
+    status: NotRequired[ReportStatus | None]
+    stock: NotRequired[Stock | None]
+    unknown_skus: list[str]
+    """The reported SKUs that no item has. Nothing is booked for them."""
+
+
+class ChannelOrderPage(TypedDict):
+    """`GET /v1/channel-orders`."""
+
+    cluster_id: str
+    """The cluster in which the index is valid. A restore changes it."""
+    has_more: NotRequired[bool]
+    """Whether further pages follow. Ask again at once with `next_since`."""
+    index: int
+    """The log index of these orders."""
+    next_since: str
+    """The `since` of the next request."""
+    orders: list[ChannelOrder]
+    """The orders, by their number. A page can be empty although further ones follow."""
+    restored: NotRequired[bool]
+    """`true`: the store was restored or replaced after `since`, so this is the first page of the whole list. Report your orders again."""
+
+
+class ItemBatchResult(TypedDict):
+    """The reply to a batch of items."""
+
+    results: list[ItemResult]
+    """One result for each item, in the order of the request."""
 
 
 class Order(TypedDict):
@@ -2977,13 +3117,13 @@ class PastOrder(TypedDict):
     """The name of the location at which it was sold."""
     metadata: NotRequired[dict[str, str]]
     """The shop's own strings by key."""
-    misread_at: NotRequired[str | None]
+    misread_at: NotRequired[str | datetime | None]
     """Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one."""
     namesakes: NotRequired[list[PastNamesake]]
     """Up to 8 other orders of the source with this number, and a time near `placed_at` or `misread_at`. The store does not take this order for one of them."""
     number: str
     """Its number in the source. The store recognizes its sale and each of its refunds by this number, their times and their contents. Only a hash is stored; use `reference` to find it."""
-    placed_at: str
+    placed_at: str | datetime
     """The time of the sale, RFC 3339."""
     reference: NotRequired[str | None]
     """The caller's own reference."""
@@ -3043,6 +3183,8 @@ class Problem(TypedDict):
     """`out_of_stock`, `customer_limit_exceeded`: requested units."""
     retryable: bool
     """Whether the same request may succeed later."""
+    sku: NotRequired[str | None]
+    """For a hold: the SKU of the refused line, as the request has written it."""
     state: NotRequired[str | None]
     """`wrong_state`: the status of the order or of the reservation."""
     status: int
