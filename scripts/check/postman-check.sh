@@ -22,7 +22,7 @@ trap 'rm -rf "$scratch"' EXIT
 send_all() {
     ip link set lo up
     "$PYGMY_BIN" up --demo >/dev/null
-    token=$("$PYGMY_BIN" token create web --scope shop --location any)
+    token=$("$PYGMY_BIN" token create trial --scope shop --location any)
     curl --fail --silent --output shop.json 'http://127.0.0.1:8080/openapi.json?for=shop'
     for mode in Schema Example; do
         openapi2postmanv2 --spec shop.json --output calls.json --options "parametersResolution=$mode"

@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 
 const DESCRIPTION: &str = "The calls with which a web shop sells a shared stock. They need a token \
     with the scope `shop`, and each reference begins with the name of that token and a colon. The \
-    examples fit the store of `pygmy up --demo` and the token of `pygmy token create web --scope \
-    shop --location any`. Each call can be repeated. `/docs/web-shop.md` shows how they fit \
-    together, and `/openapi.json` has the whole API.";
+    examples fit the store of `pygmy up --demo` and the token of `pygmy token create trial \
+    --scope shop --location any`. Each call can be repeated. `/docs/web-shop.md` shows how they \
+    fit together, and `/openapi.json` has the whole API.";
 
 const SKU: &str = "CANDLE-FIG";
 const CREATED_AT: &str = "2027-01-04T09:12:44Z";
@@ -39,7 +39,7 @@ fn operations() -> [(&'static str, &'static str, Option<Value>); 5] {
 /// The example of a parameter; `None` leaves the parameter out.
 fn example_of(parameter: &Value) -> Option<Value> {
     match parameter["name"].as_str()? {
-        "reference" => Some(json!("web:9001")),
+        "reference" => Some(json!("trial:1")),
         "skus" => Some(json!(format!("{SKU},MUG-BLUE"))),
         "since" => Some(json!("")),
         "limit" => Some(json!(100)),
