@@ -84,6 +84,8 @@ fn shown(reply: &UpstreamReply) -> (StatusCode, Option<HeaderValue>, Value) {
     if let Some(fields) = body.as_object_mut() {
         fields
             .retain(|name, _| name != "Stock" && name != "Time" && !name.starts_with("uncounted"));
+        // A shop gets the present stock, which has an index of its own.
+        fields.retain(|name, value| name != "stock" || !value.is_object());
         // A key's record cannot keep the 10,000 items of a delivery or a count.
         let lines = fields.get_mut("lines").and_then(Value::as_array_mut).into_iter().flatten();
         for line in
