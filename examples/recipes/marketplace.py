@@ -28,7 +28,7 @@ def line_of(row: Row) -> ChannelReportLine:
         if line["quantity"] == 0:
             raise ValueError(f"{row['sku']} has left, so it must keep its quantity")
         line["shipped"] = line["quantity"]
-        line["happened_at"] = time_of(row, "shipped_at").isoformat()
+        line["happened_at"] = time_of(row, "shipped_at")
     return line
 
 
@@ -37,11 +37,11 @@ def report(reference: str, rows: list[Row]) -> str:
     if len(revisions) > 1:
         raise ValueError("the file has several states of this order; report each export alone")
     revision, lines = revisions.pop(), [line_of(row) for row in rows if row["sku"]]
-    created_at = time_of(rows[0], "created_at").isoformat()
+    created_at = time_of(rows[0], "created_at")
     stored = store.report_channel_order(
         reference, revision=revision, created_at=created_at, lines=lines
     )
-    if stored["revision"] > revision:
+    if stored["status"] == "superseded":
         return "ignored, because a later state is booked"
     return describe(stored)
 

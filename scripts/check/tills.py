@@ -130,7 +130,9 @@ def test_reinstalled_till_begins_again(shop: Shop, lost: str) -> None:
 
 def test_shared_number_holds_no_sold_unit(shop: Shop) -> None:
     Till(shop).run("sell 1001 LAMP=10")
-    assert "Take no payment" in Till(shop).run("hold 1001 LAMP=1", 1)
+    refusal = Till(shop).run("hold 1001 LAMP=1", 1)
+    assert shop.own("LAMP: 1 requested") in refusal
+    assert "Take no payment" in refusal
 
 
 def test_sale_uses_its_hold(shop: Shop) -> None:
