@@ -55,7 +55,7 @@ def await_members(voters, learners=()):
 
 def sells():
     """The facade takes an order, all earlier ones exist, and no member is open without a token."""
-    orders.append(f"order-{len(orders)}")
+    orders.append(f"web:order-{len(orders)}")
     shop = f"--url https://10.0.0.9:8080 --token-file {ROOT[0]}/web.token"
     with at("facade"):
         until(f"pygmy buy 1 --key {orders[-1]} --reference {orders[-1]} {shop}")
