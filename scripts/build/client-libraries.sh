@@ -42,7 +42,8 @@ export PYTHONDONTWRITEBYTECODE=1
 
 # Writes types.py and openapi.ts into DIR.
 generate() {
-    local python typescript note='Generated from the OpenAPI document by `make client-types`. Do not edit.'
+    local python typescript
+    local note='Generated from the OpenAPI document by `make client-types`. Do not edit.'
     # A node builds the document for its first request, which takes seconds on a busy machine.
     local REQUEST_MS=20000
     venv clients

@@ -25,7 +25,8 @@ send_all() {
     token=$("$PYGMY_BIN" token create trial --scope shop --location any)
     curl --fail --silent --output shop.json 'http://127.0.0.1:8080/openapi.json?for=shop'
     for mode in Schema Example; do
-        openapi2postmanv2 --spec shop.json --output calls.json --options "parametersResolution=$mode"
+        openapi2postmanv2 --spec shop.json --output calls.json \
+            --options "parametersResolution=$mode"
         newman run calls.json --env-var "bearerToken=$token" --color off | tee "$mode.log"
         (($(grep -c ' \[200 OK, ' "$mode.log") == OPERATIONS))
     done

@@ -1,7 +1,7 @@
 //! The position of a shop in a list of changes: the parameter `since`.
 //!
-//! A position names its cluster, so a restored store begins the list anew and says so. It also has
-//! the log index of the last answer, so no replica answers from an older state.
+//! A position names its cluster, so a restored store starts the list again and says so. It also
+//! has the log index of the last answer, so no replica answers from an older state.
 
 use std::time::{Duration, Instant};
 

@@ -99,7 +99,8 @@ pub(super) async fn docs() -> Response {
     responses(
         (status = 200, description = "The file. Scripts and style sheets are compressed \
             with gzip", content(
-            (String = "text/css"), (String = "text/javascript"), (String = "image/png"), (String = "text/plain"))),
+            (String = "text/css"), (String = "text/javascript"), (String = "image/png"),
+            (String = "text/plain"))),
         NotFoundErrors,
     ),
 )]

@@ -38,7 +38,8 @@ use crate::{
             bits; JavaScript holds those up to 2^53 exactly. With `Prefer: return=minimal`, a \
             write whose reply has an `ETag` gets no body, and 204 in place of 200. The operations \
             leave that out, because generated clients expect the body. To connect a web shop, \
-            begin with [its few calls](/openapi.json?for=shop) and [the recipe](/docs/web-shop.md).",
+            begin with [its few calls](/openapi.json?for=shop) and \
+            [the recipe](/docs/web-shop.md).",
     ),
     servers((url = "/")),
     tags(

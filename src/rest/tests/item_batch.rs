@@ -12,7 +12,9 @@ use super::{
 use crate::fixtures::store::{TestRequest, post};
 
 fn item(sku: Option<&str>, title: &str, codes: &[&str]) -> Value {
-    json!({ "sku": sku, "title": title, "topic": "T", "price_cents": 1, "stock": 3, "codes": codes })
+    json!({
+        "sku": sku, "title": title, "topic": "T", "price_cents": 1, "stock": 3, "codes": codes,
+    })
 }
 
 fn batch(items: &[Value]) -> TestRequest {

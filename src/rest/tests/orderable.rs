@@ -116,7 +116,7 @@ async fn lost_texts_become_unknown_in_changes() {
 }
 
 #[tokio::test]
-async fn position_of_other_cluster_begins_anew() {
+async fn position_of_other_cluster_starts_again() {
     let store = clothes().await;
     ok(&store, report("web:1", 1, some("M", 1), false)).await;
     for (path, rows) in [("/v1/stock", "items"), ("/v1/channel-orders", "orders")] {
