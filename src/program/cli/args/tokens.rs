@@ -45,8 +45,7 @@ pub(in crate::cli) enum TokenCommand {
     /// Create a token, and print its secret
     #[command(after_help = "Examples:
   pygmy token create ops --scope admin --config node1.toml > ops.token
-  pygmy token create web --scope checkout --token-file ops.token
-  pygmy token create north --scope shop --token-file ops.token
+  pygmy token create webshop --scope shop --location any --token-file ops.token
   pygmy token create till-1 --scope channel --channel town --token-file ops.token
   pygmy token create town-floor --scope clerk --location town --token-file ops.token
   pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
