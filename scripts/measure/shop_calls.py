@@ -11,11 +11,11 @@ import re
 import statistics
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Callable
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
+from threading import Event, Thread
 from typing import Any
 
 from routes import Node
@@ -33,7 +33,7 @@ def catch_up(node: Node, path: str, since: str = "") -> str:
     """Reads a list to its end, and returns its next position."""
     while True:
         page = node.get(f"{path}?limit=1000&since={since}")
-        since = page["next_since"]
+        since = str(page["next_since"])
         if not page.get("has_more"):
             return since
 
@@ -77,7 +77,7 @@ def time_calls(node: Node) -> None:
         print(f"{name}: median {statistics.median(all_ms):.2f} ms, slowest {max(all_ms):.2f} ms")
 
 
-def poll(node: Node, path_after: Callable[[bytes], str], start: float, stop: threading.Event) -> None:
+def poll(node: Node, path_after: Callable[[bytes], str], start: float, stop: Event) -> None:
     """Asks once a second, and at once while further pages follow. Parses no more than it must."""
     with closing(HTTPConnection(node.http.host, node.http.port)) as http:
         end, due = b"", start
@@ -109,9 +109,9 @@ def compare_sales(node: Node, name: str, items: int, *, follows_changes: bool) -
     for _ in range(ROUNDS):
         rates.append(sales_per_second(node, items))
         node.http.close()
-        since, stop, now = catch_up(node, "/v1/stock", since), threading.Event(), time.monotonic()
+        since, stop, now = catch_up(node, "/v1/stock", since), Event(), time.monotonic()
         starts = [now + shop / SHOPS for shop in range(SHOPS)]
-        shops = [threading.Thread(target=poll, args=(node, path_after, at, stop)) for at in starts]
+        shops = [Thread(target=poll, args=(node, path_after, at, stop)) for at in starts]
         for shop in shops:
             shop.start()
         ratios.append(sales_per_second(node, items) / rates[-1])
