@@ -37,9 +37,7 @@ const TEXTS: [&str; 10] = [
 const CHANNEL: &str = "channel 0";
 
 fn of_channel(name: &str) -> Author {
-    let mut author = Author::default();
-    author.channel = Some(name.into());
-    author
+    Author { channel: Some(name.into()), ..Author::default() }
 }
 
 fn proposal(m: &Machine, mut command: Command, author: Author) -> Proposal {
