@@ -14,16 +14,25 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::model::{Command, KeyClaim, Outcome, Rejection, StockroomRefusal};
+use serde::Deserialize;
+use serde_json::{Value, value::RawValue};
 
 use crate::{
     errors::{self, not_applied},
-    extract::{Json, Params, parse_write},
+    extract::{Json, Params, parse_json_in_file, parse_write},
     item_fields,
     node_api::Api,
     openapi,
     render::{json_reply, with_write_headers},
     validation::Validator,
 };
+
+/// [`api::NewItemBatch`] with unparsed items, so that a malformed one does not stop the others.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RawBatch {
+    items: Vec<Box<RawValue>>,
+}
 
 /// `POST /v1/items/batch`
 #[utoipa::path(
@@ -47,11 +56,11 @@ pub(super) async fn create(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::NewItemBatch>, ApiError>,
+    body: Result<Json<RawBatch>, ApiError>,
 ) -> Result<Response, ApiError> {
     let (items, key, terms) = parse_write(|| {
         params.finish()?;
-        let (Json(api::NewItemBatch { items, .. }), mut validator) = (body?, Validator::default());
+        let (Json(RawBatch { items }), mut validator) = (body?, Validator::default());
         let limit = format_args!("must have at most {BATCH_ITEMS_MAX} items, not {}", items.len());
         validator.check(items.len() <= BATCH_ITEMS_MAX, "/items", limit);
         validator.finish()?;
@@ -60,8 +69,8 @@ pub(super) async fn create(
     let (mut batch, mut commands) = (api::ItemBatchResult::default(), Vec::new());
     for item in items {
         let mut result = api::ItemResult::default();
-        result.sku = item.sku.clone().unwrap_or_default();
-        match to_command(&api, item) {
+        result.sku = sku_of(&item).unwrap_or_default();
+        match to_command(&api, &item) {
             Ok(command) => {
                 let claim = |key| terms.applied_to(key, claim_at(key, commands.len(), &command));
                 commands.push((key.map(claim), command));
@@ -87,7 +96,16 @@ pub(super) async fn create(
     })
 }
 
-fn to_command(api: &Api, item: api::NewItemBody) -> Result<Command, ApiError> {
+fn sku_of(item: &RawValue) -> Option<String> {
+    let fields: Value = serde_json::from_str(item.get()).ok()?;
+    fields["sku"].as_str().map(str::to_owned)
+}
+
+fn to_command(api: &Api, item: &RawValue) -> Result<Command, ApiError> {
+    let item: api::NewItemBody = parse_json_in_file(item.get().as_bytes(), 1).map_err(|error| {
+        let detail = format!("`item{}` is invalid: {}.", error.pointer, error.detail);
+        ApiError::new(Code::Malformed, detail)
+    })?;
     if item.sku.is_none() {
         let detail = "The item has no `sku`, so a repeated batch would create it again.";
         return Err(ApiError::new(Code::Invalid, detail));

@@ -53,3 +53,17 @@ async fn batch_decides_each_item_and_changes_none() {
     assert_eq!(ok(&store, shop(batch(&[]))).await["results"], json!([]));
     assert_consistent(&store);
 }
+
+#[tokio::test]
+async fn malformed_item_stops_no_other() {
+    let store = clothes().await;
+    let mut oversold = item(Some("OVERSOLD"), "Oversold", &[]);
+    oversold["stock"] = json!(-1);
+    let items = [oversold, json!({ "sku": "BARE" }), json!([]), item(Some("NEW"), "New", &[])];
+    let results = ok(&store, batch(&items)).await["results"].take();
+    assert_eq!(
+        table(&results, "sku status"),
+        ["OVERSOLD refused", "BARE refused", " refused", "NEW created"]
+    );
+    assert!(results[0]["detail"].as_str().unwrap().contains("/stock"), "{results}");
+}
