@@ -45,6 +45,15 @@ def test_stock_has_line_for_each_sku(node: Store, client: Start, sku: str) -> No
     assert max(len(request.path) for request in watched.requests) < 8000
 
 
+def test_empty_sku_is_unknown(node: Store, client: Start, sku: str) -> None:
+    shop = client(node.url)
+    for skus in ([""], ["", sku], [sku, ""]):
+        stock = shop.ok(**method("get_stock", skus, timeout_s=TIMEOUT_S))
+        assert {text: line["orderable"] for text, line in stock.items()} == {
+            text: text == sku for text in skus
+        }
+
+
 def test_new_items_are_listed_in_pages(node: Store, client: Start, sku: str) -> None:
     shop = client(node.url)
     since = shop.ok(**method("stock_changes", None))[-1]["next_since"]

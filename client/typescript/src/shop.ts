@@ -3,7 +3,7 @@
 import { deadlineOfCall } from "./deadline.js";
 import type * as t from "./openapi.js";
 import type { ReadOptions, Requests, Rows, WriteOptions } from "./requests.js";
-import { required, toJson, toListed, type WithDates } from "./values.js";
+import { toJson, toListed, toText, type WithDates } from "./values.js";
 
 const STOCK_TIMEOUT_MS = 2000;
 const PAGE_LIMIT = 1000;
@@ -46,10 +46,11 @@ export class ShopMethods {
       throw new TypeError(`the SKUs are the one string "${skus}"; pass a list of them`);
     }
     const deadline = deadlineOfCall(timeoutMs);
-    const texts = new Set([...skus].map((sku) => required("a SKU", sku)));
+    const texts = new Set([...skus].map((sku) => toText("a SKU", sku)));
     const lines = new Map<string, t.StockLine>();
     for (const batch of batches(texts, STOCK_SKUS_MAX, QUERY_BYTES_MAX, bytesInQuery)) {
-      const parts = { query: { skus: batch.map(toListed).join(",") }, deadline, signal };
+      // A list of one empty SKU would look like an empty list.
+      const parts = { query: { skus: batch.map(toListed).join(",") || " " }, deadline, signal };
       const { items } = await this.#requests.send<t.Stock>("GET", "/v1/stock", parts);
       items.forEach((line, place) => lines.set(batch[place] ?? line.sku, line));
     }

@@ -10,7 +10,7 @@ from ._binding import Listing, Operation, Pages
 from ._core import Steps
 from ._deadline import deadline_of_call
 from ._requests import Requests
-from ._values import listed_sku, required, to_path, to_plain
+from ._values import listed_sku, to_path, to_plain, to_text
 
 T = TypeVar("T")
 
@@ -37,10 +37,11 @@ class ShopOperations(Requests):
         if isinstance(skus, str):
             raise ValueError(f"the SKUs are the one string {skus!r}; pass a list of them")
         deadline = deadline_of_call(timeout_s)
-        texts = dict.fromkeys(required("a SKU", sku) for sku in skus)
+        texts = dict.fromkeys(to_text("a SKU", sku) for sku in skus)
         lines: dict[str, t.StockLine] = {}
         for batch in _batches(texts, STOCK_SKUS_MAX, QUERY_BYTES_MAX, _bytes_in_query):
-            query = {"skus": ",".join(map(listed_sku, batch))}
+            # A list of one empty SKU would look like an empty list.
+            query = {"skus": ",".join(map(listed_sku, batch)) or " "}
             stock: t.Stock = yield from self._read("/v1/stock", query, deadline)
             lines.update(zip(batch, stock["items"], strict=True))
         return lines
