@@ -226,6 +226,10 @@ pub(super) fn detail(rejection: &Rejection) -> String {
              because a higher revision would undo the first order. Only a change of the same order \
              takes the next revision."
         }
+        Rejection::HoldOutdated { .. } => {
+            " Nothing was changed. If the order still needs these units, send the hold with its \
+             present revision. If your database was restored, compare your orders first."
+        }
         Rejection::ReferenceReused(()) => {
             " This request was not booked. Send it with a reference of its own, such as one that \
              begins with the name of its till or shop."
@@ -475,7 +479,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         | Rejection::OtherChannel(())
         | Rejection::OtherGoods(())
         | Rejection::GoodsGone(()) => ApiError::new(Code::ReferenceReused, detail),
-        Rejection::RevisionConflict { .. } => ApiError::new(Code::RevisionConflict, detail),
+        Rejection::RevisionConflict { .. } | Rejection::HoldOutdated { .. } => {
+            ApiError::new(Code::RevisionConflict, detail)
+        }
         Rejection::ReferenceTaken { .. } | Rejection::AlreadyBooked(()) => {
             ApiError::new(Code::ReferenceTaken, detail)
         }

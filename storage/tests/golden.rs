@@ -610,5 +610,6 @@ fn additions_of_level_17_have_golden_bytes() {
     check_sealed(&moved, "11130161016201");
     check_sealed(&Rejection::OtherGoods(()), "1133");
     check_sealed(&Rejection::GoodsGone(()), "1134");
+    check_sealed(&Rejection::HoldOutdated { newest: 7 }, "113507");
     check_sealed(&WrongState::ShippingUndecided { item: 7 }, "110f07");
 }

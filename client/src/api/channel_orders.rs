@@ -48,7 +48,8 @@ pub struct ChannelHold {
     /// passed over if it has ended, or if the hold of another order counts on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reservation: Option<u64>,
-    /// The order's present revision. Only a report with a higher one can end this hold.
+    /// The order's present revision. Only a report with a higher one can end this hold. The hold
+    /// is refused if the store has a higher one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1))]
     pub revision: Option<u64>,

@@ -48,7 +48,7 @@ pub enum Code {
     ReferenceTaken,
     /// An expired reservation cannot be sold any more, so its payment must be refunded.
     RefundRequired,
-    /// A revision of a channel order was reported before with other lines.
+    /// A revision of a channel order was reported with other lines, or is too low for a hold.
     RevisionConflict,
     /// A reference that was to be unique belongs to another fact, so this one is not booked.
     ReferenceReused,

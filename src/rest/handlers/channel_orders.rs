@@ -60,7 +60,7 @@ const REVISION_MAX: u64 = i64::MAX.unsigned_abs();
     responses(
         (status = 200, description = "The units are held", body = api::ChannelHoldResult),
         openapi::NotFoundErrors,
-        openapi::SaleConflictErrors,
+        openapi::HoldConflictErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),

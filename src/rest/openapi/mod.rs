@@ -11,9 +11,10 @@ pub(super) use self::{
     },
     problems::{
         BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,
-        FactConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors, OrderConflictErrors,
-        PatchConflictErrors, PreconditionErrors, ReadErrors, ReportConflictErrors,
-        SaleConflictErrors, StatelessErrors, StockConflictErrors, WriteErrors, WrongStateErrors,
+        FactConflictErrors, GoneErrors, HoldConflictErrors, ItemConflictErrors, NotFoundErrors,
+        OrderConflictErrors, PatchConflictErrors, PreconditionErrors, ReadErrors,
+        ReportConflictErrors, SaleConflictErrors, StatelessErrors, StockConflictErrors,
+        WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},
 };

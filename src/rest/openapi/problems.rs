@@ -62,6 +62,9 @@ problems! {
     /// The confirmation of a reservation.
     ConfirmConflictErrors: WrongState, CustomerLimitExceeded, ReferenceTaken, ReferenceReused,
         RefundRequired;
+    /// The hold of a channel order.
+    HoldConflictErrors: OutOfStock, PriceChanged, WrongState, NotForSale, CustomerLimitExceeded,
+        ReferenceTaken, ReferenceReused, RevisionConflict;
     /// The report of a channel order.
     ReportConflictErrors: WrongState, ReferenceTaken, ReferenceReused, RevisionConflict;
     /// Writes that set the attributes of an item.

@@ -144,8 +144,6 @@ async fn report_ends_only_an_older_hold() {
         (hold("web:1", Some(13), some("M", 3)), 3),
         (report("web:1", 12, none(), true), 3),
         (report("web:1", 13, none(), true), 3),
-        (hold("web:1", Some(10), some("M", 3)), 3),
-        (report("web:1", 13, none(), true), 3),
         (report("web:1", 14, some("M", 1), true), 0),
         (hold("web:1", Some(15), some("M", 3)), 2),
         (report("web:1", 17, some("M", 1), false), 2),
@@ -161,6 +159,24 @@ async fn report_ends_only_an_older_hold() {
     assert_eq!(table(&cancelled["stock"]["items"], "sku available"), ["L 10"]);
     store.send(hold("web:3", Some(0), some("L", 1))).await.problem(Code::Invalid, NOT_APPLIED);
     assert_consistent(&store);
+}
+
+#[tokio::test]
+async fn delayed_hold_changes_nothing() {
+    let store = clothes().await;
+    ok(&store, report("web:1", 20, json!([]), true)).await;
+    ok(&store, hold("web:2", Some(20), some("M", 2))).await;
+    for reference in ["web:1", "web:2"] {
+        for lines in [some("M", 1), json!([])] {
+            let late = store.send(hold(reference, Some(19), lines)).await;
+            late.problem(Code::RevisionConflict, NOT_APPLIED);
+        }
+    }
+    assert_eq!(units(&store, 1).await[2], 2);
+    for reference in ["web:1", "web:2"] {
+        ok(&store, hold(reference, Some(20), some("M", 3))).await;
+    }
+    assert_eq!(units(&store, 1).await[2], 6);
 }
 
 #[tokio::test]

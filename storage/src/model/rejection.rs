@@ -446,6 +446,12 @@ pub enum Rejection {
     /// A hold asks only for the units that its order has shipped, and no further ones exist.
     #[error("the order with this reference has shipped these goods, and they are sold out")]
     GoodsGone(#[serde(with = "Added::<17>")] ()),
+    /// A hold has a lower revision than a report or the present hold of its order.
+    #[error("this hold is outdated, because its order has the revision {newest} already")]
+    HoldOutdated {
+        #[serde(with = "Added::<17>")]
+        newest: u64,
+    },
 }
 
 impl Rejection {

@@ -26,6 +26,7 @@ pub(super) fn hold(
     wanted: &[(String, u64)],
     ttl_ms: u64,
 ) -> Result<Outcome, Rejection> {
+    check_revision(request, known)?;
     let pickup =
         if wanted.is_empty() { None } else { known.place_of_hold(state, request, author)? };
     let location = pickup.as_ref().map(|pickup| &pickup.location);
@@ -48,6 +49,16 @@ pub(super) fn hold(
     };
     aside::earmark(state, request, aside.map(|row| row.id), ttl_ms);
     Ok(outcome)
+}
+
+/// A delayed hold must not replace a newer one, nor take units for an order that was cancelled.
+fn check_revision(request: &ChannelOrder, known: &Known<'_>) -> Result<(), Rejection> {
+    let of_hold = known.hold.as_ref().and_then(|hold| hold.order_revision);
+    let newest = known.report.revision.max(of_hold.unwrap_or(0));
+    match request.hold_revision {
+        Some(revision) if revision < newest => Err(Rejection::HoldOutdated { newest }),
+        _ => Ok(()),
+    }
 }
 
 /// Frees what a report has left of the hold, unless the hold may be newer than that report. The
@@ -109,8 +120,7 @@ fn reserve(
                 expiry(state, ttl_ms)?.max(if is_unbound { 0 } else { hold.expires_ms });
             let order_created_ms = hold.order_created_ms.or(order_created_ms);
             // A renewal without a revision may be newer than any report.
-            let order_revision =
-                request.hold_revision.map(|new| new.max(hold.order_revision.unwrap_or(0)));
+            let order_revision = request.hold_revision;
             let renewed = Reservation {
                 customer,
                 expires_ms,
