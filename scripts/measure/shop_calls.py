@@ -21,12 +21,14 @@ from typing import Any
 from routes import Node
 
 ITEMS, PAGE, RUNS = 100_000, 48, 31
+# The id of the first item of `pygmy bench`.
+FIRST_ITEM = 1_000_000_001
 SHOPS, ROUNDS, SECONDS = 100, 5, 5
 NEXT_SINCE = re.compile(rb'"next_since":"([^"]+)"')
 
 
 def some_skus() -> list[str]:
-    return [f"B-{item}" for item in random.sample(range(1, ITEMS + 1), PAGE)]
+    return [f"B-{item}" for item in random.sample(range(FIRST_ITEM, FIRST_ITEM + ITEMS), PAGE)]
 
 
 def catch_up(node: Node, path: str, since: str = "") -> str:
