@@ -1395,7 +1395,7 @@ export interface components {
             reservation?: number | null;
             /**
              * Format: int64
-             * @description The order's present revision. Only a report with a higher one can end this hold.
+             * @description The order's present revision. Only a report with a higher one can end this hold. The hold is refused if the store has a higher one.
              */
             revision?: number | null;
             /**

@@ -2130,7 +2130,7 @@ class ChannelHold(TypedDict):
     reservation: NotRequired[int | None]
     """A bound reservation that has put units aside for this order. They are sold first. It is passed over if it has ended, or if the hold of another order counts on it."""
     revision: NotRequired[int | datetime | None]
-    """The order's present revision. Only a report with a higher one can end this hold."""
+    """The order's present revision. Only a report with a higher one can end this hold. The hold is refused if the store has a higher one."""
     ttl_seconds: NotRequired[int | None]
     """Seconds until it expires; 900 if left out. The policy sets the maximum."""
 
