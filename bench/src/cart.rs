@@ -1,6 +1,6 @@
 //! The carts of checkouts.
 
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::mix::Items;

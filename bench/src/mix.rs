@@ -1,7 +1,7 @@
 //! Operations, and the mixes that a run consists of.
 
 use clap::ValueEnum;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// The number of the first item. Far above those of any catalog, because a benchmark must not

@@ -20,17 +20,9 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
     type Runtime: AsyncRuntime;
 
     /// Runs blocking work, such as disk I/O, off the async threads.
-    fn blocking<T: Send + 'static>(
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> impl Future<Output = T> + Send;
-
-    /// Calls [`blocking`](Self::blocking), and boxes its future: Rust 1.90 cannot prove generic
-    /// code `Send` that awaits it directly.
     fn offload<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> BoxFuture<'static, T> {
-        Box::pin(Self::blocking(work))
-    }
+    ) -> impl Future<Output = T> + Send + 'static;
 
     /// Like [`offload`](Self::offload), for work on much of the state database. Where the
     /// environment has threads, it gets one that ends with it.
@@ -40,7 +32,7 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
     fn offload_bulk<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
     ) -> BoxFuture<'static, T> {
-        Self::offload(work)
+        Box::pin(Self::offload(work))
     }
 
     /// Runs the log writer on a thread of its own, where the environment has threads.
@@ -49,13 +41,13 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
     /// each write to a thread pool and back would cost more than the rest of its work.
     fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static);
 
-    /// Like [`blocking`](Self::blocking), within [`spawn_writer`](Self::spawn_writer) only.
+    /// Like [`offload`](Self::offload), within [`spawn_writer`](Self::spawn_writer) only.
     fn blocking_in_writer<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
     ) -> impl Future<Output = T> + Send;
 
     /// Throttles background work, so that requests get CPU and disk. The work calls the returned
-    /// function at regular points, within [`blocking`](Self::blocking).
+    /// function at regular points, within [`offload`](Self::offload).
     fn throttle(throttle: Throttle) -> impl FnMut() + Send + 'static;
 
     /// The wall clock in milliseconds since the Unix epoch, for log time.
@@ -99,7 +91,7 @@ pub struct Tokio;
 impl Environment for Tokio {
     type Runtime = openraft_rt_tokio::TokioRuntime;
 
-    async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
         match pygmy_base::task::spawn_blocking(work).await {
             Ok(value) => value,
             Err(error) => match error.try_into_panic() {
@@ -114,7 +106,7 @@ impl Environment for Tokio {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> BoxFuture<'static, T> {
         // A blocking task waits for the thread, because the runtime waits for that task.
-        Self::offload(|| on_own_thread(work))
+        Box::pin(Self::offload(|| on_own_thread(work)))
     }
 
     fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static) {

@@ -40,7 +40,7 @@ pub struct Inline;
 impl Environment for Inline {
     type Runtime = openraft_rt_tokio::TokioRuntime;
 
-    async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
         work()
     }
 

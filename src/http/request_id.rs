@@ -30,7 +30,7 @@ impl RequestId {
         let mut text = [0; 32];
         // A random array would take a whole word of the generator for each byte.
         let bytes = rand::random::<u128>().to_le_bytes();
-        for (digits, byte) in text.chunks_exact_mut(2).zip(bytes) {
+        for (digits, byte) in text.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
             digits[0] = HEX[usize::from(byte >> 4)];
             digits[1] = HEX[usize::from(byte & 15)];
         }

@@ -17,9 +17,9 @@ impl Secret {
 
     /// 256 random bits from the operating system, in hexadecimal.
     pub fn random() -> Self {
-        use rand::TryRngCore;
+        use rand::TryRng;
         let mut bytes = [0_u8; 32];
-        rand::rngs::OsRng
+        rand::rngs::SysRng
             .try_fill_bytes(&mut bytes)
             .expect("the random generator of the operating system is initialized");
         Self(bytes.iter().map(|byte| format!("{byte:02x}")).collect())

@@ -17,7 +17,7 @@ pub fn parse(text: &str) -> Option<Timestamp> {
 /// Like [`parse`]. A date means its first moment in this zone.
 pub(crate) fn parse_in(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     let date = text.parse::<civil::Date>().ok().filter(|_| text.len() == "2026-12-18".len());
-    let start = date.and_then(|date| date.to_zoned(zone.clone()).ok());
+    let start = date.and_then(|date| date.to_zoned_datetime(zone.clone()).ok());
     start.map(|start| start.timestamp()).or_else(|| parse(text))
 }
 

@@ -138,7 +138,7 @@ impl Tally {
             return Ok(());
         };
         let part = self.hasher.hash_one((key, location));
-        let earlier = Some(total.first[1]).filter(|_| location == total.first[0]);
+        let earlier = (location == total.first[0]).then_some(total.first[1]);
         let fits = match earlier.or_else(|| self.parts.get(&part).copied()) {
             Some(earlier) => earlier == own,
             None if is_late || self.parts.len() == ENTRIES_MAX => {

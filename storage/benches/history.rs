@@ -19,7 +19,7 @@ use pygmy_storage::{
     query::{OrderFilter, View},
     state::Effects,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const ORDERS: u64 = 10_000_000;

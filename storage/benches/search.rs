@@ -19,7 +19,7 @@ use pygmy_storage::{
     },
     state::Effects,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const ITEMS: u64 = 1_000_000;

@@ -22,7 +22,7 @@ use pygmy_storage::{
     query::{Movement, MovementReason, OrderFilter, OrderListing, View},
     state::{Effects, State},
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const ITEMS: u64 = 60;

@@ -204,7 +204,7 @@ async fn archive_restores_any_index_after_total_loss() {
         assert!(lost_at.duration_since(placed) < SignedDuration::from_secs(5), "lost {order}");
     }
     let highest = archived.iter().map(|order| number(order)).max().unwrap();
-    let points = hashes.iter().choose_multiple(&mut rand::rng(), 20);
+    let points = hashes.iter().sample(&mut rand::rng(), 20);
     assert_eq!(points.len(), 20);
     for (at, hash) in points {
         let (report, view) = drill.restore(&["--index", &at.to_string()]).await;

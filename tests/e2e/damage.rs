@@ -15,7 +15,7 @@ use pygmy_harness::{
     process::{pygmy, pygmy_ok, pygmy_with},
     until,
 };
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::json;
 use tokio::task::LocalSet;
 

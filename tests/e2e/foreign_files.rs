@@ -7,7 +7,7 @@ use pygmy_harness::{
     cluster::{Cluster, Spec},
     sweep,
 };
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::SliceRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::SliceRandom};
 use serde_json::{Value, json};
 
 use super::order_history::{import, pygmy};

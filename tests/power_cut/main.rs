@@ -22,7 +22,7 @@ use pygmy_harness::{
     load::Buyers,
     skipped, sweep,
 };
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::LocalSet;

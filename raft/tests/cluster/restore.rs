@@ -364,7 +364,7 @@ struct FailingVolume {
 impl FailingVolume {
     fn count_change(&self) -> Result<()> {
         let decrement = |left: usize| left.checked_sub(1);
-        match self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, decrement) {
+        match self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, decrement) {
             Ok(_) => Ok(()),
             Err(_) => Err(Error::io("writing", std::io::Error::other("power failure"))),
         }

@@ -26,7 +26,7 @@ use std::{
 use openraft_rt::{AsyncRuntime, Instant};
 use openraft_rt_tokio::{TokioMpsc, TokioMutex, TokioOneshot};
 use pygmy_raft::environment::{Environment, Throttle};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use tokio::{
     task::{JoinError, JoinHandle},
     time::{Sleep, Timeout, error::Elapsed},
@@ -251,7 +251,7 @@ pub(crate) struct Sim;
 impl Environment for Sim {
     type Runtime = Runtime;
 
-    async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
         let scope = current();
         let longest = scope.disk_ms.load(Ordering::Relaxed);
         Runtime::sleep(Duration::from_micros(scope.chance.within(50, longest * 1000))).await;
@@ -266,7 +266,7 @@ impl Environment for Sim {
     }
 
     async fn blocking_in_writer<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-        Self::blocking(work).await
+        Self::offload(work).await
     }
 
     fn throttle(_: Throttle) -> impl FnMut() + Send + 'static {
@@ -294,7 +294,7 @@ impl AsyncRuntime for Runtime {
     type Instant = LocalInstant;
     type TimeoutError = Elapsed;
     type Timeout<R, T: Future<Output = R> + Send> = Timeout<T>;
-    type ThreadLocalRng = openraft_rand::rngs::StdRng;
+    type ThreadLocalRng = rand::rngs::StdRng;
     type Mpsc = TokioMpsc;
     type Watch = OrderedWatch;
     type Oneshot = TokioOneshot;
@@ -335,7 +335,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        openraft_rand::SeedableRng::seed_from_u64(current().chance.within(0, u64::MAX))
+        rand::SeedableRng::seed_from_u64(current().chance.within(0, u64::MAX))
     }
 
     fn new(_threads: usize) -> Self {

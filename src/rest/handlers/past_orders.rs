@@ -142,7 +142,7 @@ impl Checked {
         let mut report = api::PastOrdersReport::default();
         report.dry_run = dry_run;
         (report.created, report.existing) = (outcome.created.into(), outcome.existing.into());
-        report.first_order = Some(outcome.first).filter(|_| outcome.created > 0);
+        report.first_order = (outcome.created > 0).then_some(outcome.first);
         report.refused = u64::from(outcome.refused) + self.problems.len() as u64;
         report.completed = outcome.completed.into();
         report.sums = outcome.sums.as_ref().map(|all| all.iter().map(sums).collect());
@@ -273,7 +273,7 @@ fn to_charge(given: &api::PastOrder, validator: &mut Validator) -> Option<OrderC
     let [discount_cents, shipping_cents, tax_cents] = amounts.map(Option::unwrap_or_default);
     let tax_included = given.tax_included.unwrap_or(false);
     let charge = OrderCharge { discount_cents, shipping_cents, tax_cents, tax_included };
-    Some(charge).filter(|_| amounts != [None; 3] || given.tax_included.is_some())
+    (amounts != [None; 3] || given.tax_included.is_some()).then_some(charge)
 }
 
 fn to_currency(given: &api::PastOrder, validator: &mut Validator) -> Option<Currency> {

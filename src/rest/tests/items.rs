@@ -26,7 +26,7 @@ async fn item_is_created_replaced_and_read() {
         })
     );
     let parsed: jiff::Timestamp = at.parse().unwrap();
-    assert!(at.ends_with('Z') && (jiff::Timestamp::now() - parsed).get_hours() == 0, "{at}");
+    assert!(at.ends_with('Z') && (jiff::Timestamp::now() - parsed).as_hours() == 0, "{at}");
 
     let read = store.get("/v1/items/9").await;
     assert_eq!((read.status.as_u16(), read.json()), (200, created.clone()));

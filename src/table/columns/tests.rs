@@ -1,6 +1,6 @@
 //! Headers, and the questions about them.
 
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
 use super::*;
 
@@ -240,8 +240,7 @@ fn pasted_map_leaves_no_new_question() {
     let (mut random, mut solved) = (StdRng::seed_from_u64(1), 0);
     for _ in 0..500 {
         let count = random.random_range(2..10);
-        let header =
-            names.choose_multiple(&mut random, count).copied().collect::<Vec<_>>().join(";");
+        let header = names.sample(&mut random, count).copied().collect::<Vec<_>>().join(";");
         let Err(first) = read(&header, "") else { continue };
         let (choices, guesses) = first.split_once("Check and add").unwrap_or((&first, ""));
         assert!(!guesses.contains("=price") && !guesses.contains("=stock"), "{first}");

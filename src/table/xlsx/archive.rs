@@ -39,7 +39,10 @@ impl<'a> Archive<'a> {
         let mut parts = HashMap::new();
         for index in 0..zip.len() {
             let part = zip.by_index(index).map_err(damaged)?;
-            parts.insert(part.name().replace('\\', "/").to_ascii_lowercase(), Part(index));
+            parts.insert(
+                part.name().map_err(damaged)?.replace('\\', "/").to_ascii_lowercase(),
+                Part(index),
+            );
             let length = io::copy(&mut part.take(unpacked.left() + 1), &mut io::sink());
             unpacked.spend(length.map_err(damaged)?)?;
         }

@@ -86,7 +86,7 @@ enum Type {
 
 impl Type {
     fn of(cell: &Element<'_>) -> Result<Self, Refusal> {
-        Ok(match cell.attribute(b"t")?.as_deref() {
+        Ok(match cell.attribute("t")?.as_deref() {
             None => Self::Undeclared,
             Some("n") => Self::Number,
             Some("s") => Self::Shared,
@@ -124,24 +124,24 @@ impl SheetReader<'_> {
     /// Reads a sheet, and returns the range of its cells in the workbook.
     pub(super) fn read(&mut self, mut xml: Xml<'_>) -> Result<Range<usize>, Refusal> {
         let first = self.workbook.cells.len();
-        while !matches!(xml.next()?, Token::Start(data) if data.name() == b"sheetData") {}
+        while !matches!(xml.next()?, Token::Start(data) if data.name() == "sheetData") {}
         // Without a reference, a row or a cell follows the one before it.
         let (mut next_line, mut next_column) = (1_u32, 0_u32);
         loop {
             match xml.next()? {
-                Token::Start(row) if row.name() == b"row" => {
-                    if let Some(reference) = row.attribute(b"r")? {
+                Token::Start(row) if row.name() == "row" => {
+                    if let Some(reference) = row.attribute("r")? {
                         (next_line, _) = place(&reference)?;
                     }
                 }
-                Token::Start(cell) if cell.name() == b"c" => {
-                    let (line, column) = match cell.attribute(b"r")? {
+                Token::Start(cell) if cell.name() == "c" => {
+                    let (line, column) = match cell.attribute("r")? {
                         Some(reference) => place(&reference)?,
                         None => (next_line, None),
                     };
                     let column = column.unwrap_or(next_column);
                     next_column = column.saturating_add(1);
-                    let style = cell.attribute(b"s")?.map(|style| style.parse().unwrap_or(0));
+                    let style = cell.attribute("s")?.map(|style| style.parse().unwrap_or(0));
                     let format = style.map_or(Format::General, |style| self.styles.format(style));
                     let declared = Type::of(&cell)?;
                     let value = self.read_cell(&mut xml, declared, format)?;
@@ -149,10 +149,10 @@ impl SheetReader<'_> {
                         self.store(line, column, value)?;
                     }
                 }
-                token if token.ends(b"row") => {
+                token if token.ends("row") => {
                     (next_line, next_column) = (next_line.saturating_add(1), 0);
                 }
-                token if token.ends(b"sheetData") => return Ok(first..self.workbook.cells.len()),
+                token if token.ends("sheetData") => return Ok(first..self.workbook.cells.len()),
                 _ => {}
             }
         }
@@ -169,21 +169,21 @@ impl SheetReader<'_> {
         let too_long = || Value::WithoutText(Content::TooLong);
         loop {
             match xml.next()? {
-                Token::Start(child) if child.name() == b"v" && declared != Type::Inline => {
+                Token::Start(child) if child.name() == "v" && declared != Type::Inline => {
                     value = match xml.text()? {
                         Some(text) => self.value(text, declared, format)?,
                         None => too_long(),
                     };
                 }
-                Token::Start(child) if child.name() == b"is" => {
-                    let text = read_string(xml, b"is")?;
+                Token::Start(child) if child.name() == "is" => {
+                    let text = read_string(xml, "is")?;
                     value = text.map_or_else(too_long, |text| Value::Own(Content::Text, text));
                 }
                 Token::Start(child) => {
-                    has_formula |= child.name() == b"f";
+                    has_formula |= child.name() == "f";
                     xml.skip()?;
                 }
-                token if token.ends(b"c") => break,
+                token if token.ends("c") => break,
                 _ => {}
             }
         }

@@ -25,13 +25,13 @@ impl SharedStrings {
         let mut strings = Self::default();
         loop {
             match xml.next()? {
-                Token::Start(item) if item.name() == b"si" => {
-                    let text = read_string(&mut xml, b"si")?;
+                Token::Start(item) if item.name() == "si" => {
+                    let text = read_string(&mut xml, "si")?;
                     let number = texts.push(text.as_deref().unwrap_or_default().trim(), kept)?;
                     strings.count = number + 1;
                     strings.too_long.extend(text.is_none().then_some(number));
                 }
-                token if token.ends(b"sst") => return Ok(strings),
+                token if token.ends("sst") => return Ok(strings),
                 _ => {}
             }
         }
@@ -47,17 +47,17 @@ impl SharedStrings {
 
 /// Reads a string up to the end of its element: all its runs, without the pronunciation. `None`: it
 /// is too long.
-pub(super) fn read_string(xml: &mut Xml<'_>, element: &[u8]) -> Result<Option<String>, Refusal> {
+pub(super) fn read_string(xml: &mut Xml<'_>, element: &str) -> Result<Option<String>, Refusal> {
     let mut string = Some(String::new());
     loop {
         match xml.next()? {
-            Token::Start(run) if run.name() == b"t" => {
-                let keeps_spaces = run.attribute(b"space")?.is_some_and(|how| how == "preserve");
+            Token::Start(run) if run.name() == "t" => {
+                let keeps_spaces = run.attribute("space")?.is_some_and(|how| how == "preserve");
                 let spaces: &[char] = if keeps_spaces { &[] } else { &[' ', '\t', '\r', '\n'] };
                 let text = xml.text()?.map(|text| unescaped(text.trim_matches(spaces)));
                 append(&mut string, text.as_deref());
             }
-            Token::Start(other) if other.name() == b"rPh" => xml.skip()?,
+            Token::Start(other) if other.name() == "rPh" => xml.skip()?,
             token if token.ends(element) => return Ok(string),
             _ => {}
         }

@@ -63,18 +63,18 @@ impl Structure {
         let mut listed = HashSet::new();
         loop {
             match xml.next()? {
-                Token::Start(properties) if properties.name() == b"workbookPr" => {
-                    let flag = properties.attribute(b"date1904")?;
+                Token::Start(properties) if properties.name() == "workbookPr" => {
+                    let flag = properties.attribute("date1904")?;
                     if matches!(flag.as_deref(), Some("1" | "true")) {
                         self.epoch = date(1904, 1, 1);
                     }
                 }
-                Token::Start(sheet) if sheet.name() == b"sheet" => {
-                    if sheet.attribute(b"state")?.is_some_and(|state| state != "visible") {
+                Token::Start(sheet) if sheet.name() == "sheet" => {
+                    if sheet.attribute("state")?.is_some_and(|state| state != "visible") {
                         continue;
                     }
-                    let name = short(&sheet.attribute(b"name")?.unwrap_or_default());
-                    match targets.get(&*sheet.attribute(b"id")?.unwrap_or_default()) {
+                    let name = short(&sheet.attribute("name")?.unwrap_or_default());
+                    match targets.get(&*sheet.attribute("id")?.unwrap_or_default()) {
                         Some(Target::Worksheet(Some(part))) if listed.insert(*part) => {
                             kept.spend(ENTRY_BYTES + name.len())?;
                             self.sheets.push((name, *part));
@@ -85,11 +85,11 @@ impl Structure {
                         }
                     }
                 }
-                Token::Start(settings) if settings.name() == b"calcPr" => {
-                    let value = settings.attribute(b"fullCalcOnLoad")?;
+                Token::Start(settings) if settings.name() == "calcPr" => {
+                    let value = settings.attribute("fullCalcOnLoad")?;
                     self.are_uncalculated |= matches!(value.as_deref(), Some("1" | "true"));
                 }
-                token if token.ends(b"workbook") => return Ok(()),
+                token if token.ends("workbook") => return Ok(()),
                 _ => {}
             }
         }
@@ -139,13 +139,13 @@ fn relationships(
 ) -> Result<(), Refusal> {
     loop {
         match xml.next()? {
-            Token::Start(element) if element.name() == b"Relationship" => {
-                let value = |name: &[u8]| element.attribute(name).map(Option::unwrap_or_default);
-                let kind = value(b"Type")?;
+            Token::Start(element) if element.name() == "Relationship" => {
+                let value = |name: &str| element.attribute(name).map(Option::unwrap_or_default);
+                let kind = value("Type")?;
                 let kind = kind.rsplit('/').next().unwrap_or_default();
-                each(&value(b"Id")?, kind, &value(b"Target")?)?;
+                each(&value("Id")?, kind, &value("Target")?)?;
             }
-            token if token.ends(b"Relationships") => return Ok(()),
+            token if token.ends("Relationships") => return Ok(()),
             _ => {}
         }
     }

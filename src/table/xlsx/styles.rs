@@ -74,20 +74,20 @@ impl Styles {
         let mut is_of_cells = false;
         loop {
             match xml.next()? {
-                Token::Start(format) if format.name() == b"numFmt" => {
-                    let Some(code) = format.attribute(b"formatCode")? else { continue };
-                    let id = format.attribute(b"numFmtId")?.unwrap_or_default().into_owned();
+                Token::Start(format) if format.name() == "numFmt" => {
+                    let Some(code) = format.attribute("formatCode")? else { continue };
+                    let id = format.attribute("numFmtId")?.unwrap_or_default().into_owned();
                     kept.spend(ENTRY_BYTES + id.len())?;
                     custom.insert(id, Format::of_code(&code));
                 }
-                Token::Start(list) if list.name() == b"cellXfs" => is_of_cells = true,
-                Token::Start(style) if is_of_cells && style.name() == b"xf" => {
-                    let id = style.attribute(b"numFmtId")?.unwrap_or_default();
+                Token::Start(list) if list.name() == "cellXfs" => is_of_cells = true,
+                Token::Start(style) if is_of_cells && style.name() == "xf" => {
+                    let id = style.attribute("numFmtId")?.unwrap_or_default();
                     let format = custom.get(&*id).copied().unwrap_or_else(|| Format::built_in(&id));
                     styles.0.push(format, kept)?;
                 }
-                token if token.ends(b"cellXfs") => is_of_cells = false,
-                token if token.ends(b"styleSheet") => return Ok(styles),
+                token if token.ends("cellXfs") => is_of_cells = false,
+                token if token.ends("styleSheet") => return Ok(styles),
                 _ => {}
             }
         }

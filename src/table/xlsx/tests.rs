@@ -3,7 +3,7 @@
 use std::io::{Cursor, Write};
 
 use calamine::{DataRef, Reader as _, Xlsx};
-use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 use super::*;

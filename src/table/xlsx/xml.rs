@@ -7,6 +7,7 @@ use std::{
 
 use quick_xml::{
     Reader,
+    encoding::DecodingReader,
     escape::{resolve_xml_entity, unescape},
     events::{BytesEnd, BytesStart, Event},
 };
@@ -20,8 +21,11 @@ const EVENT_BYTES_MAX: u64 = 4 << 20;
 const DEPTH_MAX: usize = 256;
 const NAME_BYTES_MAX: usize = 256;
 
+/// A part as UTF-8.
+type Decoded<'a> = DecodingReader<BufReader<Box<dyn Read + 'a>>>;
+
 pub(super) struct Xml<'a> {
-    reader: Reader<Take<BufReader<Box<dyn Read + 'a>>>>,
+    reader: Reader<Take<Decoded<'a>>>,
     buffer: Vec<u8>,
     depth: usize,
 }
@@ -35,7 +39,7 @@ pub(super) enum Token<'a> {
 
 impl Token<'_> {
     /// Whether it is the end of an element with this name.
-    pub(super) fn ends(&self, name: &[u8]) -> bool {
+    pub(super) fn ends(&self, name: &str) -> bool {
         matches!(self, Self::End(end) if end.local_name().as_ref() == name)
     }
 }
@@ -44,12 +48,12 @@ impl Token<'_> {
 pub(super) struct Element<'a>(BytesStart<'a>);
 
 impl Element<'_> {
-    pub(super) fn name(&self) -> &[u8] {
+    pub(super) fn name(&self) -> &str {
         self.0.local_name().into_inner()
     }
 
     /// The value of an attribute.
-    pub(super) fn attribute(&self, name: &[u8]) -> Result<Option<Cow<'_, str>>, Refusal> {
+    pub(super) fn attribute(&self, name: &str) -> Result<Option<Cow<'_, str>>, Refusal> {
         // The check for duplicates keeps all names.
         for attribute in self.0.attributes().with_checks(false) {
             let attribute = attribute.map_err(unreadable)?;
@@ -60,10 +64,7 @@ impl Element<'_> {
             }
             // The parser borrows every value from the tag.
             let Cow::Borrowed(value) = attribute.value else { continue };
-            return Ok(Some(match self.0.decoder().decode(value).map_err(unreadable)? {
-                Cow::Borrowed(text) => unescape(text).map_err(unreadable)?,
-                Cow::Owned(text) => unescape(&text).map_err(unreadable)?.into_owned().into(),
-            }));
+            return unescape(value).map(Some).map_err(unreadable);
         }
         Ok(None)
     }
@@ -72,7 +73,7 @@ impl Element<'_> {
 impl<'a> Xml<'a> {
     pub(super) fn new(part: impl Read + 'a) -> Self {
         let part: Box<dyn Read> = Box::new(part);
-        let mut reader = Reader::from_reader(BufReader::new(part).take(0));
+        let mut reader = Reader::from_reader(DecodingReader::new(BufReader::new(part)).take(0));
         reader.config_mut().check_end_names = false;
         reader.config_mut().expand_empty_elements = true;
         Self { reader, buffer: Vec::new(), depth: 0 }
@@ -93,12 +94,12 @@ impl<'a> Xml<'a> {
         let (depth, mut text) = (self.depth, Some(String::new()));
         while self.depth >= depth {
             let more = match self.event()? {
-                Event::Text(more) => more.xml10_content().map_err(unreadable)?,
-                Event::CData(more) => more.xml10_content().map_err(unreadable)?,
+                Event::Text(more) => more.xml10_content(),
+                Event::CData(more) => more.xml10_content(),
                 Event::GeneralRef(entity) => match entity.resolve_char_ref().map_err(unreadable)? {
                     Some(character) => character.to_string().into(),
                     None => {
-                        let name = entity.decode().map_err(unreadable)?;
+                        let name = entity.into_inner();
                         let unknown = || unreadable(format_args!("the entity {name} is unknown"));
                         resolve_xml_entity(&name).ok_or_else(unknown)?.into()
                     }
@@ -122,6 +123,7 @@ impl<'a> Xml<'a> {
     fn event(&mut self) -> Result<Event<'_>, Refusal> {
         self.buffer.clear();
         self.reader.get_mut().set_limit(EVENT_BYTES_MAX);
+        let is_first = self.reader.buffer_position() == 0;
         let event = self.reader.read_event_into(&mut self.buffer);
         if self.reader.get_ref().limit() == 0 {
             return Err(Refusal::too_large(format!(
@@ -131,6 +133,12 @@ impl<'a> Xml<'a> {
         }
         let event = event.map_err(unreadable)?;
         match &event {
+            // The decoder finds UTF-16 itself, and panics at a change after the first `>`.
+            Event::Decl(declared) if is_first && !declared.contains('>') => {
+                if let Some(encoding) = declared.encoder().filter(|it| it.is_ascii_compatible()) {
+                    self.reader.get_mut().get_mut().set_encoding(encoding);
+                }
+            }
             Event::Start(_) if self.depth == DEPTH_MAX => {
                 return Err(unreadable(format_args!("it nests more than {DEPTH_MAX} elements")));
             }
@@ -154,5 +162,34 @@ pub(super) fn append(text: &mut Option<String>, more: Option<&str>) {
             text.push_str(more);
         }
         _ => *text = None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Token, Xml};
+
+    fn first_text(part: &[u8]) -> Option<String> {
+        let mut xml = Xml::new(part);
+        while !matches!(xml.next().unwrap(), Token::Start(_)) {}
+        xml.text().unwrap()
+    }
+
+    #[test]
+    fn part_is_read_in_its_encoding() {
+        let western = b"<?xml version='1.0' encoding='windows-1252'?><t>Caf\xe9</t>";
+        let wide = "\u{feff}<?xml version='1.0' encoding='UTF-16'?><t>Café</t>".encode_utf16();
+        let wide: Vec<u8> = wide.flat_map(u16::to_le_bytes).collect();
+        assert_eq!(first_text(western).unwrap(), "Café");
+        assert_eq!(first_text(&wide).unwrap(), "Café");
+    }
+
+    #[test]
+    fn misplaced_declaration_changes_no_encoding() {
+        let (space, western) = (" ".repeat(200), "encoding='windows-1252'?>");
+        for start in [format!("<!---->{space}<?xml "), format!("<?xml version='>'{space}")] {
+            let part = format!("{start}{western}<t>Café</t>");
+            assert_eq!(first_text(part.as_bytes()).unwrap(), "Café");
+        }
     }
 }

@@ -120,7 +120,7 @@ impl de::Visitor<'_> for BytesVisitor {
 
 #[cfg(test)]
 mod tests {
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
     use crate::disk::codec;

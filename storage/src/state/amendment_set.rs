@@ -265,7 +265,7 @@ fn update<'a, I: Iterator<Item = u64>>(
 mod tests {
     use std::collections::BTreeMap;
 
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
     use crate::model::OrderLine;

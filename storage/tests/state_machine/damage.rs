@@ -20,7 +20,7 @@ use pygmy_storage::{
     },
     state::packed_chunks,
 };
-use rand::{Rng, SeedableRng, distr::Alphanumeric};
+use rand::{RngExt, SeedableRng, distr::Alphanumeric};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Machine, at, keyed, order, plain_order, put};

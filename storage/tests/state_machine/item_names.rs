@@ -4,7 +4,7 @@ use pygmy_storage::{
     disk::Level,
     model::{Command, CreateItem, ItemId, NewCodes, Outcome, PatchItem},
 };
-use rand::{Rng, SeedableRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 
 use super::Machine;

@@ -4,7 +4,7 @@ use pygmy_storage::model::{
     BookStock, Booking, Command, Location, LocationRefusal, Outcome, PlaceOrder, RecordedSale,
     Rejection, SourceFilter, StockChange, StockFact, StockReason,
 };
-use rand::{Rng, SeedableRng, seq::SliceRandom};
+use rand::{RngExt, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
 use super::{CHUNK_ROWS, Machine, channel_orders, order, plain_order, put, stock_policy};

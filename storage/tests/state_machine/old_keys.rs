@@ -16,7 +16,7 @@ use pygmy_storage::{
     query::View,
     state::{Effects, packed_chunks},
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Machine, at, batch, cancel, fingerprint, keyed, order, put, reserve};

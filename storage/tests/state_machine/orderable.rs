@@ -12,7 +12,7 @@ use pygmy_storage::{
     query::{Orderable, StockCursor, View},
     state::Effects,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

@@ -10,7 +10,7 @@ use pygmy_storage::{
     packed::{Chunk, Summary},
     query::OrderFilter,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;

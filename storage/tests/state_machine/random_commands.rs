@@ -22,7 +22,7 @@ use pygmy_storage::{
     persist::store,
     query::{OrderFilter, View, search::Listing},
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{
@@ -83,7 +83,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
     let is_latest = m.state().level() >= STOCK_AND_MONEY;
     let flag = |every: u64| (is_latest && other % every == 0).then_some(units > 2);
     let mut flags = ItemFlags::new(flag(7), flag(9));
-    flags.requires_shipping = flag(3).map(|is_on| Some(!is_on).filter(|_| item < 5));
+    flags.requires_shipping = flag(3).map(|is_on| (item < 5).then_some(!is_on));
     let customer_limit = (is_latest && other % 3 == 1).then_some(other % 4 * 2);
     let row = |id, price_cents, stock| PutItemsRow {
         id,

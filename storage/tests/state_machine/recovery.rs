@@ -11,7 +11,7 @@ use pygmy_storage::{
     },
     persist::store::{self, Origin},
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Machine, batch, fingerprint, order, plain_order, put, random_commands};

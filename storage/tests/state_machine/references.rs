@@ -7,7 +7,7 @@ use pygmy_storage::{
     model::{ChangeOrder, OrderChange, PersonalFields, Rejection},
     query::{OrderFilter, OrderListing},
 };
-use rand::{Rng, SeedableRng, seq::IteratorRandom};
+use rand::{RngExt, SeedableRng, seq::IteratorRandom};
 
 use super::{
     channel_orders::{hold, put_with_sku, report},

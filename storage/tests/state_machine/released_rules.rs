@@ -14,7 +14,7 @@ use pygmy_storage::{
     disk::{Level, codec, level::FACTS},
     model::{Applied, Booking, Command, Proposal, StockChange, StockFact},
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::trace::Trace;

@@ -20,7 +20,7 @@ use pygmy_storage::{
     },
     query::{LedgerPage, OrderListing, journal::Entry},
 };
-use rand::{Rng, SeedableRng, seq::IteratorRandom};
+use rand::{RngExt, SeedableRng, seq::IteratorRandom};
 use rand_chacha::ChaCha8Rng;
 
 use self::shop::{Hold, Line, Shop};

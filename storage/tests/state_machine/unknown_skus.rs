@@ -4,7 +4,7 @@ use pygmy_storage::model::{
     ChannelCall, ChannelOrder, Command, NewCodes, Outcome, PatchItem, PutItem, Rejection,
     ReportedUnits, StockPolicy,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

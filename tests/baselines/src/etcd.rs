@@ -55,12 +55,12 @@ impl Etcd {
         let ports = free_ports(2 * MEMBERS)?;
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let peers: Vec<_> = (1..)
-            .zip(ports.chunks_exact(2))
+            .zip(ports.as_chunks::<2>().0)
             .map(|(number, ports)| format!("member{number}={}", url(ports[1])))
             .collect();
         let mut members = Vec::new();
         let mut channels: Vec<Vec<Channel>> = Vec::new();
-        for (number, ports) in (1..).zip(ports.chunks_exact(2)) {
+        for (number, ports) in (1..).zip(ports.as_chunks::<2>().0) {
             let name = format!("member{number}");
             let (client, peer) = (url(ports[0]), url(ports[1]));
             let data = directory.join(&name).display().to_string();

@@ -44,7 +44,7 @@ async fn restore_takes_no_trouble_of_s3_for_damage() {
     let last = last.file_name().unwrap().to_str().unwrap().to_owned();
     let proxy = s3.proxy(move |_, uri| {
         let is_refused = uri.path().ends_with(&last)
-            && left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1)).is_ok();
+            && left.try_update(Relaxed, Relaxed, |left| left.checked_sub(1)).is_ok();
         is_refused.then_some((StatusCode::SERVICE_UNAVAILABLE, "<Code>SlowDown</Code>"))
     });
     let mut drill = Drill { environment: s3.environment(), ..Drill::new(&["s3://shop/archive"]) };

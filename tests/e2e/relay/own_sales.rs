@@ -2,7 +2,7 @@
 
 use http::Method;
 use pygmy_harness::{http::Http, process::pygmy_ok, until};
-use rand::{Rng, SeedableRng, rngs::StdRng};
+use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::stock::Scene;

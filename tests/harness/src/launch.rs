@@ -17,11 +17,15 @@ const LOG_TAIL_BYTES: u64 = 4_000;
 
 /// The program `pygmy` that cargo has built for the running integration test.
 pub fn program() -> PathBuf {
-    // Older versions of cargo set the variable only while they compile the test.
-    std::env::var_os("CARGO_BIN_EXE_pygmy").map(PathBuf::from).unwrap_or_else(|| {
-        let test = std::env::current_exe().unwrap();
-        test.ancestors().nth(2).expect("a test is in target/PROFILE/deps").join("pygmy")
-    })
+    // The variable is missing if the test is not started by cargo.
+    std::env::var_os("CARGO_BIN_EXE_pygmy").map_or_else(|| built("pygmy"), PathBuf::from)
+}
+
+/// A file that cargo has built with the running test, by its path within `target/PROFILE`.
+pub fn built(path: &str) -> PathBuf {
+    let test = std::env::current_exe().unwrap();
+    let found = test.ancestors().map(|above| above.join(path)).find(|file| file.is_file());
+    found.unwrap_or_else(|| panic!("{path} is not built; run `cargo test --workspace --no-run`"))
 }
 
 /// A command without input, and without the time zone and the `PYGMY_*` variables of this process,

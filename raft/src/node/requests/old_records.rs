@@ -6,7 +6,6 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use futures_util::future::BoxFuture;
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     apply::BATCH_REFUSALS_MAX,
@@ -54,7 +53,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     async fn await_search<R: Send + 'static>(
         until: InstantOf<TypeConfig<E>>,
-        search: BoxFuture<'static, pygmy_storage::Result<R>>,
+        search: impl Future<Output = pygmy_storage::Result<R>> + Send,
     ) -> Result<R, WriteError> {
         let found = TypeConfig::<E>::timeout(Self::time_until(until), search).await;
         found.map_err(|_| WriteError::Overloaded)?.map_err(|error| {

@@ -14,10 +14,7 @@ mod shop;
 mod stock_and_money;
 mod stock_sheets;
 
-use std::{
-    io::Write as _,
-    sync::atomic::{AtomicUsize, Ordering},
-};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::{Parser, ValueEnum};
 use serde_json::{Value, json};

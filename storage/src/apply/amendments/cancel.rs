@@ -46,7 +46,7 @@ pub(crate) fn cancel(
     // Nothing is refused from here on.
     let Changing { state, sale, amendment, reference, .. } = changing;
     amendment.cancel_reference = reference.take();
-    let refund = Some(refund).filter(|_| state.level() >= JOURNAL);
+    let refund = (state.level() >= JOURNAL).then_some(refund);
     let cancellation = Cancellation {
         order,
         // Readers would not see it.

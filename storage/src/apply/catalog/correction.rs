@@ -32,7 +32,7 @@ pub(super) fn replaced_lines(
     let mut paper = search.filter(|_| request.replaces)?.paper.clone();
     // The search has stopped reading a longer paper.
     if state.level() >= RECENT_DELIVERIES && paper.lines.len() <= PAPER_LINES_MAX {
-        let usual = Some(state.source().shelf()).filter(|_| !request.lines.is_empty());
+        let usual = (!request.lines.is_empty()).then_some(state.source().shelf());
         paper.keep_meant(request, state.source().location.as_ref().or(usual));
     }
     Some(paper)

@@ -19,7 +19,7 @@ pub(super) fn book(state: &mut State, coverage: &Coverage, reference: &Arc<str>)
         if state.item(*id).is_none() {
             continue;
         }
-        let named = Some(&location).filter(|_| state.locations().were_several());
+        let named = state.locations().were_several().then_some(&location);
         stock::note_recount(state, *id, &Spot { happened_ms, location: named.cloned() }, reference);
         // A count that is not complete yet may still become a full one.
         update_copy(state, *id, Event::StockChanged, |books| books.mark_unjudged(&location));

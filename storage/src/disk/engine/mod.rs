@@ -161,7 +161,7 @@ pub(crate) fn sync_dir(path: &Path) -> Result<()> {
 mod tests {
     use std::sync::Arc;
 
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::*;
 

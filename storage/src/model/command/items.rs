@@ -364,9 +364,9 @@ impl PatchItem {
 impl PutItemsRow {
     pub(crate) fn attributes(&self, is_new: bool) -> NewAttributes<'_> {
         NewAttributes {
-            title: Some(&*self.title).filter(|_| !self.absent.title),
-            topic: Some(&*self.topic).filter(|_| !self.absent.topic || is_new),
-            price_cents: Some(self.price_cents).filter(|_| !self.absent.price),
+            title: (!self.absent.title).then_some(&*self.title),
+            topic: (!self.absent.topic || is_new).then_some(&*self.topic),
+            price_cents: (!self.absent.price).then_some(self.price_cents),
             sku: self.sku.as_deref().map(Some),
             metadata: self.metadata.clone(),
             backorder_limit: self.backorder_limit,

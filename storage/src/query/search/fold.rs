@@ -253,7 +253,7 @@ pub(super) fn compare_title(title: &str, key: &str) -> Ordering {
 
 #[cfg(test)]
 mod tests {
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rand_chacha::ChaCha8Rng;
 
     use super::*;

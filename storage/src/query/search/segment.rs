@@ -211,7 +211,7 @@ fn map_topic(topic: u32, map: &[u32]) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rand_chacha::ChaCha8Rng;
 
     use super::*;

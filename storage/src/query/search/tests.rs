@@ -5,7 +5,7 @@ mod catalog;
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use rand::Rng;
+use rand::RngExt;
 
 use self::catalog::{Store, expected, places};
 use super::{Index, Listing, Position, QueryError, Sort, SortKey, Words};

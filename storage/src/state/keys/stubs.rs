@@ -171,7 +171,7 @@ impl Stubs {
 mod tests {
     use std::collections::VecDeque;
 
-    use rand::{Rng, SeedableRng, seq::IndexedRandom};
+    use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 
     use super::*;
 

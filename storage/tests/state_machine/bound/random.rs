@@ -2,7 +2,7 @@
 //! promise takes a unit from another one.
 
 use pygmy_storage::model::{ChannelCall, Command, OrderChange, Outcome, Proposal};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::patch_place;

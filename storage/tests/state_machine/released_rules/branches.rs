@@ -5,7 +5,7 @@ use pygmy_storage::model::{
     Author, BookStock, Booking, ChannelCall, ChannelOrder, Command, Dismissal, KeyClaim, Location,
     OrderChange, Proposal, StockChange, StockFact, StockReason,
 };
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 
 use crate::state_machine::{

@@ -4,7 +4,7 @@ use pygmy_storage::model::{
     Booking, ChangeOrder, Command, OrderChange, Outcome, PlaceOrder, RecordedSale, Rejection,
     StockChange, StockroomRefusal,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::state_machine::{

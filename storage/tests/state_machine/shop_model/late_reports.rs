@@ -5,7 +5,7 @@ use pygmy_storage::model::{
     BookStock, Booking, ChangeOrder, Command, Credit, LineName, OrderChange, Outcome, PlaceOrder,
     RecordedSale, RefundAmounts, Rejection, StockChange, StockFact, StockReason,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::state_machine::{

@@ -1,7 +1,7 @@
 //! The random changes of an order, and what the shop expects of each.
 
 use pygmy_storage::model::{ChangeOrder, Command, LineName, OrderChange, RefundAmounts};
-use rand::Rng;
+use rand::RngExt;
 
 use super::{ITEMS, Run, shop::Line};
 

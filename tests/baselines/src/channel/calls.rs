@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use pygmy_bench::{
     CART_ITEMS, Carts, Fault, Items, Kind, Operation, STOCK, Session, Store, Target,
 };
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::orders::{OldOrder, OldOrders, reference, sku};

@@ -1,7 +1,7 @@
 //! The references, SKUs and carts of channel orders.
 
 use pygmy_bench::{CART_ITEMS, Carts, Items};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// The most reports that a till resends.
@@ -14,7 +14,7 @@ pub(crate) fn sku(item: u64) -> String {
 }
 
 /// `shop:` and 26 random characters.
-pub(crate) fn reference(random: &mut impl Rng) -> String {
+pub(crate) fn reference(random: &mut impl RngExt) -> String {
     const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
     let digits = random.random::<[u8; 26]>().map(|byte| DIGITS[usize::from(byte % 32)]);
     "shop:".chars().chain(digits.map(char::from)).collect()

@@ -43,7 +43,7 @@ pub(super) fn addresses(nodes: usize) -> Result<Vec<Address>> {
     let ports = free_ports(2 * nodes)?;
     let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     Ok((1u64..)
-        .zip(ports.chunks_exact(2))
+        .zip(ports.as_chunks::<2>().0)
         .map(|(id, ports)| Address {
             name: format!("node{id}"),
             id,

@@ -19,7 +19,7 @@ use std::{
 
 use anyhow::{Context, Result};
 use pygmy_harness::ports::free_ports;
-use rand::Rng;
+use rand::RngExt;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
     net::{TcpListener, TcpSocket, TcpStream},

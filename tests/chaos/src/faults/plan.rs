@@ -8,7 +8,7 @@
 use std::{fmt, ops::Range, time::Duration};
 
 use anyhow::{Result, bail};
-use rand::{Rng, SeedableRng, seq::SliceRandom};
+use rand::{RngExt, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
 use super::{

@@ -6,7 +6,7 @@ use std::{rc::Rc, time::Duration};
 
 use http::HeaderMap;
 use pygmy_client::api::header;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::{

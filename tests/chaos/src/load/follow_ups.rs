@@ -3,7 +3,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::{

@@ -1,6 +1,6 @@
 //! Selects the node for each request.
 
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use crate::history::Moment;

@@ -3,7 +3,7 @@
 use std::{fmt::Display, rc::Rc, time::Duration};
 
 use pygmy_client::Timeouts;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::Shared;

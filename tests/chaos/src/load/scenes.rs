@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::Method;
-use rand::Rng;
+use rand::RngExt;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 

@@ -2,7 +2,7 @@
 
 use std::{rc::Rc, time::Duration};
 
-use rand::{Rng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 
 use super::{Shared, follow_ups::FollowUps};
 use crate::history::{FollowUp, Series};

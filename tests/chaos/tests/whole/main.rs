@@ -18,18 +18,9 @@ use pygmy_chaos::{
     run::{Outcome, RunSpec, run},
 };
 
-/// The program of the nodes, an example that cargo builds together with the tests.
-fn fake_node() -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    let node = test.ancestors().nth(2).unwrap().join("examples/fake_node");
-    let command = "cargo build -p pygmy-chaos --examples";
-    assert!(node.exists(), "{node:?} does not exist; run `{command}`");
-    node
-}
-
 fn cluster_spec(store: &FakeStore) -> ClusterSpec {
     ClusterSpec {
-        program: fake_node(),
+        program: pygmy_harness::launch::built("examples/fake_node"),
         nodes: 3,
         parent: None,
         storage: Storage::Small,

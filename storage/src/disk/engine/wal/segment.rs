@@ -517,7 +517,7 @@ fn zeros_at(segment: &[u8], offset: u64) -> u64 {
     /// The end of a frame's number.
     const NUMBER_END: usize = 12;
     let rest = usize::try_from(offset).ok().and_then(|at| segment.get(at..)).unwrap_or_default();
-    let blocks = rest.chunks_exact(ZERO_BLOCK.len()).take_while(|block| **block == ZERO_BLOCK);
+    let blocks = rest.as_chunks().0.iter().take_while(|block| **block == ZERO_BLOCK);
     (blocks.count() * ZERO_BLOCK.len()).saturating_sub(NUMBER_END - 1) as u64
 }
 
