@@ -7,7 +7,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import process from "node:process";
 
-const COMPILER = "node_modules/typescript/bin/tsc";
+// The package `typescript` is version 6, whose API ESLint and openapi-typescript need.
+const COMPILER = "node_modules/@typescript/native/bin/tsc";
 
 if (!existsSync(COMPILER)) {
   process.stderr.write(

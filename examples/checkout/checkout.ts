@@ -4,7 +4,7 @@
 //
 // The arguments are the store, the customer, and the lines of the cart as ITEM:QUANTITY:PRICE. The
 // price, in cents, is the one that the customer has seen. Copy it into a project with the package
-// of client/typescript. Before Node.js 22.18, use `npx tsx` in place of `node`.
+// of client/typescript.
 
 import { setTimeout as sleep } from "node:timers/promises";
 

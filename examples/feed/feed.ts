@@ -4,7 +4,7 @@
 //
 // The arguments are the file of the list, and addresses of one store: facades or nodes. When one
 // fails, the client continues at the next. Copy it into a project with the package of
-// client/typescript. Before Node.js 22.18, use `npx tsx` in place of `node`.
+// client/typescript.
 //
 // The file has the list and the position in the feed, and both are replaced in one step. So each
 // change is handled once, even if the program is killed. With a database, write both in one

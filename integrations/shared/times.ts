@@ -32,7 +32,7 @@ export function timeOf(ms: number | undefined): string | undefined {
 
 /** The newest movements, cut off at this number of units. */
 export function newest(movements: Movement[], limit: number): Movement[] {
-  return [...movements].sort((a, b) => b.atMs - a.atMs).flatMap((movement) => {
+  return movements.toSorted((a, b) => b.atMs - a.atMs).flatMap((movement) => {
     const units = Math.min(movement.units, limit);
     limit -= units;
     return units > 0 ? [{ ...movement, units }] : [];

@@ -5,8 +5,8 @@
 #   scripts/build/medusa.sh lint     also compiles the scenes, and runs ESLint
 #   scripts/build/medusa.sh scenes   compiles the scenes, and installs Medusa with that package
 #
-# Needs node and npm, and only `scenes` needs Node.js 22.22 and more of Medusa than its types. No
-# script of an npm package is run, so none can report its installation.
+# Needs node and npm, and only `scenes` needs more of Medusa than its types. No script of an npm
+# package is run, so none can report its installation.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -16,7 +16,7 @@ source scripts/lib/common.sh
 
 [[ ${1:-} =~ ^(package|scenes|lint)$ ]] || die "usage: $0 package | scenes | lint"
 for command in node npm; do
-    command -v "$command" >/dev/null || die "$command is missing; install Node.js 20.19 or newer"
+    command -v "$command" >/dev/null || die "$command is missing; install Node.js 26 or newer"
 done
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 readonly TARGET COPY=$TARGET/medusa

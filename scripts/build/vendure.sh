@@ -15,7 +15,7 @@ source scripts/lib/common.sh
 
 [[ ${1:-} =~ ^(package|scenes|lint)$ ]] || die "usage: $0 package | scenes | lint"
 for command in node npm; do
-    command -v "$command" >/dev/null || die "$command is missing; install Node.js 20.19 or newer"
+    command -v "$command" >/dev/null || die "$command is missing; install Node.js 26 or newer"
 done
 readonly TARGET="${CARGO_TARGET_DIR:-target}"
 readonly COPY=$TARGET/vendure

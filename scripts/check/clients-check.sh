@@ -93,7 +93,7 @@ typescript_client() {
     (
         cd "$OUT/typescript" || exit 1
         npx openapi-typescript ../openapi.json --output shop.d.ts >/dev/null &&
-            compile_typescript place-order.ts && node place-order.js "$URL"
+            check_typescript place-order.ts && node place-order.ts "$URL"
     )
 }
 

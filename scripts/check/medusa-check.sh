@@ -5,7 +5,7 @@
 #   scripts/check/medusa-check.sh      all scenes
 #   scripts/check/medusa-check.sh kit  the adoption, and the scenes whose names match this pattern
 #
-# Needs python3, php, Node.js 22.22 or micromamba, and on other systems than Debian's PostgreSQL.
+# Needs python3, php, Node.js 26 and npm, and on other systems than Debian's PostgreSQL.
 # Medusa is installed below target/, and all data is in a temporary directory. The servers listen
 # on loopback, and stop with this script. PYGMY_BIN names another binary and skips its build.
 

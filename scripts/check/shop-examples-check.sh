@@ -32,7 +32,7 @@ source scripts/lib/client-packages.sh
 declare -rA COMMANDS=(
     [rust]="$TARGET/debug/examples/%"
     [python]="$DIR/python/bin/python -u examples/%/%.py"
-    [typescript]="node $DIR/typescript/%.js"
+    [typescript]="node $DIR/typescript/%.ts"
 )
 
 build() {

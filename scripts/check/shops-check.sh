@@ -45,7 +45,6 @@ install_plugins() {
     done
 }
 
-find_node
 find_prometheus
 for plugin in vendure medusa; do in_release "scripts/build/$plugin.sh" package; done
 scripts/build/vendure.sh scenes

@@ -15,8 +15,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 readonly PACKAGES=(
-    playwright-core@1.64.1 axe-core@4.14.1 eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1
-    typescript@5.9.3
+    playwright-core@1.66.1 axe-core@4.14.2 eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
+    typescript@7.1.2
 )
 
 # shellcheck source=scripts/lib/common.sh

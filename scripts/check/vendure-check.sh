@@ -6,7 +6,7 @@
 #   scripts/check/vendure-check.sh till              those whose names match this pattern
 #   scripts/check/vendure-check.sh --without-plugin  the rush in Vendure as delivered, which fails
 #
-# Needs python3, Node.js 20.19 or 22.12 and npm, and on other systems than Debian's PostgreSQL.
+# Needs python3, Node.js 26 and npm, and on other systems than Debian's PostgreSQL.
 # Vendure is installed below target/, and all data is in a temporary directory. The servers listen
 # on loopback, and stop with this script. PYGMY_BIN names another binary and skips its build.
 

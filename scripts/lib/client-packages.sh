@@ -45,13 +45,13 @@ install_wheel() {
             --constraint scripts/requirements/clients.txt "$PACKAGES"/*.whl "${@:2}"
 }
 
-# install_npm_package DIRECTORY: into a new project there, and compiles the examples in it. Node.js
-# 22 can run what the compiler accepts without it.
+# install_npm_package DIRECTORY: into a new project there, and checks the types of the examples in
+# it. Node.js runs them as they are.
 install_npm_package() {
     build_npm_package && mkdir -p "$1" && cp examples/*/*.ts "$1" || return 1
     printf '{"private": true, "type": "module"}\n' >"$1/package.json"
     (cd "$1" && npm install --silent --no-audit --no-fund --offline "$PACKAGES"/*.tgz &&
         "$NODE_TOOLS/tsc" --strict --noUncheckedIndexedAccess --erasableSyntaxOnly --skipLibCheck \
-            --target es2022 --lib es2022 --module nodenext --types node \
+            --noEmit --target es2025 --lib es2025 --module nodenext --types node \
             --typeRoots "$NODE_COPY/node_modules/@types" ./*.ts)
 }

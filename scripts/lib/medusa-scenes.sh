@@ -19,16 +19,6 @@ readonly MEDUSA_CLI=(
     env --chdir "$MEDUSA_DIR" NODE_ENV=production "XDG_CONFIG_HOME=$DIR" node_modules/.bin/medusa
 )
 
-find_node() {
-    local prefix
-    printf '%s\n' v22.22 "$(node --version 2>/dev/null)" | sort -CV && return
-    prefix=$(realpath -m "$TARGET/node22")
-    [[ -x $prefix/bin/node ]] ||
-        micromamba create --quiet --yes --prefix "$prefix" -c conda-forge nodejs=22.22 ||
-        die "Medusa cannot run on this Node.js; install 22.22 or newer, or micromamba"
-    PATH=$prefix/bin:$PATH
-}
-
 # Migrating takes a minute, so its result is kept beside the packages if pg_dump is installed.
 migrate() {
     local dump=$MEDUSA_DIR/node_modules/migrated.sql
@@ -42,7 +32,6 @@ migrate() {
 }
 
 prepare_scenes() {
-    find_node
     scripts/build/medusa.sh scenes
     start_postgres
     migrate </dev/null &>"$MEDUSA/migration.log" || die "cannot migrate; see $MEDUSA/migration.log"

@@ -12,7 +12,7 @@ from proxy import Proxy, answer, lose_reply, refuse, replay
 EXAMPLES = {
     "rust": [RUST_PROGRAM.with_name("checkout")],
     "python": [INSTALLED / "python/bin/python", "-Iu", ROOT / "examples/checkout/checkout.py"],
-    "typescript": ["node", INSTALLED / "typescript/checkout.js"],
+    "typescript": ["node", INSTALLED / "typescript/checkout.ts"],
 }
 
 

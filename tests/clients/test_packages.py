@@ -14,7 +14,7 @@ from loopback import ROOT, TIMEOUT_S, send, until
 
 PYTHON = [INSTALLED / "python/bin/python", "-I"]
 TSC = [PACKAGES / "typescript/node_modules/.bin/tsc", "--strict", "--skipLibCheck"]
-TSC += ["--target", "es2022", "--lib", "es2022", "--types", "node"]
+TSC += ["--target", "es2025", "--lib", "es2025", "--types", "node"]
 TSC += ["--typeRoots", PACKAGES / "typescript/node_modules/@types"]
 # Each program prints the URL of its store, and then follows a line of its input.
 FIXTURES = {
@@ -157,7 +157,7 @@ def test_readme_prints_its_comments(language: str, tmp_path: Path) -> None:
     else:
         (INSTALLED / "typescript/readme.ts").write_text(code)
         output_of(*TSC, "--module", "nodenext", "readme.ts", cwd=INSTALLED / "typescript")
-        program = ["node", INSTALLED / "typescript/readme.js"]
+        program = ["node", INSTALLED / "typescript/readme.ts"]
     with Store(tmp_path) as store:
         store.start_single()
         assert output_of(*program, cwd=tmp_path, PYGMY_URL=store.url).splitlines() == shown

@@ -21,7 +21,9 @@ export function trusting(ca: string | Uint8Array): Fetch {
       const options = { method, headers: { ...headers, ...(body && length) }, signal, agent };
       request(url, options, resolve).on("error", reject).end(body);
     });
-    const fields = Object.entries(reply.headers).map(([name, value]) => [name, String(value)]);
+    const fields = Object.entries(reply.headers).map(
+      ([name, value]): [string, string] => [name, String(value)],
+    );
     return new Response((await text(reply)) || null, { status: reply.statusCode, headers: fields });
   };
   return Object.assign(send, { needsTls: true });

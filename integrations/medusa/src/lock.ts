@@ -30,12 +30,11 @@ export async function lockLevelsUntilReply(response: MedusaResponse): Promise<vo
   if (holders.has(response)) return;
   holders.add(response);
   const end = response.end.bind(response) as (...parts: unknown[]) => MedusaResponse;
-  const replied = new Promise<void>((resolve) => {
-    response.end = (...parts: unknown[]) => {
-      resolve();
-      return end(...parts);
-    };
-  });
+  const { promise: replied, resolve: onReply } = Promise.withResolvers<undefined>();
+  response.end = (...parts: unknown[]) => {
+    onReply(undefined);
+    return end(...parts);
+  };
   await new Promise<void>((resolve, reject) => {
     withLevelsLocked(() => {
       resolve();
