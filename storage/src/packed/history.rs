@@ -13,7 +13,7 @@ use std::{
 };
 
 use super::{
-    CHUNK_ROWS, Chunk, ChunkIndex, Packed, SharedChunk, ShelfPeriods,
+    CHUNK_ROWS, Chunk, ChunkIndex, ItemChanges, Packed, SharedChunk, ShelfPeriods,
     chunk_cache::{Access, Cache},
     cold_amendments::{self, PageSummaries, PageSummary},
     order_chunk, read_record,
@@ -48,6 +48,7 @@ pub struct History {
     amendments: Cache<Amendment>,
     ledger: Cache<LedgerRow>,
     keys: Cache<KeyRecord>,
+    pub(crate) item_changes: ItemChanges,
     retained: Mutex<Retained>,
     /// Whether some chunks of orders still have erased data.
     has_erased_data: AtomicBool,
@@ -114,6 +115,7 @@ impl History {
             amendments: Cache::with_capacity(CACHED_PAGES),
             ledger: Cache::default(),
             keys: Cache::with_capacity(CACHED_KEY_CHUNKS),
+            item_changes: ItemChanges::default(),
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
             uncached_reads: AtomicU64::new(0),

@@ -7,6 +7,7 @@ mod chunk_index;
 pub(crate) mod cold_amendments;
 mod history;
 mod history_scan;
+mod item_changes;
 pub(crate) mod order_chunk;
 mod reference_index;
 mod sequence;
@@ -24,5 +25,6 @@ pub use self::{
     summary::{ImportedSpan, Indexed, Summaries, Summary},
 };
 pub(crate) use self::{
-    chunk_index::*, history::*, history_scan::*, sequence::*, shelf_periods::*, undo_log::*,
+    chunk_index::*, history::*, history_scan::*, item_changes::*, sequence::*, shelf_periods::*,
+    undo_log::*,
 };

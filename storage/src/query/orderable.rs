@@ -5,13 +5,13 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::View;
 use crate::{
     Result,
-    model::{ChangeKind, ChangeRow, Item, ItemId, LogIndex, barcode::usual_forms},
-    packed::CHUNK_ROWS,
+    model::{Item, ItemId, LogIndex, barcode::usual_forms},
+    packed::{CHUNK_ROWS, ItemChange},
     state::State,
 };
 
-/// The rows of the change history that one page reads. Most of them repeat an item or name none.
-const ROWS_PER_PAGE: u64 = 16 * CHUNK_ROWS;
+/// The chunks of the change history that one page reads. Most rows repeat an item or name none.
+const CHUNKS_PER_PAGE: u64 = 16;
 
 /// What a new hold from the pool finds under a text. The default is that of an unknown text.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -120,38 +120,44 @@ impl View {
         if !(log.first_chunk() * CHUNK_ROWS..=log.next()).contains(&first) {
             return Ok(None);
         }
-        let end = log.next().min(first + ROWS_PER_PAGE);
+        let end = log.next().min((first / CHUNK_ROWS + CHUNKS_PER_PAGE) * CHUNK_ROWS);
         let (mut items, mut texts, mut next) = (BTreeSet::new(), BTreeSet::new(), first);
-        let mut has_room = true;
-        while has_room && next < end {
-            let packed;
-            let rows: &mut dyn Iterator<Item = &ChangeRow> = if next < log.rows().base() {
-                let Some(chunk) = self.history.change_rows(next / CHUNK_ROWS)? else {
-                    return Ok(None);
-                };
-                packed = chunk;
-                &mut packed.rows.iter().skip((next % CHUNK_ROWS) as usize)
-            } else {
-                &mut log.rows().from(next)
-            };
-            for (number, row) in (next..end).zip(rows) {
-                if row.kind == ChangeKind::Item {
-                    has_room = items.len() < limit || items.contains(&row.id);
-                    if !has_room {
-                        break;
-                    }
-                    row.former_sku.iter().for_each(|sku| add_forms(&mut texts, sku));
-                    for code in row.former_codes.iter().flat_map(|codes| codes.iter()) {
-                        add_forms(&mut texts, code);
-                    }
-                    if let Some(item) = items.insert(row.id).then(|| self.item(row.id)).flatten() {
-                        add_texts(&mut texts, item, row.index);
-                    }
+        'page: while next < end {
+            let Some(changes) = self.item_changes(next)? else { return Ok(None) };
+            for change in changes.iter().skip_while(|change| change.number < first) {
+                if items.len() == limit && !items.contains(&change.item) {
+                    next = change.number;
+                    break 'page;
                 }
-                next = number + 1;
+                change.former_texts.iter().for_each(|text| add_forms(&mut texts, text));
+                let is_new = items.insert(change.item);
+                if let Some(item) = is_new.then(|| self.item(change.item)).flatten() {
+                    add_texts(&mut texts, item, change.first_index);
+                }
             }
+            next = end.min((next / CHUNK_ROWS + 1) * CHUNK_ROWS);
         }
         let has_more = next < log.next();
         Ok(Some(StockPage { texts, next: StockCursor { change: next, pass: None }, has_more }))
+    }
+
+    /// The changes of items in the chunk of a row, at least from that row on. `None` if the chunk
+    /// is pruned.
+    fn item_changes(&self, row: u64) -> Result<Option<Arc<[ItemChange]>>> {
+        let (rows, cache) = (self.state.changes.rows(), &self.history.item_changes);
+        let chunk = row / CHUNK_ROWS;
+        let start = chunk * CHUNK_ROWS;
+        if rows.next() < start + CHUNK_ROWS {
+            return Ok(Some(ItemChange::each(row, rows.from(row)).collect()));
+        }
+        if let Some(condensed) = cache.get(chunk) {
+            return Ok(Some(condensed));
+        }
+        if start >= rows.base() {
+            let changes = ItemChange::each(start, rows.borrowed_chunk(chunk).rows);
+            return Ok(Some(cache.condense(chunk, changes)));
+        }
+        let packed = self.history.change_rows(chunk)?;
+        Ok(packed.map(|packed| cache.condense(chunk, ItemChange::each(start, &packed.rows))))
     }
 }

@@ -210,6 +210,34 @@ fn mirror_survives_packed_and_pruned_changes() {
     }
 }
 
+/// A full chunk is read in a condensed form, also from its middle and across pages.
+#[test]
+fn mirror_learns_lost_texts_from_full_chunks() {
+    let mut m = Machine::latest();
+    let mut random = ChaCha8Rng::seed_from_u64(1);
+    let mut mirrors = [1, 2, 100].map(|limit| (limit, Mirror::default()));
+    let texts = TEXTS.map(str::to_owned);
+    for round in 0..12 {
+        let goal = m.state().change_count() + random.random_range(100..2 * CHUNK_ROWS);
+        (0..30).for_each(|_| random_step(&mut m, &mut random));
+        for units in 0..goal.saturating_sub(m.state().change_count()) {
+            m.run(put_with_sku(6 + units % 3, units));
+        }
+        if round % 2 == 0 {
+            m.checkpoint();
+        }
+        let view = m.view();
+        for (limit, mirror) in &mut mirrors {
+            mirror.catch_up(&view, *limit);
+            for (text, found) in asked(&view, &texts) {
+                let copy = mirror.lines.get(&text).copied().unwrap_or_default();
+                assert_eq!(copy, found, "{round} {limit} {text}");
+            }
+        }
+    }
+    assert!(m.state().change_count() > 8 * CHUNK_ROWS);
+}
+
 /// The references of a channel's orders that have changed after a log index.
 fn changed(view: &View, channel: &str, index: u64) -> Vec<Arc<str>> {
     let (mut found, mut after) = (Vec::new(), Some(0));
