@@ -28,6 +28,8 @@ TIMEOUT_MS_MIN = 10_000
 LOG_LENGTH_MIN = 8
 # The limit of the target and the headers of a request together.
 HEADER_BYTES_MAX = 16 * 1024
+# The lists whose `since` is a cursor.
+SHOP_LISTS = ("/v1/stock", "/v1/channel-orders")
 # The routes that take either JSON or a file.
 SHEETS = ("/v1/deliveries", "/v1/counts", "/v1/transfers", "/v1/safety-stocks")
 
@@ -129,6 +131,8 @@ def filter_case(context, case):
     if any(value in ("", {}, [], [""]) for value in query.values()):
         return False
     if isinstance(query.get("cursor"), str):
+        return False
+    if case.operation.path in SHOP_LISTS and isinstance(query.get("since"), str):
         return False
     if isinstance(query.get("q"), str) and words_in(query["q"]) > WORDS_MAX:
         return False
