@@ -51,11 +51,12 @@ pub(crate) struct Parameter<K> {
     pub(crate) name: &'static str,
     pub(crate) kind: K,
     is_form_field: bool,
+    is_required: bool,
 }
 
 impl<K: Kind> Parameter<K> {
     const fn new(name: &'static str, kind: K) -> Self {
-        Self { name, kind, is_form_field: false }
+        Self { name, kind, is_form_field: false, is_required: false }
     }
 
     /// Makes a blank value count as not given, because a search form also sends its empty fields.
@@ -66,6 +67,12 @@ impl<K: Kind> Parameter<K> {
         self
     }
 
+    /// Describes a parameter without which the handler refuses the request.
+    pub(crate) const fn required(mut self) -> Self {
+        self.is_required = true;
+        self
+    }
+
     /// Whether this text counts as a value of the parameter.
     pub(crate) fn is_given(&self, text: &str) -> bool {
         !self.is_form_field || !text.trim().is_empty()
@@ -73,7 +80,12 @@ impl<K: Kind> Parameter<K> {
 
     /// The parameter as the OpenAPI document has it.
     pub(crate) fn describe(&self, description: &str) -> path::Parameter {
-        describe(ParameterIn::Query, self.name, description, self.kind.schema())
+        let mut described =
+            describe(ParameterIn::Query, self.name, description, self.kind.schema());
+        if self.is_required {
+            described.required = Required::True;
+        }
+        described
     }
 }
 

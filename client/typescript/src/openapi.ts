@@ -7819,9 +7819,9 @@ export interface operations {
     };
     dismiss_unknown_skus: {
         parameters: {
-            query?: {
-                /** @description Their SKU; required. With a `*` at its end, all unknown SKUs that begin with the text before it. */
-                sku?: string;
+            query: {
+                /** @description Their SKU. With a `*` at its end, all unknown SKUs that begin with the text before it. */
+                sku: string;
                 /** @description Only the sales that the token with this name has reported. */
                 token?: string;
             };

@@ -67,9 +67,8 @@ pub(super) async fn list(
 query_parameters! {
     /// The waiting sales that are dismissed.
     WhichSales {
-        /// Their SKU; required. With a `*` at its end, all unknown SKUs that begin with the text
-        /// before it.
-        SKU: Text = text("sku");
+        /// Their SKU. With a `*` at its end, all unknown SKUs that begin with the text before it.
+        SKU: Text = text("sku").required();
         /// Only the sales that the token with this name has reported.
         TOKEN: Text = text("token");
     }

@@ -2083,7 +2083,7 @@ BookTransferParametersQuery = TypedDict(
 
 
 class DismissUnknownSkusParametersQuery(TypedDict):
-    sku: NotRequired[str]
+    sku: str
     token: NotRequired[str]
 
 
