@@ -92,14 +92,14 @@ export async function duplicatedProduct(business: Business): Promise<void> {
   await expectStock(business, { fig: [5, 0], plum: [0, 0] });
 }
 
-/** The tills sell the vase by its barcode, which is its SKU in this shop. */
+/** The tills sell the urn by its barcode, which is its SKU in this shop. */
 export async function codeAsSku(business: Business): Promise<void> {
   const { east, store } = business;
   const [barcode, ofSupplier] = ["4006381333931", "2040"];
   await adoption(business);
-  const vase = { sku: "vase", title: "Vase", topic: "Home", price_cents: 9, stock: 10 };
-  const { id } = await store.createItem({ ...vase, codes: [barcode, ofSupplier] });
-  await assert.rejects(east.offer(ofSupplier, 3), /belongs to vase/);
+  const urn = { sku: "urn", title: "Urn", topic: "Home", price_cents: 9, stock: 10 };
+  const { id } = await store.createItem({ ...urn, codes: [barcode, ofSupplier] });
+  await assert.rejects(east.offer(ofSupplier, 3), /belongs to urn/);
   await east.offer(barcode, 10);
   assert.deepEqual(await store.getItemsBySku([barcode, ofSupplier]), []);
   const purchase = await eventually(() => Purchase.held(east, { [barcode]: 2 }));
