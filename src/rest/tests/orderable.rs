@@ -246,3 +246,15 @@ async fn short_document_has_the_calls_of_a_shop() {
     assert_eq!(links, ["/docs/web-shop.md", "/openapi.json?for=shop", "/openapi.json"]);
     assert!(store.get(links[0]).await.text().starts_with("# Connect your web shop"));
 }
+
+#[tokio::test]
+async fn examples_of_hold_and_report_work_in_any_order() {
+    let store = clothes().await;
+    ok(&store, patch("/v1/items/1", &json!({ "sku": "CANDLE-FIG" }))).await;
+    let document = store.get("/openapi.json?for=shop").await.json();
+    for end in ["", "/hold", ""] {
+        let operation = &document["paths"][format!("/v1/channel-orders/{{reference}}{end}")]["put"];
+        let example = &operation["requestBody"]["content"]["application/json"]["example"];
+        ok(&store, put(&format!("/v1/channel-orders/trial:1{end}"), example)).await;
+    }
+}

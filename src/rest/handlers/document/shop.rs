@@ -20,17 +20,16 @@ const CREATED_AT: &str = "2027-01-04T09:12:44Z";
 /// The path, the method and the example of the body of each operation.
 fn operations() -> [(&'static str, &'static str, Option<Value>); 5] {
     let lines = json!([{ "sku": SKU, "quantity": 1 }]);
-    let hold = json!({ "created_at": CREATED_AT, "revision": 1, "lines": lines });
-    let report =
-        json!({ "created_at": CREATED_AT, "revision": 2, "lines": lines, "end_hold": true });
+    // Postman sends the report first, and a hold with a lower revision would be refused.
+    let order = json!({ "created_at": CREATED_AT, "revision": 1, "lines": lines });
     let item = json!({
         "sku": "CANDLE-PINE", "title": "Pine candle", "topic": "Light", "price_cents": 1450,
         "stock": 20,
     });
     [
         (paths::STOCK, "get", None),
-        (paths::CHANNEL_ORDER_HOLD, "put", Some(hold)),
-        (paths::CHANNEL_ORDER, "put", Some(report)),
+        (paths::CHANNEL_ORDER_HOLD, "put", Some(order.clone())),
+        (paths::CHANNEL_ORDER, "put", Some(order)),
         (paths::CHANNEL_ORDERS, "get", None),
         (paths::ITEMS_BATCH, "post", Some(json!({ "items": [item] }))),
     ]
