@@ -140,7 +140,11 @@ async function expectItems(order: string, missing: Part[]): Promise<void> {
      WHERE id = ANY(?) AND deleted_at IS NULL`,
     missing.map((part) => part.item),
   );
-  if (item) throw new Error(`${order} has the SKU ${item.sku}, which Pygmy lacks; create the item`);
+  if (!item) return;
+  throw new Error(
+    `${order} has the SKU ${item.sku}, which is no item's SKU in Pygmy; ` +
+      "create the item there, or enter its present SKU in Medusa",
+  );
 }
 
 /** The confirmed actions of one kind on the part `p`, without those of a cancelled fulfillment. */
