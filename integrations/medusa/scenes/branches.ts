@@ -35,9 +35,9 @@ export async function branches(business: Business): Promise<void> {
   const location_levels = [[west.ids.location, 1], [branch.location, 2], [damaged, 4]].map(
     ([location_id, stocked_quantity]) => ({ location_id, stocked_quantity }),
   );
-  west.items.set("urn", (await west.post("inventory-items", { sku: "urn", location_levels })).id);
-  await west.enterStock("urn", 5, damaged);
-  await expect("urn", { main: 1, "high-street": 2 }, {
+  west.items.set("keg", (await west.post("inventory-items", { sku: "keg", location_levels })).id);
+  await west.enterStock("keg", 5, damaged);
+  await expect("keg", { main: 1, "high-street": 2 }, {
     West: [1, 0], Branch: [2, 0], Damaged: [5, 0],
   });
   assert.match(await west.run("dry-run"), /"Branch".*: high-street.*"Damaged".*: not shared/s);

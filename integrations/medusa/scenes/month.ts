@@ -62,6 +62,8 @@ export async function correctedSkus(business: Business): Promise<void> {
   await expect(5, 2);
   await store.patchItem(id, { sku: "type" });
   assert.doesNotMatch(await west.run("adopt"), /created: [^0]|other stock/);
+  // A later scene connects the shop again, and a former SKU would link nothing.
+  await west.post(`inventory-items/${west.items.get("tpyo")}`, { sku: "type" });
 }
 
 /** The blue cups have begun as red ones, and the forks beside the item that Pygmy has of them. */
