@@ -20,7 +20,7 @@ class Outcome(NamedTuple):
     order: int | None
     message: str
     seconds: float
-    status: int
+    has_died: bool
 
 
 def browser(shop):
@@ -69,15 +69,18 @@ class Customer:
         reply = getattr(self, f"_send_{self.way}")(gateway)
         del self.http.headers["X-Scene-Death"]
         self.shop.hosting.await_idle()
-        assert (reply.status_code == 502) == bool(death), f"{reply.status_code} {reply.text[:500]}"
-        is_accepted, message = (False, "") if death else self._read(reply)
+        has_died = reply.status_code == 502
+        assert death or not has_died, self.shop.log("debug")
+        is_accepted, message = (False, "") if has_died else self._read(reply)
         seconds = reply.elapsed.total_seconds()
-        return Outcome(is_accepted, self.order, plain(message), seconds, reply.status_code)
+        return Outcome(is_accepted, self.order, plain(message), seconds, has_died)
 
     def return_from_bank(self):
+        """Returns how many seconds the customer has waited."""
         reply = self.http.get(f"/?wc-api=scene_bank&order={self.order}")
         self.shop.hosting.await_idle()
         assert reply.is_redirect, reply.text
+        return reply.elapsed.total_seconds()
 
     def _read(self, reply):
         if self.way == "pay_page":

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import uuid
 from typing import NamedTuple
 from urllib.parse import quote
@@ -50,9 +49,6 @@ class Shop(Site):
         else:
             self.wp("plugin", "install", plugin, "--activate")
 
-    def copy_plugin(self, other):
-        shutil.copytree(other.content / "plugins" / SLUG, self.content / "plugins" / SLUG)
-
     def connect(self, *flags, address=None, token_file=None, ca_file=None, check=True):
         return self.wp(
             *("pygmy", "connect", f"--address={address or self.gate.url}", *flags),
@@ -92,8 +88,9 @@ class Shop(Site):
         self.products += products
         return products
 
-    def edit(self, product, **values):
-        self.php("scene_save(wc_get_product($id), $values);", id=product.id, values=values)
+    def edit(self, product, death="", **values):
+        code = "scene_save(wc_get_product($id), $values);"
+        self.php(code, death=death, id=product.id, values=values)
 
     def stock(self, product):
         return self.php("return wc_get_product($id)->get_stock_quantity();", id=product.id)
@@ -106,6 +103,9 @@ class Shop(Site):
         """A clerk's order, of a quantity for each product. Returns its id."""
         pairs = [(product.id, quantity) for product, quantity in lines.items()]
         return self.php("return scene_order($lines, $status);", lines=pairs, status=status)
+
+    def newest_order(self):
+        return int(self.sql("SELECT MAX(order_id) FROM wp_woocommerce_order_items"))
 
     def on_order(self, order, code, **options):
         """Runs a snippet that has the variable `$order`."""
@@ -140,6 +140,17 @@ class Shop(Site):
             before = units.get(line["sku"], (0, 0, 0))
             units[line["sku"]] = tuple(map(sum, zip(before, numbers, strict=True)))
         return {sku: numbers for sku, numbers in units.items() if any(numbers)}
+
+    def forget_marks(self):
+        """Leaves the outbox as it is a few minutes after the last change of an order."""
+        self.sql("UPDATE wp_pygmy_orders SET marked_at = marked_at - 300")
+        self.skip_waits()
+        self.tick()
+
+    def skip_waits(self):
+        """Makes the reports and edits due that wait for a later tick."""
+        for table in ("orders", "edits"):
+            self.sql(f"UPDATE wp_pygmy_{table} SET due_at = 1 WHERE due_at IS NOT NULL")
 
     def expire_hold(self, order):
         """Leaves Pygmy, the plugin and WooCommerce as they are an hour after the checkout."""

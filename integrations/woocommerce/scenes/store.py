@@ -3,7 +3,9 @@
 import os
 import shutil
 import ssl
+import time
 import uuid
+from datetime import UTC, datetime
 from typing import NamedTuple
 from urllib.parse import quote
 
@@ -57,6 +59,9 @@ class Store(Processes):
     def start_node(self, name, *flags):
         self.start(name, BIN, "serve", "--config", self.directory / f"{name}.toml", *flags)
 
+    def start_relay(self, config):
+        self.start("relay", BIN, "relay", "--config", config)
+
     def token_file(self, name):
         return self.directory / f"{name}.token"
 
@@ -82,6 +87,8 @@ class Store(Processes):
         headers = {"Authorization": f"Bearer {self.token_file(token).read_text().strip()}"}
         if method == "GET":
             path += ("&" if "?" in path else "?") + "consistency=linearizable"
+        elif method == "PATCH":
+            headers["Content-Type"] = "application/merge-patch+json"
         elif method == "POST":
             headers["Idempotency-Key"] = str(uuid.uuid4())
 
@@ -119,9 +126,22 @@ class Store(Processes):
         reply = self.call("GET", f"/v1/channel-orders/{quote(reference, safe='')}")
         return None if reply.status_code == 404 else reply.json()
 
+    def seconds_held(self, reference):
+        """How much longer the hold of an order lasts."""
+        page = self.ask("GET", f"/v1/reservations?reference={quote(reference, safe='')}")
+        (hold,) = page["reservations"]
+        return datetime.fromisoformat(hold["expires_at"]).timestamp() - time.time()
+
     def deliver(self, sku, quantity):
         delivery = {"delta": quantity, "reason": "received"}
         self.ask("POST", f"/v1/skus/{quote(sku, safe='')}/stock", delivery)
+
+    def count(self, sku, quantity):
+        """Counts the shelf in a later second than all that has happened so far."""
+        second = int(time.time())
+        until(lambda: time.time() >= second + 1, "the next second has begun")
+        count = {"set": quantity, "reason": "count", "happened_at": datetime.now(UTC).isoformat()}
+        self.ask("POST", f"/v1/skus/{quote(sku, safe='')}/stock", count)
 
     def hold_at_till(self, sku, quantity=1):
         """Returns the path of the till's order, or None if the units are gone."""
@@ -138,9 +158,15 @@ class Store(Processes):
             self.ask("PUT", path, {"revision": 1, "lines": lines}, token="till")
         return bool(path)
 
+    def leader(self):
+        return until(lambda: self.ask("GET", "/v1/cluster")["leader"], "a leader exists")
+
+    def followers(self):
+        return sorted(set(NODES) - {self.leader()})
+
     def kill_leader(self):
         """Returns its name, for `start_node`."""
-        leader = until(lambda: self.ask("GET", "/v1/cluster")["leader"], "a leader exists")
+        leader = self.leader()
         self.kill(leader)
         return leader
 

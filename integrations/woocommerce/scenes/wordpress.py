@@ -4,6 +4,7 @@ import json
 import os
 import secrets
 import shutil
+from contextlib import contextmanager
 
 import releases
 from hosting import SITE_FILES
@@ -74,6 +75,10 @@ class Site:
         releases.unpack(variable, self.content / "plugins" / slug)
         self.wp("plugin", "activate", slug)
 
+    def use_redis(self):
+        self.define(SCENE_REDIS=str(self.hosting.start_redis()))
+        shutil.copy(SITE_FILES / "scene-redis.php", self.content / "mu-plugins")
+
     def wp_command(self):
         """WP-CLI for this site, with an opcode cache that lasts from one command to the next."""
         cache = f"opcache.file_cache={self.hosting.directory}/opcache"
@@ -101,13 +106,19 @@ class Site:
             headers={"X-Scene-Key": self.key, "X-Scene-Death": death},
         )
         self.hosting.await_idle()
-        if death:
-            assert reply.status_code == 502, f"PHP has not died at {death}"
+        if death and reply.status_code == 502:
             return None
         assert reply.is_success, f"{reply.text[:3000]}\n{self.log('debug')[-10:]}"
         return reply.json()["result"]
 
+    @contextmanager
+    def dying(self, death):
+        """Checks that a request of this block has died."""
+        deaths = self.log("deaths")
+        yield death
+        assert self.log("deaths") == [*deaths, death], f"PHP has not died at {death}"
+
     def log(self, name):
-        """The lines of a log: `debug`, `calls` to Pygmy, or `payments`."""
+        """The lines of a log: `debug`, `calls` to Pygmy, `payments`, or `deaths`."""
         file = self.directory / f"{name}.log"
         return file.read_text().splitlines() if file.exists() else []

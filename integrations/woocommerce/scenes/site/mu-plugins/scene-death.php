@@ -12,6 +12,7 @@
  */
 
 function scene_die(): void {
+	scene_log( 'deaths', $_SERVER['HTTP_X_SCENE_DEATH'] );
 	posix_kill( getmypid(), 9 );
 }
 

@@ -1,7 +1,7 @@
 <?php
 /**
  * Plugin Name: Scenes: records
- * Description: Creates the products, orders and refunds of a scene.
+ * Description: Creates the products, orders and refunds of a scene, and adds an order status.
  */
 
 const SCENE_ADDRESS = array(
@@ -71,3 +71,7 @@ function scene_refund( int $order_id, int $quantity, bool $restock ): int {
 	);
 	return $refund->get_id();
 }
+
+// A status that another plugin has added.
+add_action( 'init', fn () => register_post_status( 'wc-packing' ) );
+add_filter( 'wc_order_statuses', fn ( array $all ) => $all + array( 'wc-packing' => 'Packing' ) );

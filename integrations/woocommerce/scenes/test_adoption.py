@@ -1,0 +1,130 @@
+"""A running shop joins the stock."""
+
+import itertools
+import json
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+from audit import expect
+from customer import buy
+from shop import new_sku, properties
+
+
+def prepare(shop):
+    shop.install_plugin()
+    shop.connect()
+
+
+def test_preview_changes_nothing(new_shop, store):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 7)
+    known, new, poster = shop.product(3, sku), shop.product(5), shop.product(2, sku="")
+    prepare(shop)
+    preview = json.dumps(json.loads(shop.wp("pygmy", "preview", "--format=json").stdout))
+    assert known.sku in preview
+    assert new.sku in preview
+    assert [shop.link(product) for product in (known, new, poster)] == ["known", "new", "no_sku"]
+    assert shop.status()["mode"] == "preview"
+    buy(shop, {known: 1, new: 1})
+    shop.tick()
+    expect(shop, known, shown=2, on_hand=7)
+    assert store.item(new.sku) is None
+
+
+def test_adoption_brings_stock_and_open_orders(new_shop, storage, store):
+    shop = new_shop(storage)
+    store.create_item(sku := new_sku(), 20)
+    lamp, known, owed = shop.product(20), shop.product(9, sku), shop.product(1, backorders="yes")
+    _, small = shop.variable_product(properties(new_sku(), None), properties(new_sku(), 4))
+    shipped = shop.order({lamp: 3}, "completed")
+    paid = buy(shop, {lamp: 4, known: 2, small: 1, owed: 3}).order
+    shop.refund(paid, 1, restock=True)
+    transfer = buy(shop, {lamp: 2}, gateway="bacs").order
+    at_bank = buy(shop, {lamp: 1}, gateway="bank")
+    shop.set_status(buy(shop, {lamp: 5}).order, "cancelled")
+
+    shop.join()
+    assert shop.status()["mode"] == "connected"
+    at_bank.return_from_bank()
+    for _ in range(2):
+        expect(shop, lamp, shown=11, on_hand=17, committed=6)
+        expect(shop, known, shown=18, on_hand=20, committed=2)
+        expect(shop, small, shown=3, on_hand=4, committed=1)
+        expect(shop, owed, shown=-2, on_hand=1, committed=3)
+        shop.wp("pygmy", "adopt")
+
+    shop.set_status(paid, "completed")
+    shop.set_status(transfer, "cancelled")
+    expect(shop, lamp, shown=13, on_hand=14, committed=1)
+    shop.on_order(shipped, "$order->set_customer_note('Ring twice'); $order->save();")
+    expect(shop, lamp, shown=13, on_hand=14, committed=1)
+    shop.refund(shipped, 2, restock=True)
+    expect(shop, lamp, shown=15, on_hand=16, committed=1)
+
+
+def test_adoption_while_customers_buy(new_shop, storage):
+    shop = new_shop(storage)
+    lamps = [shop.product(500)]
+    for _ in range(2):
+        shop.variable_product(properties("", None), *[properties(new_sku(), 3) for _ in range(60)])
+        lamps.append(shop.product(500))
+    for lamp in lamps:
+        shop.order({lamp: 1})
+    prepare(shop)
+    is_adopted = threading.Event()
+
+    def trade(way):
+        """Counts the orders of each status, which have one unit of each lamp."""
+        units, is_last = Counter(), False
+        statuses = itertools.cycle(["processing", "completed", "cancelled"])
+        while not is_last:
+            is_last, status = is_adopted.is_set(), next(statuses)
+            shop.set_status(buy(shop, dict.fromkeys(lamps, 1), way).order, status)
+            units[status] += 1
+        return units
+
+    with shop.hosting.crowd(), ThreadPoolExecutor() as pool:
+        traders = pool.map(trade, ["classic", "block", "classic"])
+        try:
+            shop.wp("pygmy", "adopt")
+        finally:
+            is_adopted.set()
+        units = sum(traders, Counter(processing=1))
+    shop.tick()
+    on_hand, committed = 500 - units["completed"], units["processing"]
+    for lamp in lamps:
+        expect(shop, lamp, shown=on_hand - committed, on_hand=on_hand, committed=committed)
+
+
+def test_killed_adoption_books_nothing_twice(new_shop, storage, store):
+    """Each attempt dies a little later than the one before, and a customer buys in between."""
+    shop = new_shop(storage)
+    store.create_item(sku := new_sku(), 100)
+    lamp, known = shop.product(100), shop.product(100, sku)
+    for _ in range(3):
+        shop.order({lamp: 1, known: 1})
+    prepare(shop)
+    sold = 3
+    for attempt in range(2, 60):
+        death = f"{('before', 'after')[attempt % 2]}-call:{attempt // 2}"
+        if shop.wp("pygmy", "adopt", death=death).returncode == 0:
+            break
+        with shop.gate.outage():
+            shop.order({lamp: 1, known: 1})
+        sold += 1
+    assert len(shop.log("deaths")) > 3
+    shop.tick()
+    for product in (lamp, known):
+        expect(shop, product, shown=100 - sold, on_hand=100, committed=sold)
+
+
+def test_adoption_goes_on_after_outage(new_shop):
+    shop = new_shop()
+    lamp = shop.product(5)
+    shop.order({lamp: 2})
+    prepare(shop)
+    with shop.gate.outage():
+        assert shop.wp("pygmy", "adopt", check=False).returncode != 0
+    shop.wp("pygmy", "adopt")
+    expect(shop, lamp, shown=3, on_hand=5, committed=2)
