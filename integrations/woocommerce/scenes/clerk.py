@@ -1,5 +1,6 @@
 """A person who is logged in, and uses the forms and the REST API of WooCommerce."""
 
+import re
 from urllib.parse import urlencode
 
 from customer import browser, plain
@@ -24,12 +25,15 @@ class Clerk:
         return self.send("GET", f"/wp-admin/{path}", follow_redirects=True).text
 
     def notices(self):
-        """The text above the list of products."""
-        return plain(self.page().split('id="wpbody-content"')[1].split('id="posts-filter"')[0])
+        """The text of the notices above the list of products."""
+        return plain(
+            " ".join(re.findall(r'<div class="notice[^>]*>(.*?)</div>', self.page(), re.S))
+        )
 
     def rest(self, method, route, body):
         headers = {"X-WP-Nonce": self.nonce("wp_rest")}
-        return self.send(method, f"/?rest_route=/wc/v3/{route}", json=body, headers=headers)
+        url = f"/index.php?rest_route=/wc/v3/{route}"
+        return self.send(method, url, json=body, headers=headers)
 
     def ajax(self, action, **form):
         reply = self.send("POST", "/wp-admin/admin-ajax.php", data={"action": action, **form})

@@ -42,7 +42,10 @@ class Customer:
         else:
             for product, quantity in lines.items():
                 assert self.add(product, quantity), f"the cart has refused {product}"
-        self.form = shop.php(
+        self._load_form()
+
+    def _load_form(self):
+        self.form = self.shop.php(
             """
             $order = wc_get_order($id ?? 0);
             return [
@@ -87,6 +90,8 @@ class Customer:
             notice = re.search(
                 r'(is-error|woocommerce-error)"[^>]*>(.*?)</(div|ul)>', reply.text, re.S
             )
+            # The first attempt starts a session, which changes the nonce.
+            self._load_form()
             return reply.is_redirect, notice[2] if notice else ""
         body = reply.json()
         self.order = body.get("order_id") or self.order
