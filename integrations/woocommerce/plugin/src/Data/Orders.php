@@ -1,0 +1,80 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Data;
+
+/**
+ * The outbox, with a row for each order that has changed since the shop was connected.
+ *
+ * `revision` counts the holds and reports. It is no clock, so that a restored shop falls behind
+ * Pygmy and is noticed. `hold` is `none`, `asked`, `granted`, or `void` if it is to be released.
+ * `planned` is the newest report, `is_unsent` until Pygmy has answered with `booked`, and `seen_at`
+ * is when Pygmy has last shown the order. An order with a `pause` is not reported.
+ */
+final class Orders
+{
+    /** Pauses: a late payment has got no units, or no answer; or the shop was restored. */
+    public const NO_UNITS = 'no_units';
+    public const NO_ANSWER = 'no_answer';
+    public const LATER_STATE = 'later_state';
+
+    public static function find(int $id): ?\stdClass
+    {
+        return Db::row('SELECT * FROM {pygmy_orders} WHERE order_id = ?', $id);
+    }
+
+    /** Makes an order due. A restored shop uses its numbers again, so the reference is random. */
+    public static function mark(int $id, string $shop, ?int $changedAt = null): void
+    {
+        $now = time();
+        Db::run(
+            'INSERT INTO {pygmy_orders} (order_id, reference, created_at, marked_at, due_at)
+            VALUES (?, ?, ?, ?, ?)
+            ON DUPLICATE KEY UPDATE marked_at = VALUES(marked_at), due_at = VALUES(due_at)',
+            $id,
+            "{$shop}:{$id}-" . bin2hex(random_bytes(4)),
+            $now,
+            $changedAt ?? $now,
+            $now,
+        );
+    }
+
+    /** @return list<int> */
+    public static function due(int $limit): array
+    {
+        return Db::ids(
+            'SELECT order_id FROM {pygmy_orders} WHERE due_at <= ? ORDER BY due_at LIMIT ?',
+            time(),
+            $limit,
+        );
+    }
+
+    public static function pause(int $id, string $pause): void
+    {
+        Db::run('UPDATE {pygmy_orders} SET pause = ? WHERE order_id = ?', $pause, $id);
+    }
+
+    /** Gives the order's next call a revision above all that Pygmy can have. */
+    public static function overtake(int $id): void
+    {
+        Db::run(
+            'UPDATE {pygmy_orders} SET revision = GREATEST(revision + 1, ?),
+                planned_revision = revision, due_at = ? WHERE order_id = ?',
+            (int) (microtime(true) * 1000),
+            time(),
+            $id,
+        );
+    }
+
+    /** @return list<array<string, mixed>> the lines of the newest report */
+    public static function plannedLines(\stdClass $row): array
+    {
+        return json_decode($row->planned ?? '{}', true)['lines'] ?? [];
+    }
+
+    public static function path(string $reference): string
+    {
+        return '/v1/channel-orders/' . rawurlencode($reference);
+    }
+}

@@ -1,0 +1,112 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Data;
+
+/**
+ * The table of the products and variations that manage their own stock.
+ *
+ * A product is `unseen` at first, and then `no_sku`, `refused` with a `reason`, `new` or `known`.
+ * In a connected shop, the last two become `booking` while their open orders are reported, and then
+ * `shared`. `own_stock` and `open_units` are the shop's numbers at that moment, and `last_old_line`
+ * is the newest line of any order. `is_absent` says that the item must be created, at first or after
+ * a restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
+ */
+final class Products
+{
+    public const LINKED = ['booking', 'shared'];
+    /** Values of `due`: the product has changed, or is being examined. */
+    public const CHANGED = 1;
+    public const EXAMINED = 2;
+    /** Values of `stale`: its number must be read, and perhaps listed if the shop's differs. */
+    public const STALE = 1;
+    public const COMPARED = 2;
+
+    public static function linked(int $id): ?\stdClass
+    {
+        $statement = 'SELECT * FROM {pygmy_products} WHERE product_id = ? AND state IN (?)';
+        return Db::row($statement, $id, self::LINKED);
+    }
+
+    /** Marks a product with its variations, and returns those that manage stock or once did. */
+    public static function mark(int $id): array
+    {
+        $variations = "SELECT ID FROM {posts} WHERE post_parent = ?
+            AND post_type = 'product_variation'";
+        $family = [$id, ...Db::ids($variations, $id)];
+        $ids = Db::ids(
+            "SELECT post_id FROM {postmeta}
+            WHERE post_id IN (?) AND meta_key = '_manage_stock' AND meta_value = 'yes'
+            UNION SELECT product_id FROM {pygmy_products} WHERE product_id IN (?)",
+            $family,
+            $family,
+        );
+        self::markEach($ids);
+        return $ids;
+    }
+
+    public static function markAll(): void
+    {
+        Db::run('UPDATE {pygmy_products} SET due = ?', self::CHANGED);
+        // INSERT … SELECT would lock the rows that checkouts write.
+        $unseen = Db::ids(
+            "SELECT post_id FROM {postmeta} LEFT JOIN {pygmy_products} ON product_id = post_id
+            WHERE meta_key = '_manage_stock' AND meta_value = 'yes' AND product_id IS NULL",
+        );
+        array_map(self::markEach(...), array_chunk($unseen, 1000));
+    }
+
+    /** @param list<int> $ids */
+    public static function markStale(array $ids): void
+    {
+        Db::run(
+            'UPDATE {pygmy_products} SET stale = GREATEST(stale, ?) WHERE product_id IN (?)',
+            self::STALE,
+            $ids,
+        );
+    }
+
+    /** The shop's present number. */
+    public static function stock(int $id): float
+    {
+        $statement = "SELECT meta_value FROM {postmeta} WHERE post_id = ? AND meta_key = '_stock'";
+        return (float) Db::value($statement, $id);
+    }
+
+    /** The name of the lock under which a product's stock is read and written. */
+    public static function lockName(int $id): string
+    {
+        return "product:{$id}";
+    }
+
+    /** @return array<string, int> the number of products in each state */
+    public static function counts(): array
+    {
+        $rows = Db::rows('SELECT state, COUNT(*) AS n FROM {pygmy_products} GROUP BY state');
+        return array_map(intval(...), array_column($rows, 'n', 'state'));
+    }
+
+    /** The products on which the background work has still to decide. */
+    public static function waiting(): int
+    {
+        return (int) Db::value(
+            "SELECT COUNT(*) FROM {pygmy_products}
+            WHERE due > 0 OR state = 'booking' OR (state = 'shared' AND stale = ?)",
+            self::COMPARED,
+        );
+    }
+
+    /** @param list<int> $ids */
+    private static function markEach(array $ids): void
+    {
+        if ($ids !== []) {
+            $values = implode(',', array_fill(0, count($ids), '(?, ' . self::CHANGED . ')'));
+            Db::run(
+                "INSERT INTO {pygmy_products} (product_id, due) VALUES {$values}
+                ON DUPLICATE KEY UPDATE due = VALUES(due)",
+                ...$ids,
+            );
+        }
+    }
+}

@@ -1,0 +1,234 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Data;
+
+use Automattic\WooCommerce\Utilities\OrderUtil;
+use Pygmy\Woo\Core\Line;
+use Pygmy\Woo\Core\Phase;
+
+/**
+ * Reads WooCommerce's orders from its tables. Its objects come from caches, so a request could
+ * report a state that another request has replaced.
+ */
+final class ShopOrders
+{
+    private const CLOSED = [
+        'wc-completed', 'wc-refunded', 'wc-cancelled', 'wc-failed', 'wc-pending',
+        'wc-checkout-draft', 'auto-draft', 'draft', 'trash',
+    ];
+    /** The columns of a line. `product_id` is the product or variation that manages its stock. */
+    private const LINE = "item.order_item_id AS line_id, item.order_id,
+        CAST(IF(variation.meta_value > 0, variation.meta_value, product.meta_value) AS UNSIGNED)
+            AS sold_id,
+        CAST(IF(managed.meta_value = 'yes', variation.meta_value, product.meta_value) AS UNSIGNED)
+            AS product_id,
+        reduced.meta_value AS reduced";
+
+    /** With `status`, and the `phase` that it means. */
+    public static function state(int $id): \stdClass
+    {
+        $row = Db::row(self::hasOwnTables()
+            ? 'SELECT status, order_stock_reduced AS reduced, date_completed_gmt AS completed
+                FROM {wc_orders} orders LEFT JOIN {wc_order_operational_data} ON order_id = orders.id
+                WHERE orders.id = ?'
+            : "SELECT post_status AS status,
+                (SELECT MAX(meta_value IN ('yes', '1')) FROM {postmeta}
+                    WHERE post_id = ID AND meta_key = '_order_stock_reduced') AS reduced,
+                (SELECT MAX(meta_value) FROM {postmeta}
+                    WHERE post_id = ID AND meta_key = '_date_completed') AS completed
+                FROM {posts} WHERE ID = ?", $id);
+        $status = preg_replace('/^wc-/', '', $row->status ?? 'trash');
+        $isReduced = !empty($row->reduced);
+        $phase = Phase::of($status, $isReduced, !empty($row->completed));
+        $phase = Phase::from(apply_filters('pygmy_order_phase', $phase->value, $status, $id));
+        return (object) ['status' => $status, 'phase' => $phase, 'isReduced' => $isReduced];
+    }
+
+    /**
+     * The lines that Pygmy books. A line that is older than its product's link is left out, unless
+     * its units were on the shelf at that time or have been sold since, or it `$isPaidNow`.
+     *
+     * @return list<Line>
+     */
+    public static function lines(int $id, \stdClass $state, bool $isPaidNow = false): array
+    {
+        $rows = Db::rows(
+            'SELECT line.*, link.sku AS linked_sku, link.last_old_line,
+                noted.sku, noted.sold_id AS noted_sold_id, noted.product_id AS noted_product_id
+            FROM (SELECT ' . self::LINE . ', quantity.meta_value AS quantity,
+                    restocked.meta_value AS restocked
+                FROM {woocommerce_order_items} item ' . self::lineJoins()
+                    . self::meta('quantity', '_qty')
+                    . self::meta('restocked', '_restock_refunded_items') . "
+                WHERE item.order_id = ? AND item.order_item_type = 'line_item') line
+            LEFT JOIN {pygmy_products} link ON link.product_id = line.product_id
+                AND link.state IN (?)
+            LEFT JOIN {pygmy_lines} noted ON noted.line_id = line.line_id",
+            $id,
+            Products::LINKED,
+        );
+        $isSold = $state->phase === Phase::Open || $state->phase === Phase::Shipped;
+        $refunded = $state->phase === Phase::Open ? self::refunded($id) : [];
+        $lines = [];
+        foreach (array_column($rows, null, 'line_id') as $row) {
+            $hasOtherProduct = $row->sku !== null && $row->sold_id !== $row->noted_sold_id
+                && get_post((int) $row->noted_sold_id) !== null;
+            if ($row->sku === null || $hasOtherProduct) {
+                // An imported order of the past is completed without a change of the stock.
+                $isHistory = $state->phase === Phase::Shipped && $state->isReduced
+                    && !$row->reduced;
+                $isNew = (int) $row->line_id > (int) $row->last_old_line && !$isHistory;
+                if ($row->linked_sku === null || !($isNew || $isPaidNow || $hasOtherProduct)) {
+                    continue;
+                }
+                $row->sku = $row->linked_sku;
+                $row->noted_product_id = $row->product_id;
+                if ($isSold || $isPaidNow) {
+                    self::note($row, $row->sku);
+                }
+            }
+            $lines[] = new Line(
+                $row->sku,
+                self::units($row),
+                (int) ceil((float) ($refunded[$row->line_id] ?? 0)),
+                (int) $row->restocked,
+                (int) $row->noted_product_id,
+            );
+        }
+        return $lines;
+    }
+
+    /**
+     * The lines whose units WooCommerce has subtracted from these products, and not shipped.
+     *
+     * @param list<int> $productIds
+     * @return list<\stdClass>
+     */
+    public static function openLines(array $productIds): array
+    {
+        $statuses = array_values(array_diff(array_keys(wc_get_order_statuses()), self::CLOSED));
+        $orders = self::hasOwnTables()
+            ? "SELECT id, status FROM {wc_orders} WHERE type = 'shop_order' AND status IN (?)"
+            : "SELECT ID AS id, post_status AS status FROM {posts}
+                WHERE post_type = 'shop_order' AND post_status IN (?)";
+        $lines = Db::rows(
+            'SELECT STRAIGHT_JOIN orders.status, ' . self::LINE . " FROM ({$orders}) orders
+            JOIN {woocommerce_order_items} item ON item.order_id = orders.id " . self::lineJoins() . '
+            WHERE reduced.meta_value > 0 HAVING product_id IN (?)',
+            $statuses,
+            $productIds,
+        );
+        $isOpen = static fn (\stdClass $line): bool =>
+            in_array($line->status, ['wc-processing', 'wc-on-hold'], true)
+            || self::state((int) $line->order_id)->phase === Phase::Open;
+        return array_values(array_filter(array_column($lines, null, 'line_id'), $isOpen));
+    }
+
+    /** Puts a line with `line_id`, `order_id`, `sold_id` and `product_id` into the reports. */
+    public static function note(\stdClass $line, string $sku): void
+    {
+        Db::run(
+            'REPLACE INTO {pygmy_lines} (line_id, order_id, sold_id, product_id, sku)
+            VALUES (?, ?, ?, ?, ?)',
+            $line->line_id,
+            $line->order_id,
+            $line->sold_id,
+            $line->product_id,
+            $sku,
+        );
+    }
+
+    public static function isNoted(int $lineId): bool
+    {
+        return Db::row('SELECT 1 FROM {pygmy_lines} WHERE line_id = ?', $lineId) !== null;
+    }
+
+    public static function lastLine(): int
+    {
+        return (int) Db::value('SELECT MAX(order_item_id) FROM {woocommerce_order_items}');
+    }
+
+    /** Whether WooCommerce keeps units for the order while it is paid. */
+    public static function isReserved(int $id): bool
+    {
+        return Db::row('SELECT 1 FROM {wc_reserved_stock} WHERE order_id = ?', $id) !== null;
+    }
+
+    /**
+     * @param list<int> $ids
+     * @return list<int>
+     */
+    public static function onHold(array $ids): array
+    {
+        $statement = self::hasOwnTables()
+            ? "SELECT id FROM {wc_orders} WHERE id IN (?) AND status = 'wc-on-hold'"
+            : "SELECT ID FROM {posts} WHERE ID IN (?) AND post_status = 'wc-on-hold'";
+        return Db::ids($statement, $ids);
+    }
+
+    /** @return array<int, int> the time of each order's last change */
+    public static function changedSince(int $time): array
+    {
+        $statement = self::hasOwnTables()
+            ? "SELECT id, date_updated_gmt AS changed_at FROM {wc_orders}
+                WHERE type = 'shop_order' AND date_updated_gmt >= ?"
+            : "SELECT ID AS id, post_modified_gmt AS changed_at FROM {posts}
+                WHERE post_type = 'shop_order' AND post_modified_gmt >= ?";
+        $rows = Db::rows($statement, gmdate('Y-m-d H:i:s', $time));
+        return array_map(strtotime(...), array_column($rows, 'changed_at', 'id'));
+    }
+
+    /** Other plugins let a line stand for several units. */
+    private static function units(\stdClass $row): int
+    {
+        $units = (float) $row->quantity;
+        if (has_filter('woocommerce_order_item_quantity')) {
+            $order = wc_get_order((int) $row->order_id);
+            $item = $order ? $order->get_item((int) $row->line_id) : false;
+            // phpcs:ignore WordPress.NamingConventions.PrefixAllGlobals -- WooCommerce's filter.
+            $units = $item ? apply_filters('woocommerce_order_item_quantity', $units, $order, $item)
+                : $units;
+        }
+        return (int) ceil((float) $units);
+    }
+
+    /** @return array<int, string> the refunded units of each line */
+    private static function refunded(int $id): array
+    {
+        $refunds = self::hasOwnTables()
+            ? "SELECT id FROM {wc_orders} WHERE parent_order_id = ? AND type = 'shop_order_refund'"
+            : "SELECT ID AS id FROM {posts} WHERE post_parent = ?
+                AND post_type = 'shop_order_refund'";
+        $rows = Db::rows(
+            "SELECT STRAIGHT_JOIN original.meta_value AS line_id,
+                SUM(ABS(quantity.meta_value)) AS units
+            FROM ({$refunds}) refund
+            JOIN {woocommerce_order_items} item ON item.order_id = refund.id "
+            . self::meta('original', '_refunded_item_id') . self::meta('quantity', '_qty') . "
+            WHERE item.order_item_type = 'line_item' GROUP BY original.meta_value",
+            $id,
+        );
+        return array_column($rows, 'units', 'line_id');
+    }
+
+    private static function lineJoins(): string
+    {
+        return self::meta('product', '_product_id') . self::meta('variation', '_variation_id')
+            . self::meta('reduced', '_reduced_stock') . "
+            LEFT JOIN {postmeta} managed ON managed.post_id = CAST(variation.meta_value AS UNSIGNED)
+                AND managed.meta_key = '_manage_stock'";
+    }
+
+    private static function meta(string $alias, string $key): string
+    {
+        return " LEFT JOIN {woocommerce_order_itemmeta} {$alias}
+            ON {$alias}.order_item_id = item.order_item_id AND {$alias}.meta_key = '{$key}'";
+    }
+
+    private static function hasOwnTables(): bool
+    {
+        return OrderUtil::custom_orders_table_usage_is_enabled();
+    }
+}

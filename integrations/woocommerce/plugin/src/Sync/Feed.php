@@ -1,0 +1,48 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Sync;
+
+use Pygmy\Woo\Data\Db;
+use Pygmy\Woo\Data\Products;
+use Pygmy\Woo\Data\Progress;
+
+/** Follows the changes of the stock, and notices a restored store. */
+final class Feed
+{
+    private const PAGE = 200;
+
+    /** Reads one page, and returns whether more follow. */
+    public static function follow(): bool
+    {
+        $since = Progress::StockSince->get();
+        $query = http_build_query(['limit' => self::PAGE, 'since' => $since], '', '&');
+        $page = Store::read('/v1/stock', $query);
+        if ($page['restored'] ?? false) {
+            // Its numbers lack the lost sales. The comparison reads them when these are booked.
+            self::bookAgain();
+        } else {
+            Numbers::accept($page);
+            // The feed has only the usual forms of a barcode.
+            Products::markStale(Db::ids(
+                'SELECT product_id FROM {pygmy_products} WHERE item IN (?) AND sku NOT IN (?)',
+                array_column($page['items'], 'item'),
+                array_column($page['items'], 'sku'),
+            ));
+        }
+        if ($page['next_since'] !== $since) {
+            Progress::StockSince->set($page['next_since']);
+        }
+        return ($page['has_more'] ?? false) && !($page['restored'] ?? false);
+    }
+
+    /** Pygmy books none of these twice, so all are sent that it may have lost. */
+    private static function bookAgain(): void
+    {
+        Db::run('UPDATE {pygmy_products} SET is_absent = 1 WHERE is_creator = 1 AND item > 0');
+        Db::run('UPDATE {pygmy_edits} SET due_at = made_at, attempts = 0');
+        Db::run('UPDATE {pygmy_orders} SET held_until = 0 WHERE held_until > ?', time());
+        Comparison::start();
+    }
+}

@@ -1,0 +1,224 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Sync;
+
+use Pygmy\Woo\Core\Refused;
+use Pygmy\Woo\Core\Stock;
+use Pygmy\Woo\Data\Db;
+use Pygmy\Woo\Data\Orders;
+use Pygmy\Woo\Data\Products;
+use Pygmy\Woo\Data\Settings;
+use Pygmy\Woo\Data\ShopOrders;
+
+/** Links products to items while customers buy. Each step can be interrupted and repeated. */
+final class Links
+{
+    private const BATCH = 100;
+    private const REPORTS_PER_STEP = 20;
+    private const LOCK = 'links';
+    private const LOCK_WAIT_S = 5;
+
+    /**
+     * Takes the next step, and returns whether it has got further.
+     *
+     * @param list<int>|null $ids examines only these products
+     */
+    public static function step(?array $ids = null): bool
+    {
+        if (!Db::lock(self::LOCK, self::LOCK_WAIT_S)) {
+            return false;
+        }
+        try {
+            return NewItems::create() || self::bookOpenOrders() || self::examine($ids);
+        } finally {
+            Db::unlock(self::LOCK);
+        }
+    }
+
+    /** A product shows Pygmy's number only when that number lacks the product's open orders. */
+    private static function bookOpenOrders(): bool
+    {
+        $ids = Db::ids("SELECT product_id FROM {pygmy_products} WHERE state = 'booking'");
+        if ($ids === []) {
+            return false;
+        }
+        $orders = Db::ids(
+            'SELECT DISTINCT order_id FROM {pygmy_lines} JOIN {pygmy_orders} USING (order_id)
+            WHERE product_id IN (?) AND due_at <= ? LIMIT ?',
+            $ids,
+            time(),
+            self::REPORTS_PER_STEP,
+        );
+        array_map(Outbox::plan(...), $orders);
+        array_map(Outbox::send(...), $orders);
+        if (count($orders) < self::REPORTS_PER_STEP) {
+            $statement = "UPDATE {pygmy_products} SET state = 'shared', stale = ?
+                WHERE product_id IN (?)";
+            Db::run($statement, Products::COMPARED, $ids);
+        }
+        return true;
+    }
+
+    /** @param list<int>|null $only */
+    private static function examine(?array $only): bool
+    {
+        $ids = Db::ids(
+            'SELECT product_id FROM {pygmy_products}
+            WHERE due > 0 AND (? OR product_id IN (?)) ORDER BY due, product_id LIMIT ?',
+            $only === null,
+            $only,
+            self::BATCH,
+        );
+        if ($ids === []) {
+            return false;
+        }
+        $setDue = 'UPDATE {pygmy_products} SET due = ? WHERE product_id IN (?) AND due = ?';
+        Db::run($setDue, Products::EXAMINED, $ids, Products::CHANGED);
+        $gone = [];
+        $undecided = [];
+        foreach (self::describe($ids) as $product) {
+            $isLinked = in_array($product->state, Products::LINKED, true);
+            if (!$product->is_counted || !($isLinked || $product->is_published)) {
+                $gone[] = $product->product_id;
+            } elseif (!$isLinked || !in_array($product->shop_sku, ['', $product->sku], true)) {
+                $undecided[(int) $product->product_id] = $product;
+            }
+        }
+        $remove = 'DELETE FROM {pygmy_products} WHERE product_id IN (?) AND due = ?';
+        Db::run($remove, $gone, Products::EXAMINED);
+        $busy = $undecided === [] ? [] : self::decide($undecided);
+        $done = array_values(array_diff($ids, $busy));
+        Db::run($setDue, 0, $done, Products::EXAMINED);
+        return $done !== [];
+    }
+
+    /**
+     * @param list<int> $ids
+     * @return list<\stdClass>
+     */
+    private static function describe(array $ids): array
+    {
+        $meta = 'SELECT MAX(meta_value) FROM {postmeta} WHERE post_id = product_id AND meta_key';
+        return Db::rows(
+            "SELECT link.*, COALESCE(TRIM(({$meta} = '_sku')), '') AS shop_sku,
+                post.post_type IN ('product', 'product_variation') AND post.post_status <> 'trash'
+                    AND ({$meta} = '_manage_stock') = 'yes' AS is_counted,
+                post.post_status IN ('publish', 'private') AND (post.post_type = 'product'
+                    OR parent.post_status IN ('publish', 'private')) AS is_published
+            FROM {pygmy_products} link LEFT JOIN {posts} post ON post.ID = product_id
+            LEFT JOIN {posts} parent ON parent.ID = post.post_parent WHERE product_id IN (?)",
+            $ids,
+        );
+    }
+
+    /**
+     * @param array<int, \stdClass> $products
+     * @return list<int> the products whose stock another request is moving
+     */
+    private static function decide(array $products): array
+    {
+        $skus = array_values(array_diff(array_column($products, 'shop_sku'), ['']));
+        $matches = new Matches($skus);
+        foreach ($products as $id => $product) {
+            $product->line = $matches->line($product->shop_sku);
+            $product->objection = $product->shop_sku === '' ? null
+                : $matches->objection($id, $product->shop_sku);
+            if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
+                unset($products[$id]);
+            }
+        }
+        // Under these locks, no order is between its change of the stock and that of its line.
+        $isFree = static fn (int $id): bool => Db::lock(Products::lockName($id), 0);
+        $locked = array_values(array_filter(array_keys($products), $isFree));
+        $first = array_key_first($products);
+        if ($locked === [] && $first !== null) {
+            $locked = Db::lock(Products::lockName($first), self::LOCK_WAIT_S) ? [$first] : [];
+        }
+        try {
+            $openLines = [];
+            foreach (ShopOrders::openLines($locked) as $line) {
+                $openLines[$line->product_id][] = $line;
+            }
+            Db::atomically(static function () use ($locked, $products, $openLines): void {
+                foreach ($locked as $id) {
+                    self::record($products[$id], $openLines[$id] ?? []);
+                }
+            });
+        } finally {
+            foreach ($locked as $id) {
+                Db::unlock(Products::lockName($id));
+            }
+        }
+        return array_values(array_diff(array_keys($products), $locked));
+    }
+
+    /**
+     * A linked product has another SKU, which becomes a code of its item. If that fails, the product
+     * keeps its item, because a stock of its own would be sold twice. Returns false if the SKU
+     * means another item, to which the product is then linked.
+     */
+    private static function rename(\stdClass $product): bool
+    {
+        $reason = $product->objection;
+        $meant = $product->line['item'] ?? null;
+        if ($meant === (int) $product->item) {
+            $reason = null;
+        } elseif ($reason === null && ($meant !== null || !$product->item)) {
+            return false;
+        } elseif ($meant === null && $product->item) {
+            try {
+                $codes = ['codes' => [$product->shop_sku]];
+                Store::call('POST', "/v1/items/{$product->item}/codes", $codes);
+                $reason = null;
+            } catch (Refused $refusal) {
+                $reason = $refusal->getMessage();
+            }
+        }
+        Db::run(
+            'UPDATE {pygmy_products} SET sku = ?, reason = ? WHERE product_id = ?',
+            $reason === null ? $product->shop_sku : $product->sku,
+            $reason,
+            $product->product_id,
+        );
+        return true;
+    }
+
+    /** @param list<\stdClass> $openLines */
+    private static function record(\stdClass $product, array $openLines): void
+    {
+        $settings = Settings::load();
+        $stock = Products::stock((int) $product->product_id);
+        if ($stock !== floor($stock)) {
+            $product->objection ??= __('Pygmy counts only whole units.', 'pygmy-for-woocommerce');
+        }
+        $state = match (true) {
+            $product->shop_sku === '' => 'no_sku',
+            $product->objection !== null => 'refused',
+            $settings->isConnected => 'booking',
+            default => $product->line === null ? 'new' : 'known',
+        };
+        $isCreated = $state === 'booking' && $product->line === null;
+        Db::run(
+            'UPDATE {pygmy_products} SET state = ?, sku = ?, reason = ?, item = ?, number = ?,
+                own_stock = ?, open_units = ?, last_old_line = ?, is_creator = ?, is_absent = ?
+            WHERE product_id = ?',
+            $state,
+            mb_substr($product->shop_sku, 0, 191),
+            $product->objection,
+            $product->line['item'] ?? 0,
+            $product->line === null ? null : Stock::number($product->line),
+            (int) $stock,
+            (int) ceil(array_sum(array_column($openLines, 'reduced'))),
+            ShopOrders::lastLine(),
+            $isCreated,
+            $isCreated,
+            $product->product_id,
+        );
+        foreach ($state === 'booking' ? $openLines : [] as $line) {
+            ShopOrders::note($line, $product->shop_sku);
+            Orders::mark((int) $line->order_id, $settings->shop);
+        }
+    }
+}

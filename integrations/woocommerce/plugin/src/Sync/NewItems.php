@@ -1,0 +1,73 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Sync;
+
+use Pygmy\Woo\Data\Db;
+
+/** Creates the items that Pygmy lacks, with the shelf that their products had at the link. */
+final class NewItems
+{
+    private const BATCH = 100;
+    /** Pygmy's limits are in bytes, and a character has up to four. */
+    private const TITLE_CHARACTERS = 250;
+    private const TOPIC_CHARACTERS = 50;
+
+    /** Returns whether any item was missing. An item that exists is not changed. */
+    public static function create(): bool
+    {
+        $rows = Db::rows('SELECT * FROM {pygmy_products} WHERE is_absent = 1 LIMIT ?', self::BATCH);
+        if ($rows === []) {
+            return false;
+        }
+        $money = Store::call('GET', '/v1/policy/money');
+        $hasSameCurrency = ($money['currency'] ?? '') === get_option('woocommerce_currency');
+        $centsPerUnit = $hasSameCurrency ? 10 ** ($money['decimals'] ?? 2) : 0;
+        _prime_post_caches(array_column($rows, 'product_id'), false);
+        $items = array_map(static fn ($row): array => self::item($row, $centsPerUnit), $rows);
+        $results = Store::call('POST', '/v1/items/batch', ['items' => $items])['results'];
+        Db::atomically(static function () use ($rows, $results): void {
+            array_map(self::record(...), $rows, $results);
+        });
+        return true;
+    }
+
+    private static function item(\stdClass $row, int $centsPerUnit): array
+    {
+        $id = (int) $row->product_id;
+        $categories = get_the_terms(wp_get_post_parent_id($id) ?: $id, 'product_cat');
+        $topic = is_array($categories) ? $categories[0]->name : '';
+        $price = (float) get_post_meta($id, '_price', true);
+        return [
+            'sku' => $row->sku,
+            'title' => self::text(get_post($id)->post_title ?? '', self::TITLE_CHARACTERS) ?: $row->sku,
+            'topic' => self::text($topic, self::TOPIC_CHARACTERS) ?: 'Other',
+            'price_cents' => max(0, (int) round($price * $centsPerUnit)),
+            'stock' => max(0, $row->own_stock + $row->open_units),
+        ];
+    }
+
+    private static function record(\stdClass $row, array $result): void
+    {
+        $id = $row->product_id;
+        if ($result['status'] !== 'refused' || $row->state === 'shared') {
+            $statement = 'UPDATE {pygmy_products} SET is_absent = 0, item = ? WHERE product_id = ?';
+            Db::run($statement, $result['item'] ?? 0, $id);
+            return;
+        }
+        Db::run(
+            "UPDATE {pygmy_products} SET state = 'refused', reason = ?, is_absent = 0, is_creator = 0
+            WHERE product_id = ?",
+            $result['detail'],
+            $id,
+        );
+        Db::run('DELETE FROM {pygmy_lines} WHERE product_id = ? AND sku = ?', $id, $row->sku);
+    }
+
+    private static function text(string $html, int $characters): string
+    {
+        $text = html_entity_decode(wp_strip_all_tags($html), ENT_QUOTES);
+        return trim(mb_substr((string) preg_replace('/[\p{Cc}\s]+/u', ' ', $text), 0, $characters));
+    }
+}

@@ -1,0 +1,120 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Pygmy\Woo\Sync;
+
+use Pygmy\Woo\Core\Fault;
+use Pygmy\Woo\Data\Db;
+use Pygmy\Woo\Data\Progress;
+use Pygmy\Woo\Data\Settings;
+
+/** The background work, in steps that are short enough for the requests of rented hosting. */
+final class Worker
+{
+    public const HOOK = 'pygmy_tick';
+    /** Leaves time for a last step within a request of 30 s. */
+    private const TICK_S = 15;
+    private const ORDERS_PER_STEP = 20;
+    private const LOCK = 'worker';
+
+    /** WP-Cron calls this each minute. The status page shows a fault. */
+    public static function tick(): void
+    {
+        Progress::TickedAt->set(time());
+        $isDue = (int) Progress::ComparedAt->get() < time() - DAY_IN_SECONDS;
+        if ($isDue && Settings::load()->isConnected && !Comparison::isRunning()) {
+            Comparison::start();
+        }
+        try {
+            self::run(self::TICK_S);
+            Progress::Error->clear();
+        } catch (Fault) {
+            return;
+        } catch (\RuntimeException $error) {
+            Progress::Error->set($error->getMessage());
+        }
+    }
+
+    /**
+     * Works until the time is up, and returns whether work may be left.
+     *
+     * @param int $waitS how long to wait for another worker
+     * @throws Fault
+     */
+    public static function run(int $limitS, int $waitS = 0): bool
+    {
+        $settings = Settings::load();
+        if ($settings->mode() === 'off') {
+            return false;
+        }
+        $deadline = microtime(true) + $limitS;
+        if (!Db::lock(self::LOCK, $waitS)) {
+            return true;
+        }
+        try {
+            Store::wake();
+            if (!$settings->isConnected) {
+                return self::repeat(Links::step(...), $deadline);
+            }
+            return self::work($deadline);
+        } finally {
+            Db::unlock(self::LOCK);
+        }
+    }
+
+    /** Runs an action while no worker does. Returns false if one has not finished in time. */
+    public static function exclusively(callable $action): bool
+    {
+        if (!Db::lock(self::LOCK, self::TICK_S + 5)) {
+            return false;
+        }
+        try {
+            $action();
+        } finally {
+            Db::unlock(self::LOCK);
+        }
+        return true;
+    }
+
+    private static function work(float $deadline): bool
+    {
+        $hasMoreChanges = true;
+        $follow = static function () use (&$hasMoreChanges): bool {
+            $wasAsked = $hasMoreChanges;
+            $hasMoreChanges = $hasMoreChanges && Feed::follow();
+            return $wasAsked;
+        };
+        // The first position tells a later restore from the present store.
+        if (Progress::StockSince->get() === null) {
+            $follow();
+        }
+        // Each step runs only when those before it have nothing to do. So lost items come before
+        // their edits and orders, and no number is shown that lacks a sale of this shop.
+        $step = static fn (): bool => NewItems::create()
+            || Edits::sendDue()
+            || Outbox::sendDue(self::ORDERS_PER_STEP)
+            || Comparison::step()
+            || $follow()
+            || Numbers::refresh()
+            || Links::step();
+        if (self::repeat($step, $deadline)) {
+            return true;
+        }
+        LatePayments::retry();
+        return false;
+    }
+
+    private static function repeat(callable $step, float $deadline): bool
+    {
+        while ($step()) {
+            if (wp_cache_supports('flush_runtime')) {
+                wp_cache_flush_runtime();
+            }
+            if (microtime(true) > $deadline) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
