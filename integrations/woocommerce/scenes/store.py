@@ -85,7 +85,7 @@ class Store(Processes):
     def call(self, method, path, body=None, token="admin"):
         """Returns the first final reply."""
         headers = {"Authorization": f"Bearer {self.token_file(token).read_text().strip()}"}
-        if method == "GET":
+        if method == "GET" and path != "/v1/cluster":
             path += ("&" if "?" in path else "?") + "consistency=linearizable"
         elif method == "PATCH":
             headers["Content-Type"] = "application/merge-patch+json"
