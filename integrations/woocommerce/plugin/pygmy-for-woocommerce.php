@@ -16,7 +16,7 @@
 
 declare(strict_types=1);
 
-defined('ABSPATH') || exit;
+defined('ABSPATH') || exit();
 
 require_once __DIR__ . '/src/autoload.php';
 

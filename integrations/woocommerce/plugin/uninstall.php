@@ -2,7 +2,7 @@
 
 declare(strict_types=1);
 
-defined('WP_UNINSTALL_PLUGIN') || exit;
+defined('WP_UNINSTALL_PLUGIN') || exit();
 
 require_once __DIR__ . '/src/autoload.php';
 

@@ -39,7 +39,7 @@ final class Plugin
         Data\Schema::ensure();
         try {
             Sync\Connection::disconnect(PHP_SAPI === 'cli' ? HOUR_IN_SECONDS : 15);
-        } catch (Core\Fault | Core\Refused) {
+        } catch (Core\Fault|Core\Refused) {
             Sync\Store::wake();
         }
         Sync\Connection::forget();
@@ -68,6 +68,7 @@ final class Plugin
         }
         add_action(Sync\Worker::HOOK, [Sync\Worker::class, 'tick']);
         Hooks\Checkout::register();
+        Hooks\Payments::register();
         Hooks\OrderChanges::register();
         Hooks\ProductChanges::register();
         Hooks\Movements::register();

@@ -2,7 +2,7 @@
 
 declare(strict_types=1);
 
-defined('ABSPATH') || exit;
+defined('ABSPATH') || exit();
 
 spl_autoload_register(static function (string $class): void {
     $prefix = 'Pygmy\\Woo\\';

@@ -12,8 +12,6 @@ use Pygmy\Woo\Sync\Connection;
 use Pygmy\Woo\Sync\Store;
 use Pygmy\Woo\Sync\Worker;
 
-// phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
-
 /** Answers the forms of the page. */
 final class Actions
 {
@@ -25,25 +23,35 @@ final class Actions
         $action = sanitize_key($_GET['do'] ?? '');
         check_admin_referer("pygmy_{$action}");
         if (!current_user_can(Page::CAPABILITY)) {
-            wp_die(esc_html__('Only a manager of the shop may do this.', 'pygmy-for-woocommerce'), 403);
+            wp_die(
+                esc_html__('Only a manager of the shop may do this.', 'pygmy-for-woocommerce'),
+                403,
+            );
         }
-        // phpcs:ignore WordPress.Security.ValidatedSanitizedInput.InputNotSanitized -- `Connection` checks them.
+        // phpcs:ignore WordPress.Security.ValidatedSanitizedInput -- `Connection` checks them.
         $form = array_filter(wp_unslash($_POST), is_string(...));
         try {
             $result = ['kind' => 'success', 'text' => self::run($action, $form)];
-        } catch (\DomainException | \RuntimeException $error) {
+        } catch (\DomainException|\RuntimeException $error) {
             $text = $error instanceof Fault ? Store::explain($error) : $error->getMessage();
             if ($action === 'work') {
                 wp_send_json(['text' => $text, 'hasFailed' => true]);
             }
             // A field that was mistaken for the token's must not come back.
             $entered = array_intersect_key($form, ['addresses' => 0, 'ca' => 0]);
-            $isPublic = static fn (string $value): bool => !preg_match('/pygmy_|PRIVATE KEY|@/', $value);
-            $result = ['kind' => 'error', 'text' => $text, 'entered' => array_filter($entered, $isPublic)];
+            $isPublic = static fn (string $value): bool => !preg_match(
+                '/pygmy_|PRIVATE KEY|@/',
+                $value,
+            );
+            $result = [
+                'kind' => 'error',
+                'text' => $text,
+                'entered' => array_filter($entered, $isPublic),
+            ];
         }
         set_transient(self::resultKey(), $result, MINUTE_IN_SECONDS);
         wp_safe_redirect(Page::url());
-        exit;
+        exit();
     }
 
     /** The result of this user's last action, once. */
@@ -60,9 +68,17 @@ final class Actions
         $subject = $form['subject'] ?? '';
         switch ($action) {
             case 'save':
-                Connection::save($form['addresses'] ?? '', $form['token'] ?? '', $form['ca'] ?? '', isset($form['sell_on']));
-                /* translators: %s: name of the shop */
-                return sprintf(__('The connection of the shop %s is saved.', 'pygmy-for-woocommerce'), Settings::load()->shop);
+                Connection::save(
+                    $form['addresses'] ?? '',
+                    $form['token'] ?? '',
+                    $form['ca'] ?? '',
+                    isset($form['sell_on']),
+                );
+                return sprintf(
+                    /* translators: %s: name of the shop */
+                    __('The connection of the shop %s is saved.', 'pygmy-for-woocommerce'),
+                    Settings::load()->shop,
+                );
             case 'work':
                 Worker::run(self::WORK_S, self::WORK_S);
                 wp_send_json(['text' => Page::progress(Settings::load())]);
@@ -90,7 +106,10 @@ final class Actions
             case 'disconnect':
                 return Connection::disconnect(self::DISCONNECT_S)
                     ? __('This shop sells its own stock now.', 'pygmy-for-woocommerce')
-                    : __('A part of the open orders is booked. Press Disconnect again for the others.', 'pygmy-for-woocommerce');
+                    : __(
+                        'A part of the open orders is booked. Press Disconnect again for the others.',
+                        'pygmy-for-woocommerce',
+                    );
         }
         return null;
     }

@@ -143,7 +143,10 @@ final class Command
      */
     public function settle(array $arguments, array $options): void
     {
-        self::attempt(static fn () => Conflicts::settle($arguments[0], $options['as'] === 'shipped'));
+        self::attempt(static fn () => Conflicts::settle(
+            $arguments[0],
+            $options['as'] === 'shipped',
+        ));
         \WP_CLI::success("{$arguments[0]} is {$options['as']}.");
     }
 
@@ -209,7 +212,10 @@ final class Command
     {
         $step = static fn (): bool => Worker::run(self::STEP_S, self::STEP_S);
         while (self::attempt($step)) {
-            file_put_contents('php://stderr', 'Products still to do: ' . Products::waiting() . "\n");
+            file_put_contents(
+                'php://stderr',
+                'Products still to do: ' . Products::waiting() . "\n",
+            );
         }
     }
 
@@ -219,7 +225,7 @@ final class Command
             return $action();
         } catch (Fault $fault) {
             \WP_CLI::error(Store::explain($fault));
-        } catch (\DomainException | \RuntimeException $error) {
+        } catch (\DomainException|\RuntimeException $error) {
             \WP_CLI::error($error->getMessage());
         }
     }

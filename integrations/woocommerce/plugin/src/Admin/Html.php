@@ -54,8 +54,12 @@ final class Html
     {
         $url = admin_url("admin-post.php?action=pygmy&do={$action}");
         $nonce = esc_attr(wp_create_nonce("pygmy_{$action}"));
-        return '<form method="post" action="' . esc_url($url) . "\" {$attributes}>"
-            . "<input type=\"hidden\" name=\"_wpnonce\" value=\"{$nonce}\">";
+        return (
+            '<form method="post" action="'
+            . esc_url($url)
+            . "\" {$attributes}>"
+            . "<input type=\"hidden\" name=\"_wpnonce\" value=\"{$nonce}\">"
+        );
     }
 
     /** @param string $question is asked before the action, if it is not empty */
@@ -67,11 +71,14 @@ final class Html
         bool $isPrimary = false,
     ): string {
         $attributes = sprintf('class="pygmy-button" data-question="%s"', esc_attr($question));
-        return self::form($action, $attributes) . sprintf(
-            '<button class="button %s" name="subject" value="%s">%s</button></form>',
-            $isPrimary ? 'button-primary' : '',
-            esc_attr($subject),
-            esc_html($label),
+        return (
+            self::form($action, $attributes)
+            . sprintf(
+                '<button class="button %s" name="subject" value="%s">%s</button></form>',
+                $isPrimary ? 'button-primary' : '',
+                esc_attr($subject),
+                esc_html($label),
+            )
         );
     }
 
@@ -81,8 +88,9 @@ final class Html
      */
     public static function table(array $headings, array $rows): void
     {
-        $cells = static fn (string $tag, array $row): string =>
-            "<tr><{$tag}>" . implode("</{$tag}><{$tag}>", $row) . "</{$tag}></tr>";
+        $cells = static fn (string $tag, array $row): string => (
+            "<tr><{$tag}>" . implode("</{$tag}><{$tag}>", $row) . "</{$tag}></tr>"
+        );
         $head = $headings === [] ? '' : $cells('th', array_map(esc_html(...), $headings));
         $body = implode('', array_map(static fn (array $row): string => $cells('td', $row), $rows));
         self::print("<table class=\"widefat striped\"><thead>{$head}</thead>{$body}</table>");

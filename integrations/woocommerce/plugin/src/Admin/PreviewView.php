@@ -7,8 +7,6 @@ namespace Pygmy\Woo\Admin;
 use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Products;
 
-// phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
-
 /** Shows what a connection would do with each product. */
 final class PreviewView
 {
@@ -28,36 +26,59 @@ final class PreviewView
     public static function show(bool $isWorking): void
     {
         Html::heading(__('Preview', 'pygmy-for-woocommerce'));
-        Html::paragraph(__('Nothing is shared yet. These are the published products that track their stock quantity.', 'pygmy-for-woocommerce'));
+        Html::paragraph(__(
+            'Nothing is shared yet. These are the published products that track their stock quantity.',
+            'pygmy-for-woocommerce',
+        ));
         if ($isWorking) {
             return;
         }
         $sections = [
             'refused' => [
                 __('Cannot be shared', 'pygmy-for-woocommerce'),
-                __('They keep a stock of their own until you remove the cause.', 'pygmy-for-woocommerce'),
+                __(
+                    'They keep a stock of their own until you remove the cause.',
+                    'pygmy-for-woocommerce',
+                ),
             ],
             'known' => [
                 __('Pygmy has them', 'pygmy-for-woocommerce'),
-                __('Pygmy’s number wins. The units of this shop’s open orders are subtracted from it.', 'pygmy-for-woocommerce'),
+                __(
+                    'Pygmy’s number wins. The units of this shop’s open orders are subtracted from it.',
+                    'pygmy-for-woocommerce',
+                ),
             ],
             'new' => [
                 __('New to Pygmy', 'pygmy-for-woocommerce'),
-                __('They are created with the shop’s stock and its open orders.', 'pygmy-for-woocommerce'),
+                __(
+                    'They are created with the shop’s stock and its open orders.',
+                    'pygmy-for-woocommerce',
+                ),
             ],
             'no_sku' => [
                 __('Without a SKU', 'pygmy-for-woocommerce'),
-                __('They keep a stock of their own until you give them a SKU.', 'pygmy-for-woocommerce'),
+                __(
+                    'They keep a stock of their own until you give them a SKU.',
+                    'pygmy-for-woocommerce',
+                ),
             ],
         ];
         $counts = Products::counts();
         foreach (array_intersect_key($sections, $counts) as $state => [$title, $text]) {
-            printf('<h3>%s (%s)</h3>', esc_html($title), esc_html(number_format_i18n($counts[$state])));
+            printf(
+                '<h3>%s (%s)</h3>',
+                esc_html($title),
+                esc_html(number_format_i18n($counts[$state])),
+            );
             Html::paragraph($text);
             self::showTable($state);
             StatusView::noteHiddenRows($counts[$state]);
         }
-        Html::print(Html::button('adopt', __('Share the stock', 'pygmy-for-woocommerce'), isPrimary: true));
+        Html::print(Html::button(
+            'adopt',
+            __('Share the stock', 'pygmy-for-woocommerce'),
+            isPrimary: true,
+        ));
     }
 
     private static function showTable(string $state): void
@@ -66,13 +87,20 @@ final class PreviewView
             'sku' => __('SKU', 'pygmy-for-woocommerce'),
             'shop_stock' => __('Stock in the shop', 'pygmy-for-woocommerce'),
             'open_units' => __('In open orders', 'pygmy-for-woocommerce'),
-            ...($state === 'known' ? ['pygmy_stock' => __('Available in Pygmy', 'pygmy-for-woocommerce')] : []),
+            ...(
+                $state === 'known'
+                    ? ['pygmy_stock' => __('Available in Pygmy', 'pygmy-for-woocommerce')]
+                    : []
+            ),
             ...($state === 'refused' ? ['reason' => __('Reason', 'pygmy-for-woocommerce')] : []),
         ];
         $rows = [];
         foreach (self::products($state, Page::ROWS) as $product) {
             $cell = static fn (string $column): string => esc_html((string) $product->$column);
-            $rows[] = [Html::product($product->product_id), ...array_map($cell, array_keys($columns))];
+            $rows[] = [
+                Html::product($product->product_id),
+                ...array_map($cell, array_keys($columns)),
+            ];
         }
         Html::table([__('Product', 'pygmy-for-woocommerce'), ...array_values($columns)], $rows);
     }

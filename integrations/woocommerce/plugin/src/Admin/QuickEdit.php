@@ -13,6 +13,12 @@ final class QuickEdit
     public static function addField(): void
     {
         printf('<input type="hidden" name="%s">', esc_attr(StockEdits::SHOWN_FIELD));
-        wp_enqueue_script('pygmy-quick-edit', Plugin::asset('quick-edit.js'), [], Plugin::VERSION, true);
+        wp_enqueue_script(
+            'pygmy-quick-edit',
+            Plugin::asset('quick-edit.js'),
+            [],
+            Plugin::VERSION,
+            true,
+        );
     }
 }

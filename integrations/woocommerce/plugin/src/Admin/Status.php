@@ -14,8 +14,6 @@ use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Data\ShopOrders;
 use Pygmy\Woo\Sync\Store;
 
-// phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
-
 /** How the connection is doing, from the shop's own tables and without a call. */
 final class Status
 {
@@ -28,8 +26,11 @@ final class Status
     public static function fault(): ?string
     {
         $fault = Progress::Fault->get();
-        return $fault === null ? null
-            : Store::explain(new Fault(Cause::from($fault['cause']), $fault['detail'], $fault['address']));
+        return $fault === null
+            ? null
+            : Store::explain(
+                new Fault(Cause::from($fault['cause']), $fault['detail'], $fault['address']),
+            );
     }
 
     public static function waitingReports(): int
@@ -45,7 +46,10 @@ final class Status
     /** @return list<\stdClass> with `order_id` and `error` */
     public static function unsentOrders(int $limit): array
     {
-        return Db::rows('SELECT order_id, error FROM {pygmy_orders} WHERE is_unsent = 1 LIMIT ?', $limit);
+        return Db::rows(
+            'SELECT order_id, error FROM {pygmy_orders} WHERE is_unsent = 1 LIMIT ?',
+            $limit,
+        );
     }
 
     /** @return list<int> the paid orders that wait for a clerk or for Pygmy */
@@ -60,7 +64,7 @@ final class Status
     /**
      * The products that are not shared as their SKU says, and why.
      *
-     * @return list<\stdClass> with `product_id`, `sku` and `reason`, which is null if the item is gone
+     * @return list<\stdClass> with `product_id`, `sku`, and a `reason` unless the item is gone
      */
     public static function unsharedProducts(int $limit): array
     {
@@ -82,22 +86,41 @@ final class Status
             return [];
         }
         $fault = Progress::Fault->get();
-        $isLasting = $fault !== null
-            && ($fault['since'] < time() - self::LASTING_S || !Cause::from($fault['cause'])->mayPass());
+        $isLasting =
+            $fault !== null
+            && (
+                $fault['since'] < (time() - self::LASTING_S)
+                || !Cause::from($fault['cause'])->mayPass()
+            );
         $problems = $isLasting ? [self::fault()] : [];
         if ($error = Progress::Error->get()) {
-            /* translators: %s: error */
-            $problems[] = sprintf(__('The background work stops with an error: %s', 'pygmy-for-woocommerce'), $error);
+            $problems[] = sprintf(
+                /* translators: %s: error */
+                __('The background work stops with an error: %s', 'pygmy-for-woocommerce'),
+                $error,
+            );
         }
-        if (Progress::TickedAt->get() < time() - self::CRON_LATE_S) {
-            $problems[] = __('WP-Cron has not run for 15 minutes, so the shop shows old numbers. Let your host call wp-cron.php each minute.', 'pygmy-for-woocommerce');
+        if (Progress::TickedAt->get() < (time() - self::CRON_LATE_S)) {
+            $problems[] = __(
+                'WP-Cron has not run for 15 minutes, so the shop shows old numbers. Let your host call wp-cron.php each minute.',
+                'pygmy-for-woocommerce',
+            );
         }
-        if ($settings->tokenExpiresAt > 0 && $settings->tokenExpiresAt < time() + self::EXPIRY_WARNING_S) {
-            /* translators: %s: date */
-            $problems[] = sprintf(__('The token expires on %s. Enter a new one.', 'pygmy-for-woocommerce'), wp_date(get_option('date_format'), $settings->tokenExpiresAt));
+        if (
+            $settings->tokenExpiresAt > 0
+            && $settings->tokenExpiresAt < (time() + self::EXPIRY_WARNING_S)
+        ) {
+            $problems[] = sprintf(
+                /* translators: %s: date */
+                __('The token expires on %s. Enter a new one.', 'pygmy-for-woocommerce'),
+                wp_date(get_option('date_format'), $settings->tokenExpiresAt),
+            );
         }
         if (get_option('woocommerce_manage_stock') !== 'yes') {
-            $problems[] = __('Stock management is off, so the shop cannot show Pygmy’s numbers. Switch it on under WooCommerce → Settings → Products → Inventory.', 'pygmy-for-woocommerce');
+            $problems[] = __(
+                'Stock management is off, so the shop cannot show Pygmy’s numbers. Switch it on under WooCommerce → Settings → Products → Inventory.',
+                'pygmy-for-woocommerce',
+            );
         }
         return [...$problems, ...self::orderProblems()];
     }
@@ -106,18 +129,28 @@ final class Status
     private static function orderProblems(): array
     {
         $stuck = Db::value(
-            'SELECT COUNT(*) FROM {pygmy_orders} WHERE is_unsent = 1 AND (error IS NOT NULL OR due_at < ?)',
+            'SELECT COUNT(*) FROM {pygmy_orders}
+            WHERE is_unsent = 1 AND (error IS NOT NULL OR due_at < ?)',
             time() - self::LASTING_S,
         );
         $counts = [
             /* translators: %d: number of orders */
             __('Orders that Pygmy has not booked: %d.', 'pygmy-for-woocommerce') => (int) $stuck,
             /* translators: %d: number of orders */
-            __('Orders that are paid and have no units: %d.', 'pygmy-for-woocommerce') => count(self::latePayments()),
+            __('Orders that are paid and have no units: %d.', 'pygmy-for-woocommerce') => count(
+                self::latePayments(),
+            ),
             /* translators: %d: number of orders */
-            __('Orders that Pygmy knows better than the shop, as after a restore: %d.', 'pygmy-for-woocommerce') => Findings::LostOrder->count() + Findings::LaterState->count(),
+            __(
+                'Orders that Pygmy knows better than the shop, as after a restore: %d.',
+                'pygmy-for-woocommerce',
+            ) =>
+                Findings::LostOrder->count() + Findings::LaterState->count(),
             /* translators: %d: number of products */
-            __('Products that cannot be shared: %d.', 'pygmy-for-woocommerce') => count(self::unsharedProducts(PHP_INT_MAX)),
+            __(
+                'Products that cannot be shared: %d.',
+                'pygmy-for-woocommerce',
+            ) => count(self::unsharedProducts(PHP_INT_MAX)),
         ];
         $counts = array_filter($counts);
         return array_map(sprintf(...), array_keys($counts), $counts);

@@ -11,7 +11,7 @@ final class Client
 {
     /** WordPress waits at least this long for a reply, so no attempt begins with less. */
     private const ATTEMPT_MIN_S = 1.0;
-    private const PAUSE_S = 0.1;
+    private const PAUSE_US = 100_000;
     /** Proxies refuse a request line from about 8,000 bytes on. */
     private const QUERY_BYTES_MAX = 4000;
     private const SKUS_PER_QUERY = 100;
@@ -19,7 +19,8 @@ final class Client
     /** @param non-empty-list<string> $addresses the first one is tried first */
     public function __construct(
         private array $addresses,
-        #[\SensitiveParameter] private readonly string $token,
+        #[\SensitiveParameter]
+        private readonly string $token,
         private readonly Transport $transport,
     ) {
     }
@@ -56,12 +57,12 @@ final class Client
                 $this->addresses = [...array_slice($this->addresses, 1), $failed];
                 $untried -= 1;
                 $isRepeated = $untried <= 0;
-                $isLate = $deadline - self::now() < self::ATTEMPT_MIN_S + self::PAUSE_S;
-                if ($isLate || ($isRepeated && !($isWaiting && $fault->cause->mayPass()))) {
+                $isLate = ($deadline - self::now()) < self::ATTEMPT_MIN_S;
+                if ($isLate || $isRepeated && !($isWaiting && $fault->cause->mayPass())) {
                     throw new Fault($fault->cause, $fault->getMessage(), $failed);
                 }
                 if ($isRepeated) {
-                    usleep((int) (self::PAUSE_S * 1e6));
+                    usleep(self::PAUSE_US);
                 }
             }
         }
@@ -80,7 +81,7 @@ final class Client
         $bytes = 0;
         foreach (array_unique($skus) as $sku) {
             $encoded = rawurlencode(strtr($sku, ['%' => '%25', ',' => '%2C']));
-            $isFull = $bytes + strlen($encoded) > self::QUERY_BYTES_MAX;
+            $isFull = ($bytes + strlen($encoded)) > self::QUERY_BYTES_MAX;
             if ($query !== [] && ($isFull || count($query) === self::SKUS_PER_QUERY)) {
                 $queries[] = implode(',', $query);
                 $query = [];
@@ -112,6 +113,7 @@ final class Client
     /** @return array<array-key, mixed> */
     private static function verdict(Reply $reply): array
     {
+        /** @var array<array-key, mixed>|scalar|null $json */
         $json = json_decode($reply->body, true);
         if (is_array($json) && $reply->status >= 200 && $reply->status < 300) {
             return $json;

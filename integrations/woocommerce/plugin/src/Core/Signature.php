@@ -17,7 +17,8 @@ final class Signature
     }
 
     public static function isValid(
-        #[\SensitiveParameter] string $secret,
+        #[\SensitiveParameter]
+        string $secret,
         string $id,
         string $timestamp,
         string $signatures,

@@ -35,12 +35,19 @@ enum Findings: string
 
     public function removeBefore(int $time): void
     {
-        Db::run('DELETE FROM {pygmy_findings} WHERE kind = ? AND found_at < ?', $this->value, $time);
+        Db::run(
+            'DELETE FROM {pygmy_findings} WHERE kind = ? AND found_at < ?',
+            $this->value,
+            $time,
+        );
     }
 
     public function count(): int
     {
-        return (int) Db::value('SELECT COUNT(*) FROM {pygmy_findings} WHERE kind = ?', $this->value);
+        return (int) Db::value(
+            'SELECT COUNT(*) FROM {pygmy_findings} WHERE kind = ?',
+            $this->value,
+        );
     }
 
     /** @return list<\stdClass> with `kind`, `subject` and `text` */

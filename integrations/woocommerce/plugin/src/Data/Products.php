@@ -10,8 +10,8 @@ namespace Pygmy\Woo\Data;
  * A product is `unseen` at first, and then `no_sku`, `refused` with a `reason`, `new` or `known`.
  * In a connected shop, the last two become `booking` while their open orders are reported, and then
  * `shared`. `own_stock` and `open_units` are the shop's numbers at that moment, and `last_old_line`
- * is the newest line of any order. `is_absent` says that the item must be created, at first or after
- * a restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
+ * is the newest line of any order. `is_absent` says that the item must be created, at first or
+ * after a restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
  */
 final class Products
 {

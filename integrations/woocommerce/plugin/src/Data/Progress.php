@@ -4,7 +4,7 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Data;
 
-/** The positions of the background work. Each is an option of its own, so no write undoes another. */
+/** The positions of the background work. Each has its own option, so no write undoes another. */
 enum Progress: string
 {
     /** `next_since` of the stock. */

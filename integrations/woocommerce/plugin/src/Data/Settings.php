@@ -18,7 +18,8 @@ final class Settings
      */
     public function __construct(
         public array $addresses = [],
-        #[\SensitiveParameter] public string $token = '',
+        #[\SensitiveParameter]
+        public string $token = '',
         public string $ca = '',
         public string $shop = '',
         public bool $isSellingOn = false,
@@ -37,7 +38,10 @@ final class Settings
     /** Reads past the cache of this request. */
     public static function reload(): self
     {
-        $stored = Db::value('SELECT option_value FROM {options} WHERE option_name = ?', self::OPTION);
+        $stored = Db::value(
+            'SELECT option_value FROM {options} WHERE option_name = ?',
+            self::OPTION,
+        );
         return new self(...maybe_unserialize($stored) ?? []);
     }
 

@@ -15,8 +15,15 @@ use Pygmy\Woo\Core\Phase;
 final class ShopOrders
 {
     private const CLOSED = [
-        'wc-completed', 'wc-refunded', 'wc-cancelled', 'wc-failed', 'wc-pending',
-        'wc-checkout-draft', 'auto-draft', 'draft', 'trash',
+        'wc-completed',
+        'wc-refunded',
+        'wc-cancelled',
+        'wc-failed',
+        'wc-pending',
+        'wc-checkout-draft',
+        'auto-draft',
+        'draft',
+        'trash',
     ];
     /** The columns of a line. `product_id` is the product or variation that manages its stock. */
     private const LINE = "item.order_item_id AS line_id, item.order_id,
@@ -29,16 +36,19 @@ final class ShopOrders
     /** With `status`, and the `phase` that it means. */
     public static function state(int $id): \stdClass
     {
-        $row = Db::row(self::hasOwnTables()
-            ? 'SELECT status, order_stock_reduced AS reduced, date_completed_gmt AS completed
-                FROM {wc_orders} orders LEFT JOIN {wc_order_operational_data} ON order_id = orders.id
-                WHERE orders.id = ?'
-            : "SELECT post_status AS status,
+        $row = Db::row(
+            self::hasOwnTables()
+                ? 'SELECT status, order_stock_reduced AS reduced, date_completed_gmt AS completed
+                FROM {wc_orders} orders
+                LEFT JOIN {wc_order_operational_data} ON order_id = orders.id WHERE orders.id = ?'
+                : "SELECT post_status AS status,
                 (SELECT MAX(meta_value IN ('yes', '1')) FROM {postmeta}
                     WHERE post_id = ID AND meta_key = '_order_stock_reduced') AS reduced,
                 (SELECT MAX(meta_value) FROM {postmeta}
                     WHERE post_id = ID AND meta_key = '_date_completed') AS completed
-                FROM {posts} WHERE ID = ?", $id);
+                FROM {posts} WHERE ID = ?",
+            $id,
+        );
         $status = preg_replace('/^wc-/', '', $row->status ?? 'trash');
         $isReduced = !empty($row->reduced);
         $phase = Phase::of($status, $isReduced, !empty($row->completed));
@@ -57,11 +67,15 @@ final class ShopOrders
         $rows = Db::rows(
             'SELECT line.*, link.sku AS linked_sku, link.last_old_line,
                 noted.sku, noted.sold_id AS noted_sold_id, noted.product_id AS noted_product_id
-            FROM (SELECT ' . self::LINE . ', quantity.meta_value AS quantity,
+            FROM (SELECT '
+            . self::LINE
+            . ', quantity.meta_value AS quantity,
                     restocked.meta_value AS restocked
-                FROM {woocommerce_order_items} item ' . self::lineJoins()
-                    . self::meta('quantity', '_qty')
-                    . self::meta('restocked', '_restock_refunded_items') . "
+                FROM {woocommerce_order_items} item '
+            . self::lineJoins()
+            . self::meta('quantity', '_qty')
+            . self::meta('restocked', '_restock_refunded_items')
+            . "
                 WHERE item.order_id = ? AND item.order_item_type = 'line_item') line
             LEFT JOIN {pygmy_products} link ON link.product_id = line.product_id
                 AND link.state IN (?)
@@ -73,12 +87,14 @@ final class ShopOrders
         $refunded = $state->phase === Phase::Open ? self::refunded($id) : [];
         $lines = [];
         foreach (array_column($rows, null, 'line_id') as $row) {
-            $hasOtherProduct = $row->sku !== null && $row->sold_id !== $row->noted_sold_id
+            $hasOtherProduct =
+                $row->sku !== null
+                && $row->sold_id !== $row->noted_sold_id
                 && get_post((int) $row->noted_sold_id) !== null;
             if ($row->sku === null || $hasOtherProduct) {
                 // An imported order of the past is completed without a change of the stock.
-                $isHistory = $state->phase === Phase::Shipped && $state->isReduced
-                    && !$row->reduced;
+                $isHistory =
+                    $state->phase === Phase::Shipped && $state->isReduced && !$row->reduced;
                 $isNew = (int) $row->line_id > (int) $row->last_old_line && !$isHistory;
                 if ($row->linked_sku === null || !($isNew || $isPaidNow || $hasOtherProduct)) {
                     continue;
@@ -114,15 +130,20 @@ final class ShopOrders
             : "SELECT ID AS id, post_status AS status FROM {posts}
                 WHERE post_type = 'shop_order' AND post_status IN (?)";
         $lines = Db::rows(
-            'SELECT STRAIGHT_JOIN orders.status, ' . self::LINE . " FROM ({$orders}) orders
-            JOIN {woocommerce_order_items} item ON item.order_id = orders.id " . self::lineJoins() . '
+            'SELECT STRAIGHT_JOIN orders.status, '
+            . self::LINE
+            . " FROM ({$orders}) orders
+            JOIN {woocommerce_order_items} item ON item.order_id = orders.id "
+            . self::lineJoins()
+            . '
             WHERE reduced.meta_value > 0 HAVING product_id IN (?)',
             $statuses,
             $productIds,
         );
-        $isOpen = static fn (\stdClass $line): bool =>
+        $isOpen = static fn (\stdClass $line): bool => (
             in_array($line->status, ['wc-processing', 'wc-on-hold'], true)
-            || self::state((int) $line->order_id)->phase === Phase::Open;
+            || self::state((int) $line->order_id)->phase === Phase::Open
+        );
         return array_values(array_filter(array_column($lines, null, 'line_id'), $isOpen));
     }
 
@@ -188,7 +209,8 @@ final class ShopOrders
             $order = wc_get_order((int) $row->order_id);
             $item = $order ? $order->get_item((int) $row->line_id) : false;
             // phpcs:ignore WordPress.NamingConventions.PrefixAllGlobals -- WooCommerce's filter.
-            $units = $item ? apply_filters('woocommerce_order_item_quantity', $units, $order, $item)
+            $units = $item
+                ? apply_filters('woocommerce_order_item_quantity', $units, $order, $item)
                 : $units;
         }
         return (int) ceil((float) $units);
@@ -206,7 +228,9 @@ final class ShopOrders
                 SUM(ABS(quantity.meta_value)) AS units
             FROM ({$refunds}) refund
             JOIN {woocommerce_order_items} item ON item.order_id = refund.id "
-            . self::meta('original', '_refunded_item_id') . self::meta('quantity', '_qty') . "
+            . self::meta('original', '_refunded_item_id')
+            . self::meta('quantity', '_qty')
+            . "
             WHERE item.order_item_type = 'line_item' GROUP BY original.meta_value",
             $id,
         );
@@ -215,10 +239,14 @@ final class ShopOrders
 
     private static function lineJoins(): string
     {
-        return self::meta('product', '_product_id') . self::meta('variation', '_variation_id')
-            . self::meta('reduced', '_reduced_stock') . "
+        return (
+            self::meta('product', '_product_id')
+            . self::meta('variation', '_variation_id')
+            . self::meta('reduced', '_reduced_stock')
+            . "
             LEFT JOIN {postmeta} managed ON managed.post_id = CAST(variation.meta_value AS UNSIGNED)
-                AND managed.meta_key = '_manage_stock'";
+                AND managed.meta_key = '_manage_stock'"
+        );
     }
 
     private static function meta(string $alias, string $key): string

@@ -10,7 +10,6 @@ use Pygmy\Woo\Core\Line;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Holds;
-use Pygmy\Woo\Sync\LatePayments;
 
 // phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- `refusal` escapes them.
 
@@ -20,9 +19,6 @@ final class Checkout
     /** WooCommerce checks its own stock at priority 10. */
     private const PRIORITY = 20;
 
-    /** @var array<int, true> the orders whose late payment has got no hold */
-    private static array $paused = [];
-
     public static function register(): void
     {
         $paypal = 'woocommerce_paypal_payments_woocommerce_order_created_from_cart';
@@ -31,8 +27,6 @@ final class Checkout
         $storeApi = 'woocommerce_store_api_checkout_order_processed';
         add_action($storeApi, self::holdInStoreApi(...), self::PRIORITY);
         add_action('woocommerce_before_pay_action', self::holdOnPayPage(...), self::PRIORITY);
-        add_action('woocommerce_pre_payment_complete', Request::guarded(self::checkPayment(...)));
-        add_filter('woocommerce_payment_complete_order_status', self::paidStatus(...), PHP_INT_MAX, 2);
     }
 
     private static function holdOrThrow(\WC_Order $order): void
@@ -57,25 +51,13 @@ final class Checkout
         }
     }
 
-    private static function checkPayment(mixed $id): void
-    {
-        $order = wc_get_order($id);
-        unset(self::$paused[$id]);
-        if ($order instanceof \WC_Order && !LatePayments::check($order)) {
-            self::$paused[$id] = true;
-        }
-    }
-
-    private static function paidStatus(mixed $status, mixed $id): mixed
-    {
-        return isset(self::$paused[(int) $id]) ? 'on-hold' : $status;
-    }
-
     /** Takes the hold, or returns the message for the customer as HTML. */
     private static function refusal(\WC_Order $order): ?string
     {
-        // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
-        $unavailable = esc_html__('We cannot check our stock right now, and you have not been charged. Please try again in a few minutes.', 'pygmy-for-woocommerce');
+        $unavailable = esc_html__(
+            'We cannot check our stock right now, and you have not been charged. Please try again in a few minutes.',
+            'pygmy-for-woocommerce',
+        );
         $lines = [];
         try {
             $lines = Holds::lines($order);
@@ -92,19 +74,34 @@ final class Checkout
         } catch (Fault) {
             return Settings::load()->isSellingOn ? null : $unavailable;
         } catch (\RuntimeException $error) {
-            $isNamed = static fn (Line $line): bool => $error instanceof Refused && $line->sku === $error->sku;
+            $isNamed = static fn (Line $line): bool => (
+                $error instanceof Refused
+                && $line->sku === $error->sku
+            );
             $line = current(array_filter($lines, $isNamed));
             if (!$line) {
-                wc_get_logger()->error("order {$order->get_id()} has no hold: {$error->getMessage()}", ['source' => 'pygmy']);
+                wc_get_logger()->error(
+                    "order {$order->get_id()} has no hold: {$error->getMessage()}",
+                    ['source' => 'pygmy'],
+                );
                 return $unavailable;
             }
             Request::noteMovement($line->productId);
             $text = $error->reason === 'customer_limit_exceeded'
                 /* translators: %s: name of a product */
-                ? __('“%s” has a limit for each customer, and this order is above it. You have not been charged.', 'pygmy-for-woocommerce')
+                ? __(
+                    '“%s” has a limit for each customer, and this order is above it. You have not been charged.',
+                    'pygmy-for-woocommerce',
+                )
                 /* translators: %s: name of a product */
-                : __('Sorry, we do not have enough of “%s” in stock for this order. You have not been charged.', 'pygmy-for-woocommerce');
-            return esc_html(sprintf($text, wp_strip_all_tags(get_post($line->productId)->post_title ?? $line->sku)));
+                : __(
+                    'Sorry, we do not have enough of “%s” in stock for this order. You have not been charged.',
+                    'pygmy-for-woocommerce',
+                );
+            return esc_html(sprintf(
+                $text,
+                wp_strip_all_tags(get_post($line->productId)->post_title ?? $line->sku),
+            ));
         }
     }
 }

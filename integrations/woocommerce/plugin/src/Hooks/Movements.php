@@ -17,7 +17,7 @@ final class Movements
 {
     private const LOCK_WAIT_S = 2;
 
-    /** The product whose lock this request has. With only one, no two requests wait for each other. */
+    /** The product whose lock this request has. It has only one, so there is no deadlock. */
     private static ?int $locked = null;
     private static mixed $loadedStock = null;
     /** @var array<int, list<float>> the unclaimed movements of each product */
@@ -112,12 +112,15 @@ final class Movements
             // These units had left the shelf before the product was linked.
             StockEdits::book($id, $before - $after, $before > $after ? 'returned' : 'correction');
         } else {
-            ShopOrders::note((object) [
-                'line_id' => $item->get_id(),
-                'order_id' => $item->get_order_id(),
-                'sold_id' => $product->get_id(),
-                'product_id' => $id,
-            ], $link->sku);
+            ShopOrders::note(
+                (object) [
+                    'line_id' => $item->get_id(),
+                    'order_id' => $item->get_order_id(),
+                    'sold_id' => $product->get_id(),
+                    'product_id' => $id,
+                ],
+                $link->sku,
+            );
             Request::markOrder($item->get_order_id());
         }
     }

@@ -35,7 +35,7 @@ final class Request
 
     public static function markOrder(int $id): void
     {
-        if (time() >= (self::$orders[$id] ?? 0) + self::MARK_AGAIN_S) {
+        if (time() >= ((self::$orders[$id] ?? 0) + self::MARK_AGAIN_S)) {
             // This request may have begun before the shop was connected.
             Orders::mark($id, Settings::load()->shop ?: Settings::reload()->shop);
             self::$orders[$id] = time();
@@ -105,7 +105,8 @@ final class Request
         $moved = array_values(self::$movedProducts);
         Products::markStale(Numbers::differing($moved));
         do {
-            $hasWorked = ($changed !== [] && Links::step($changed))
+            $hasWorked =
+                $changed !== [] && Links::step($changed)
                 || Numbers::refresh([...$changed, ...$moved]);
         } while ($hasWorked && $hasTime());
     }

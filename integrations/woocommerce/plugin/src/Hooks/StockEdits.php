@@ -59,16 +59,19 @@ final class StockEdits
         }
     }
 
-    /** An export that is imported for its prices would bring the units back that were sold since. */
+    /** An old export that is imported for its prices would bring sold units back. */
     private static function onImport(mixed $product): mixed
     {
-        $isChanged = $product instanceof \WC_Product
+        $isChanged =
+            $product instanceof \WC_Product
             && array_key_exists('stock_quantity', $product->get_changes());
         if ($isChanged && Products::linked($product->get_id()) !== null) {
             $product->set_stock_quantity(self::loadedStock($product));
             $product->set_manage_stock(true);
-            // phpcs:ignore Generic.Files.LineLength -- A translatable text is one literal.
-            Notices::add(__('The import has not changed the stock of the products that are shared through Pygmy. Book deliveries and counts in Pygmy.', 'pygmy-for-woocommerce'));
+            Notices::add(__(
+                'The import has not changed the stock of the products that are shared through Pygmy. Book deliveries and counts in Pygmy.',
+                'pygmy-for-woocommerce',
+            ));
         }
         return $product;
     }
@@ -82,7 +85,8 @@ final class StockEdits
     private static function isMeant(\WC_Product $product, float $entered, float $present): bool
     {
         // phpcs:disable WordPress.Security.NonceVerification -- WooCommerce has checked its nonce.
-        $isQuickEdit = isset($_REQUEST['woocommerce_quick_edit'])
+        $isQuickEdit =
+            isset($_REQUEST['woocommerce_quick_edit'])
             && absint($_REQUEST['post_ID'] ?? 0) === $product->get_id();
         if (!$isQuickEdit) {
             return $entered !== (float) self::loadedStock($product);
@@ -94,9 +98,11 @@ final class StockEdits
             return true;
         }
         if (!is_numeric($shown) || (float) $shown !== $entered) {
-            // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
             /* translators: 1: name of a product, 2: number of units */
-            $text = __('The stock of “%1$s” was not changed, because it has become %2$d since the list was loaded. Enter it again.', 'pygmy-for-woocommerce');
+            $text = __(
+                'The stock of “%1$s” was not changed, because it has become %2$d since the list was loaded. Enter it again.',
+                'pygmy-for-woocommerce',
+            );
             Notices::add(sprintf($text, $product->get_name(), $present));
         }
         return false;

@@ -59,7 +59,8 @@ final class Comparison
     private static function compare(array $theirs): void
     {
         $rows = Db::rows(
-            'SELECT order_id, reference, planned_revision FROM {pygmy_orders} WHERE reference IN (?)',
+            'SELECT order_id, reference, planned_revision FROM {pygmy_orders}
+            WHERE reference IN (?)',
             array_column($theirs, 'reference'),
         );
         $seen = [];
@@ -77,7 +78,10 @@ final class Comparison
         foreach ($theirs as $order) {
             $isOpen = static fn (array $units): bool => $units['quantity'] > $units['shipped'];
             if (array_filter(Report::totals($order['lines']), $isOpen) !== []) {
-                Findings::LostOrder->note($order['reference'], Conflicts::describe($order['lines']));
+                Findings::LostOrder->note(
+                    $order['reference'],
+                    Conflicts::describe($order['lines']),
+                );
             }
         }
     }
@@ -105,7 +109,11 @@ final class Comparison
         $shop = Settings::load()->shop;
         foreach (array_chunk(ShopOrders::changedSince($since), self::PAGE, true) as $changes) {
             $statement = 'SELECT order_id, marked_at FROM {pygmy_orders} WHERE order_id IN (?)';
-            $marks = array_column(Db::rows($statement, array_keys($changes)), 'marked_at', 'order_id');
+            $marks = array_column(
+                Db::rows($statement, array_keys($changes)),
+                'marked_at',
+                'order_id',
+            );
             foreach ($changes as $id => $changedAt) {
                 if ($changedAt >= ($marks[$id] ?? 0)) {
                     Orders::mark($id, $shop, $changedAt);

@@ -25,8 +25,14 @@ final class Conflicts
         $booked = Report::totals($theirs['lines'] ?? []);
         $state = ShopOrders::state($id);
         $lines = ShopOrders::lines($id, $state);
-        $ours = Report::totals(Report::lines($state->phase, $lines, Orders::plannedLines($row), ''));
-        $isOwnReport = $row->pause !== Orders::LATER_STATE
+        $ours = Report::totals(Report::lines(
+            $state->phase,
+            $lines,
+            Orders::plannedLines($row),
+            '',
+        ));
+        $isOwnReport =
+            $row->pause !== Orders::LATER_STATE
             && ($theirs['revision'] ?? 0) < (int) $row->planned_revision;
         if ($isOwnReport || in_array($booked, [[], $ours], true) || self::isSame($row, $theirs)) {
             self::overrule($id);

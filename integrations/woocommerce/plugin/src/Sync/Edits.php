@@ -30,7 +30,7 @@ final class Edits
     {
         $id = (int) $product->product_id;
         Products::markStale([$id]);
-        if ($delta === 0 || ($product->state === 'shared' && $product->number === null)) {
+        if ($delta === 0 || $product->state === 'shared' && $product->number === null) {
             return null;
         }
         Db::run(
@@ -72,7 +72,8 @@ final class Edits
                     self::drop($edit, $refusal);
                     continue;
                 }
-                $retry = 'UPDATE {pygmy_edits} SET attempts = attempts + 1, due_at = ? WHERE id = ?';
+                $retry = 'UPDATE {pygmy_edits} SET attempts = attempts + 1, due_at = ?
+                    WHERE id = ?';
                 Db::run($retry, time() + self::RETRY_S, $edit->id);
             }
         }
@@ -92,7 +93,12 @@ final class Edits
             $body['happened_at'] = Store::time((int) $edit->made_at);
         }
         try {
-            Store::call('POST', '/v1/skus/' . rawurlencode($edit->sku) . '/stock', $body, $isAwaited);
+            Store::call(
+                'POST',
+                '/v1/skus/' . rawurlencode($edit->sku) . '/stock',
+                $body,
+                $isAwaited,
+            );
         } catch (Refused $refusal) {
             if ($isDated && $refusal->reason === 'invalid') {
                 self::post($edit, isDated: false, isAwaited: $isAwaited);
@@ -106,13 +112,17 @@ final class Edits
 
     private static function drop(\stdClass $edit, Refused $refusal): string
     {
-        // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
         $text = $refusal->reason === 'out_of_stock'
             /* translators: 1: SKU, 2: difference, such as -3 */
-            ? __('The stock of %1$s was not changed by %2$s, because customers hold or have bought these units, or they lie at another location. If they are missing, count the item in Pygmy.', 'pygmy-for-woocommerce')
+            ? __(
+                'The stock of %1$s was not changed by %2$s, because customers hold or have bought these units, or they lie at another location. If they are missing, count the item in Pygmy.',
+                'pygmy-for-woocommerce',
+            )
             /* translators: 1: SKU, 2: difference, such as -3, 3: reason */
-            : __('The stock of %1$s was not changed by %2$s, because Pygmy refuses it: %3$s', 'pygmy-for-woocommerce');
-        // phpcs:enable Generic.Files.LineLength
+            : __(
+                'The stock of %1$s was not changed by %2$s, because Pygmy refuses it: %3$s',
+                'pygmy-for-woocommerce',
+            );
         $message = sprintf($text, $edit->sku, sprintf('%+d', $edit->delta), $refusal->getMessage());
         Findings::Edit->note($edit->product_id, $message);
         Db::run('DELETE FROM {pygmy_edits} WHERE id = ?', $edit->id);

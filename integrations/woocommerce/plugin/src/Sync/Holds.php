@@ -33,8 +33,10 @@ final class Holds
             WHERE product_id IN (?) AND state = 'booking' AND is_absent = 1",
             array_column($lines, 'productId'),
         );
-        $isNeeded = static fn (Line $line): bool =>
-            $line->ordered > 0 && !in_array($line->productId, $unborn, true);
+        $isNeeded = static fn (Line $line): bool => (
+            $line->ordered > 0
+            && !in_array($line->productId, $unborn, true)
+        );
         return array_values(array_filter($lines, $isNeeded));
     }
 
@@ -42,8 +44,11 @@ final class Holds
     public static function isLive(\WC_Order $order, array $lines): bool
     {
         $row = Orders::find($order->get_id());
-        return $row?->hold === 'granted' && $row->held === wp_json_encode(self::wanted($lines))
-            && (int) $row->held_until > time() + self::MARGIN_S;
+        return (
+            $row?->hold === 'granted'
+            && $row->held === wp_json_encode(self::wanted($lines))
+            && (int) $row->held_until > (time() + self::MARGIN_S)
+        );
     }
 
     /**

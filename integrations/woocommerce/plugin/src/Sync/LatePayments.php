@@ -28,8 +28,10 @@ final class LatePayments
         $isPaused = in_array($row?->pause, [Orders::NO_UNITS, Orders::NO_ANSWER], true);
         $hasUnits = !in_array(ShopOrders::state($id)->phase, [Phase::Unpaid, Phase::Dropped], true);
         // WooCommerce checks no stock for the order of a clerk or a program.
-        $isOfCheckout = $row?->held !== null
-            || in_array($order->get_created_via(), ['checkout', 'store-api'], true);
+        $isOfCheckout =
+            $row?->held !== null
+            || in_array($order->get_created_via(), ['checkout', 'store-api'], true)
+            || ShopOrders::isReserved($id);
         if (!$isPaused && ($hasUnits || !$isOfCheckout)) {
             return true;
         }
@@ -39,15 +41,19 @@ final class LatePayments
                 Holds::take($order, $lines);
             }
         } catch (Refused $refusal) {
-            // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
             /* translators: %s: reason */
-            $text = __('Pygmy: this payment came after the hold had ended, and the units cannot be held again (%s). Refund the order, or set it to Processing to serve it all the same.', 'pygmy-for-woocommerce');
+            $text = __(
+                'Pygmy: this payment came after the hold had ended, and the units cannot be held again (%s). Refund the order, or set it to Processing to serve it all the same.',
+                'pygmy-for-woocommerce',
+            );
             self::pause($order, Orders::NO_UNITS, sprintf($text, $refusal->getMessage()));
             return false;
         } catch (Fault) {
             if (!Settings::load()->isSellingOn) {
-                $text = __('Pygmy: this payment came after the hold had ended, and Pygmy does not answer. The order goes on by itself if its units are still free.', 'pygmy-for-woocommerce');
-                // phpcs:enable Generic.Files.LineLength
+                $text = __(
+                    'Pygmy: this payment came after the hold had ended, and Pygmy does not answer. The order goes on by itself if its units are still free.',
+                    'pygmy-for-woocommerce',
+                );
                 self::pause($order, Orders::NO_ANSWER, $text);
                 return false;
             }
@@ -68,7 +74,10 @@ final class LatePayments
                 Orders::pause($id, Orders::NO_UNITS);
             } elseif (self::check($order)) {
                 $note = __('Pygmy has the units.', 'pygmy-for-woocommerce');
-                $order->update_status($order->needs_processing() ? 'processing' : 'completed', $note);
+                $order->update_status(
+                    $order->needs_processing() ? 'processing' : 'completed',
+                    $note,
+                );
             }
         }
     }

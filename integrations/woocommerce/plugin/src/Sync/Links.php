@@ -123,7 +123,8 @@ final class Links
         $matches = new Matches($skus);
         foreach ($products as $id => $product) {
             $product->line = $matches->line($product->shop_sku);
-            $product->objection = $product->shop_sku === '' ? null
+            $product->objection = $product->shop_sku === ''
+                ? null
                 : $matches->objection($id, $product->shop_sku);
             if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
                 unset($products[$id]);
@@ -155,9 +156,9 @@ final class Links
     }
 
     /**
-     * A linked product has another SKU, which becomes a code of its item. If that fails, the product
-     * keeps its item, because a stock of its own would be sold twice. Returns false if the SKU
-     * means another item, to which the product is then linked.
+     * A linked product has another SKU, which becomes a code of its item. If that fails, the
+     * product keeps its item, because a stock of its own would be sold twice. Returns false if the
+     * SKU means another item, to which the product is then linked.
      */
     private static function rename(\stdClass $product): bool
     {

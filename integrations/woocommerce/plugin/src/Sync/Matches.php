@@ -44,30 +44,41 @@ final class Matches
     /** Why a product must not share the item of its SKU, or get a new one. */
     public function objection(int $productId, string $sku): ?string
     {
-        // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
         $line = $this->line($sku);
         $twin = $this->twin($productId, $sku, $line['item'] ?? null);
         if ($twin !== null) {
             /* translators: %d: ID of a product */
-            $text = __('The product #%d shares this item already. Give one of them another SKU.', 'pygmy-for-woocommerce');
+            $text = __(
+                'The product #%d shares this item already. Give one of them another SKU.',
+                'pygmy-for-woocommerce',
+            );
             return sprintf($text, $twin);
         }
         if ($line === null) {
             // WooCommerce takes these for one SKU, and Pygmy would keep two stocks.
             $similar = array_filter(self::cases($sku), $this->line(...));
             /* translators: %s: SKU */
-            $text = __('Pygmy has the SKU %s, in other capitals. If it is this product, enter that SKU here.', 'pygmy-for-woocommerce');
+            $text = __(
+                'Pygmy has the SKU %s, in other capitals. If it is this product, enter that SKU here.',
+                'pygmy-for-woocommerce',
+            );
             return $similar === [] ? null : sprintf($text, reset($similar));
         }
         if (!$line['tracked']) {
-            return __('Pygmy does not count this item. Switch on its track_stock there.', 'pygmy-for-woocommerce');
+            return __(
+                'Pygmy does not count this item. Switch on its track_stock there.',
+                'pygmy-for-woocommerce',
+            );
         }
         $item = isset($this->exact[$sku]) ? [] : Store::read("/v1/items/{$line['item']}");
-        $isFormer = in_array($sku, $item['former_skus'] ?? [], true)
+        $isFormer =
+            in_array($sku, $item['former_skus'] ?? [], true)
             && !in_array($sku, $item['codes'] ?? [], true);
         /* translators: 1: title of an item, 2: its SKU */
-        $text = __('This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one.', 'pygmy-for-woocommerce');
-        // phpcs:enable Generic.Files.LineLength
+        $text = __(
+            'This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one.',
+            'pygmy-for-woocommerce',
+        );
         return $isFormer ? sprintf($text, $item['title'], $item['sku'] ?? '') : null;
     }
 

@@ -41,7 +41,8 @@ final class NewItems
         $price = (float) get_post_meta($id, '_price', true);
         return [
             'sku' => $row->sku,
-            'title' => self::text(get_post($id)->post_title ?? '', self::TITLE_CHARACTERS) ?: $row->sku,
+            'title' => self::text(get_post($id)->post_title ?? '', self::TITLE_CHARACTERS)
+                ?: $row->sku,
             'topic' => self::text($topic, self::TOPIC_CHARACTERS) ?: 'Other',
             'price_cents' => max(0, (int) round($price * $centsPerUnit)),
             'stock' => max(0, $row->own_stock + $row->open_units),
@@ -57,8 +58,8 @@ final class NewItems
             return;
         }
         Db::run(
-            "UPDATE {pygmy_products} SET state = 'refused', reason = ?, is_absent = 0, is_creator = 0
-            WHERE product_id = ?",
+            "UPDATE {pygmy_products} SET state = 'refused', reason = ?, is_absent = 0,
+                is_creator = 0 WHERE product_id = ?",
             $result['detail'],
             $id,
         );

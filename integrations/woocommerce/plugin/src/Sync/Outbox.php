@@ -48,10 +48,11 @@ final class Outbox
             $phase = $isLate ? Phase::Unpaid : $state->phase;
             $previous = Orders::plannedLines($row);
             // After a kill, the mark is the best guess for the time of the change.
-            $at = time() > $row->marked_at + self::SETTLE_S ? (int) $row->marked_at : time();
+            $at = time() > ($row->marked_at + self::SETTLE_S) ? (int) $row->marked_at : time();
             $sold = ShopOrders::lines($id, $state);
             $lines = Report::lines($phase, $sold, $previous, Store::time($at));
-            $keepsHold = $phase === Phase::Unpaid && in_array($row->hold, ['asked', 'granted'], true);
+            $keepsHold =
+                $phase === Phase::Unpaid && in_array($row->hold, ['asked', 'granted'], true);
             $isSame = Report::totals($lines) === Report::totals($previous);
             if ($row->pause === Orders::LATER_STATE) {
                 return;
@@ -115,14 +116,17 @@ final class Outbox
     /** Whether a clerk has decided to serve a late payment. */
     private static function isAccepted(\stdClass $state): bool
     {
-        return in_array($state->phase, [Phase::Open, Phase::Shipped], true)
-            && !in_array($state->status, ['on-hold', 'refunded'], true);
+        return (
+            in_array($state->phase, [Phase::Open, Phase::Shipped], true)
+            && !in_array($state->status, ['on-hold', 'refunded'], true)
+        );
     }
 
     /** Returns false if Pygmy has another state with this revision or a higher one. */
     private static function report(\stdClass $row): bool
     {
-        $body = json_decode($row->planned, true) + [
+        $body = json_decode($row->planned, true)
+        + [
             'revision' => (int) $row->planned_revision,
             'created_at' => Store::time((int) $row->created_at),
         ];
@@ -171,7 +175,10 @@ final class Outbox
         foreach ($reply['lines'] as $line) {
             if ($line['waiting'] > ($waitedFor[$line['sku']] ?? 0)) {
                 /* translators: 1: number of units, 2: SKU */
-                $text = __('Pygmy: this order is waiting for %1$d × %2$s.', 'pygmy-for-woocommerce');
+                $text = __(
+                    'Pygmy: this order is waiting for %1$d × %2$s.',
+                    'pygmy-for-woocommerce',
+                );
                 $note = sprintf($text, $line['waiting'], $line['sku']);
                 $order = wc_get_order((int) $row->order_id);
                 $order && $order->add_order_note(esc_html($note));

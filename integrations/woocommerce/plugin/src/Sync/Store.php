@@ -40,7 +40,7 @@ final class Store
         if ($settings->isCopy() || $settings->addresses === []) {
             throw new Fault(Cause::Copy, '');
         }
-        if (self::$fault !== null && time() < self::$failedAt + self::REST_S) {
+        if (self::$fault !== null && time() < (self::$failedAt + self::REST_S)) {
             throw self::$fault;
         }
         $good = Progress::Address->get();
@@ -91,21 +91,37 @@ final class Store
     /** What has failed, and what to do. */
     public static function explain(Fault $fault): string
     {
-        // phpcs:disable Generic.Files.LineLength -- A translatable text is one literal.
         $text = match ($fault->cause) {
             /* translators: 1: address, 2: error */
-            Cause::NoReply => __('Pygmy does not answer at %1$s (%2$s). Check the address, and that Pygmy runs. Many web hosts can reach only port 443.', 'pygmy-for-woocommerce'),
+            Cause::NoReply => __(
+                'Pygmy does not answer at %1$s (%2$s). Check the address, and that Pygmy runs. Many web hosts can reach only port 443.',
+                'pygmy-for-woocommerce',
+            ),
             /* translators: 1: address, 2: error */
-            Cause::Certificate => __('The certificate of %1$s is not accepted (%2$s). Paste the text of your store’s ca.pem, and use an address that the certificate names.', 'pygmy-for-woocommerce'),
+            Cause::Certificate => __(
+                'The certificate of %1$s is not accepted (%2$s). Paste the text of your store’s ca.pem, and use an address that the certificate names.',
+                'pygmy-for-woocommerce',
+            ),
             /* translators: 1: address, 2: error */
-            Cause::OtherServer => __('The server at %1$s is not Pygmy (%2$s). Enter the address of a facade or a node, without /ui or /v1.', 'pygmy-for-woocommerce'),
+            Cause::OtherServer => __(
+                'The server at %1$s is not Pygmy (%2$s). Enter the address of a facade or a node, without /ui or /v1.',
+                'pygmy-for-woocommerce',
+            ),
             /* translators: 1: address, 2: error */
-            Cause::Unavailable => __('Pygmy at %1$s cannot serve (%2$s). Its operator can see why with “pygmy cluster status”.', 'pygmy-for-woocommerce'),
+            Cause::Unavailable => __(
+                'Pygmy at %1$s cannot serve (%2$s). Its operator can see why with “pygmy cluster status”.',
+                'pygmy-for-woocommerce',
+            ),
             /* translators: 1: address, 2: error */
-            Cause::Token => __('Pygmy at %1$s refuses the token (%2$s). Enter a valid token with the scope shop.', 'pygmy-for-woocommerce'),
-            Cause::Copy => __('This site is not the one that was connected to Pygmy, so it makes no call and sells no shared product. Say under WooCommerce → Pygmy whether it is a copy or has moved.', 'pygmy-for-woocommerce'),
+            Cause::Token => __(
+                'Pygmy at %1$s refuses the token (%2$s). Enter a valid token with the scope shop.',
+                'pygmy-for-woocommerce',
+            ),
+            Cause::Copy => __(
+                'This site is not the one that was connected to Pygmy, so it makes no call and sells no shared product. Say under WooCommerce → Pygmy whether it is a copy or has moved.',
+                'pygmy-for-woocommerce',
+            ),
         };
-        // phpcs:enable Generic.Files.LineLength
         return sprintf($text, $fault->address, rtrim($fault->getMessage(), '.'));
     }
 }

@@ -16,8 +16,9 @@ final class WordPressTransport implements Transport
 {
     private const REPLY_BYTES_MAX = 16 * 1024 * 1024;
 
-    public function __construct(private readonly string $ca)
-    {
+    public function __construct(
+        private readonly string $ca,
+    ) {
     }
 
     public function send(

@@ -22,7 +22,7 @@ final class Worker
     public static function tick(): void
     {
         Progress::TickedAt->set(time());
-        $isDue = (int) Progress::ComparedAt->get() < time() - DAY_IN_SECONDS;
+        $isDue = (int) Progress::ComparedAt->get() < (time() - DAY_IN_SECONDS);
         if ($isDue && Settings::load()->isConnected && !Comparison::isRunning()) {
             Comparison::start();
         }
@@ -91,13 +91,15 @@ final class Worker
         }
         // Each step runs only when those before it have nothing to do. So lost items come before
         // their edits and orders, and no number is shown that lacks a sale of this shop.
-        $step = static fn (): bool => NewItems::create()
+        $step = static fn (): bool => (
+            NewItems::create()
             || Edits::sendDue()
             || Outbox::sendDue(self::ORDERS_PER_STEP)
             || Comparison::step()
             || $follow()
             || Numbers::refresh()
-            || Links::step();
+            || Links::step()
+        );
         if (self::repeat($step, $deadline)) {
             return true;
         }
