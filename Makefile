@@ -25,7 +25,7 @@ IMAGE ?= localhost/pygmy
 	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
 	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check demo \
-	postman-check shop-calls \
+	postman-check shop-calls woocommerce-package woocommerce-core-check woocommerce-check \
 	kubernetes-check
 
 help:
@@ -46,6 +46,7 @@ help:
 	@echo "make client-types                       generate their types from the OpenAPI document"
 	@echo "make vendure-package                    build the plugin for Vendure in target/vendure"
 	@echo "make medusa-package                     build the plugin for Medusa in target/medusa"
+	@echo "make woocommerce-package                build the plugin for WooCommerce in target/woocommerce"
 	@echo
 	@echo "Check the code:"
 	@echo "make test [SWEEPS=whole]                run all tests; by default a sample of long sweeps"
@@ -79,6 +80,8 @@ help:
 	@echo "make vendure-check [ARGS=till]          run three Vendure shops on one stock, with faults"
 	@echo "make medusa-lint-check                  check the plugin for Medusa with tsc and ESLint"
 	@echo "make medusa-check [ARGS=kit]            run a Medusa shop and a till on one stock, with faults"
+	@echo "make woocommerce-core-check             lint the plugin for WooCommerce, and test its core"
+	@echo "make woocommerce-check [ARGS='-k rush'] run WooCommerce shops and a till, with faults"
 	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
 	@echo "make released-plugins-check             play the scenes of the last released plugins"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium; --firefox: scan there"
@@ -209,6 +212,15 @@ medusa-lint-check:
 
 medusa-check:
 	scripts/check/medusa-check.sh $(ARGS)
+
+woocommerce-package:
+	scripts/build/woocommerce.sh package
+
+woocommerce-core-check:
+	scripts/check/woocommerce-core-check.sh
+
+woocommerce-check:
+	scripts/check/woocommerce-check.sh $(ARGS)
 
 shops-check:
 	scripts/check/shops-check.sh

@@ -76,7 +76,9 @@ if command -v npm >/dev/null &&
     scripts/build/client-libraries.sh packages
     scripts/build/vendure.sh package
     scripts/build/medusa.sh package
-    cp "$TARGET"/client-packages/*.{whl,tgz} "$TARGET"/{vendure,medusa}/*.tgz "$TARGET/package"
+    scripts/build/woocommerce.sh package
+    cp "$TARGET"/client-packages/*.{whl,tgz} "$TARGET"/{vendure,medusa}/*.tgz \
+        "$TARGET"/woocommerce/*.zip "$TARGET/package"
 else
     echo "package: skipped the clients and the plugins; they need npm and Python 3.11 with venv" >&2
 fi

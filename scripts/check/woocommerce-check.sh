@@ -59,7 +59,7 @@ command -v nginx >/dev/null || (
 
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
 program=$(realpath "${PYGMY_BIN:-$TARGET/debug/pygmy}")
-venv clients
+venv woocommerce
 
 unset "${!PYGMY_@}"
 export PYGMY_BIN=$program PHP_FPM PYTHONPATH=$PWD/tests/clients PYTHONDONTWRITEBYTECODE=1
