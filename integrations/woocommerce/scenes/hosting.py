@@ -50,12 +50,12 @@ class Hosting(Processes):
 
     def _start_database(self):
         own = ("--no-defaults", f"--datadir={self.directory}/db", f"--user={getpass.getuser()}")
-        small = ("--innodb-log-file-size=32M", "--innodb-flush-method=nosync")
-        run("mariadb-install-db", *own, *small, "--auth-root-authentication-method=normal")
+        # Many scenes create a database, and none cuts the power.
+        quick = ("--innodb-log-file-size=32M", "--innodb-file-per-table=0", "--sync-frm=0")
+        quick += ("--innodb-flush-method=nosync", "--innodb-flush-log-at-trx-commit=0")
+        run("mariadb-install-db", *own, *quick, "--auth-root-authentication-method=normal")
         local = (f"--socket={self.socket}", "--skip-networking")
-        self.start(
-            "mariadb", "mariadbd", *own, *small, *local, "--innodb-flush-log-at-trx-commit=0"
-        )
+        self.start("mariadb", "mariadbd", *own, *quick, *local)
         until(self.socket.exists, "MariaDB listens")
 
     def sql(self, statements, database="mysql"):

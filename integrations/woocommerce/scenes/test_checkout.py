@@ -78,6 +78,8 @@ def test_holder_of_last_unit_pays_again(shop, way):
     lamp = shop.product(1)
     customer = buy(shop, {lamp: 1}, way, "bank")
     shop.tick()
+    # WooCommerce refuses to renew its own reservation within the same second.
+    shop.sql("UPDATE wp_wc_reserved_stock SET expires = expires - INTERVAL 1 SECOND")
     assert customer.pay().is_accepted
     expect(shop, lamp, shown=0, on_hand=1, committed=1)
 

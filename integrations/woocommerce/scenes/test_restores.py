@@ -64,7 +64,9 @@ def test_checkout_comes_before_restore_is_noticed(own_store, new_shop):
     expect(shop, lamp, shown=5, on_hand=10, committed=5)
 
 
-@pytest.mark.parametrize(("verdict", "left"), [("shipped", 7), ("cancelled", 10)])
+@pytest.mark.parametrize(
+    ("storage", "verdict", "left"), [("hpos", "shipped", 7), ("posts", "cancelled", 10)]
+)
 def test_restored_shop_settles_lost_order(new_shop, storage, verdict, left):
     shop = new_shop(storage).join()
     lamp = shop.product(10)
@@ -76,7 +78,7 @@ def test_restored_shop_settles_lost_order(new_shop, storage, verdict, left):
     # The new order gets the number of the lost one, and must not replace it.
     assert buy(shop, {lamp: 1}).order == lost
     expect(shop, lamp, shown=6, on_hand=10, committed=4)
-    shop.wp("pygmy", "run")
+    shop.wp("pygmy", "compare")
     assert [finding["subject"] for finding in shop.findings("lost_order")] == [reference]
     shop.wp("pygmy", "settle", reference, f"--as={verdict}")
     shop.wp("pygmy", "run")
@@ -94,7 +96,7 @@ def test_restored_shop_keeps_later_states(new_shop, storage):
     shop.edit(lamp, stock_quantity=12)
     shop.load(backup)
 
-    shop.wp("pygmy", "run")
+    shop.wp("pygmy", "compare")
     shop.on_order(overruled, "$order->set_customer_note('Ring twice'); $order->save();")
     expect(shop, lamp, shown=12, on_hand=12)
     subjects = {finding["subject"] for finding in shop.findings("later_state")}

@@ -137,4 +137,4 @@ def test_comparison_repairs_written_meta(north):
     north.php("update_post_meta($id, '_stock', 50);", id=lamp.id)
     north.wp("pygmy", "compare")
     expect(north, lamp, shown=5, on_hand=5)
-    assert any(lamp.sku in finding["text"] for finding in north.findings("number"))
+    assert str(lamp.id) in [finding["subject"] for finding in north.findings("number")]
