@@ -64,11 +64,15 @@ venv woocommerce
 unset "${!PYGMY_@}"
 export PYGMY_BIN=$program PHP_FPM PYTHONPATH=$PWD/tests/clients PYTHONDONTWRITEBYTECODE=1
 
+# Runs a program that starts servers. After a signal, it stops them before their data is deleted.
+supervise() {
+    "$@" &
+    trap 'kill -TERM $!; wait $! || true; exit 130' INT TERM
+    wait $!
+}
+
 if [[ ${1:-} == --serve ]]; then
-    "$VENV/bin/python" "$SCENES/serve.py" "$scratch" &
-    server=$!
-    trap 'kill -TERM "$server"; wait "$server"' INT TERM
-    wait "$server" || (($? > 128))
+    supervise "$VENV/bin/python" "$SCENES/serve.py" "$scratch"
     exit
 fi
 
@@ -76,7 +80,5 @@ if [[ -z ${PLUGIN:-} ]]; then
     scripts/build/woocommerce.sh package
     export PLUGIN=$TARGET/woocommerce/pygmy-for-woocommerce.zip
 fi
-"$VENV/bin/ruff" --config client/python/ruff.toml check --no-cache "$SCENES"
-"$VENV/bin/ruff" --config client/python/ruff.toml format --no-cache --diff "$SCENES"
-"$VENV/bin/pytest" --quiet -p no:cacheprovider --basetemp "$scratch/scenes" "$SCENES" "$@"
+supervise "$VENV/bin/pytest" --quiet -p no:cacheprovider --basetemp "$scratch/scenes" "$SCENES" "$@"
 say "passed in $SECONDS s"

@@ -1,6 +1,7 @@
 """The store and the shops of the scenes. Each shop is audited after each scene that has used it."""
 
 import itertools
+import signal
 
 import pytest
 from audit import audit
@@ -10,6 +11,9 @@ from store import Store
 from wordpress import Site
 
 SHOP_NUMBERS = itertools.count(1)
+
+# The fixtures then stop their servers.
+signal.signal(signal.SIGTERM, signal.default_int_handler)
 
 
 @pytest.fixture(scope="session")

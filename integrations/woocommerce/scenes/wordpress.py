@@ -50,6 +50,8 @@ class Site:
         self.php(
             """
             use Automattic\\WooCommerce\\Internal\\DataStores\\Orders\\DataSynchronizer;
+            // Otherwise the first visit of a clerk would change the options, and switch HPOS on.
+            WC_Install::newly_installed();
             array_map('update_option', array_keys($options), $options);
             wc_get_container()->get(DataSynchronizer::class)->create_database_tables();
             """,
