@@ -35,7 +35,7 @@ tools=$(realpath -m "$TARGET/mago-$MAGO_VERSION")
     "$tools/bin/mago" analyze --minimum-fail-level warning plugin/src/Core
     phpcs -q
 )
-venv clients
+venv woocommerce
 "$VENV/bin/ruff" --config client/python/ruff.toml check --no-cache "$PLUGIN/scenes"
 "$VENV/bin/ruff" --config client/python/ruff.toml format --no-cache --diff "$PLUGIN/scenes"
 scripts/build/woocommerce.sh package
