@@ -9,6 +9,8 @@ enum Progress: string
 {
     /** `next_since` of the stock. */
     case StockSince = 'pygmy_stock_since';
+    /** `next_since` of the orders. */
+    case OrdersSince = 'pygmy_orders_since';
     /** The start and the position of the present comparison of orders. */
     case Comparison = 'pygmy_comparison';
     case ComparedAt = 'pygmy_compared_at';

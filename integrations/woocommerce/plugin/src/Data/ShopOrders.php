@@ -129,15 +129,17 @@ final class ShopOrders
             ? "SELECT id, status FROM {wc_orders} WHERE type = 'shop_order' AND status IN (?)"
             : "SELECT ID AS id, post_status AS status FROM {posts}
                 WHERE post_type = 'shop_order' AND post_status IN (?)";
+        // No index leads from a product to its lines, so one join sorts out the other lines first.
+        $columns = self::LINE;
+        $joins = self::lineJoins();
         $lines = Db::rows(
-            'SELECT STRAIGHT_JOIN orders.status, '
-            . self::LINE
-            . " FROM ({$orders}) orders
-            JOIN {woocommerce_order_items} item ON item.order_id = orders.id "
-            . self::lineJoins()
-            . '
-            WHERE reduced.meta_value > 0 HAVING product_id IN (?)',
+            "SELECT STRAIGHT_JOIN orders.status, {$columns} FROM ({$orders}) orders
+            JOIN {woocommerce_order_items} item ON item.order_id = orders.id
+            JOIN {woocommerce_order_itemmeta} sold ON sold.order_item_id = item.order_item_id
+                AND sold.meta_key IN ('_product_id', '_variation_id') AND sold.meta_value IN (?)
+            {$joins} WHERE reduced.meta_value > 0 HAVING product_id IN (?)",
             $statuses,
+            array_map(strval(...), $productIds),
             $productIds,
         );
         $isOpen = static fn (\stdClass $line): bool => (

@@ -47,7 +47,17 @@ final class StockEdits
         }
         $present = Products::stock($id);
         $isMeant = self::isMeant($product, (float) $entered, $present);
-        $refusal = $isMeant ? self::book($id, $entered - $present, 'correction') : null;
+        $refusal = null;
+        if ($isMeant && isset($product->get_changes()['sku'])) {
+            // The new SKU may mean another item, and the difference would go to the old one.
+            $refusal = __(
+                'The stock was not changed together with the SKU. Save the SKU first, and then enter the stock.',
+                'pygmy-for-woocommerce',
+            );
+            Notices::add($refusal);
+        } elseif ($isMeant) {
+            $refusal = self::book($id, $entered - $present, 'correction');
+        }
         if ($isMeant && $refusal === null) {
             return;
         }
@@ -55,7 +65,7 @@ final class StockEdits
         $product->validate_props();
         if ($refusal !== null && wp_is_serving_rest_request()) {
             Movements::unlock();
-            throw new \WC_REST_Exception('pygmy_stock_refused', esc_html($refusal), 409);
+            throw new \WC_REST_Exception('pygmy_stock_refused', esc_html($refusal), 400);
         }
     }
 

@@ -41,9 +41,7 @@ final class Comparison
             Db::run('UPDATE {pygmy_orders} SET seen_at = 0');
             Db::run("UPDATE {pygmy_findings} SET found_at = 0 WHERE kind = 'lost_order'");
         }
-        $query = http_build_query(['limit' => self::PAGE, 'since' => $run['since']], '', '&');
-        $page = Store::read('/v1/channel-orders', $query);
-        self::compare(array_column($page['orders'], null, 'reference'));
+        $page = self::page($run['since']);
         if (Progress::Comparison->get() !== $run) {
             return true;
         }
@@ -53,6 +51,25 @@ final class Comparison
             self::finish($run['started_at']);
         }
         return true;
+    }
+
+    /**
+     * Compares a page of the orders that have changed in Pygmy, and returns whether more follow. A
+     * restored shop has an old position, and so finds what it has lost.
+     */
+    public static function follow(): bool
+    {
+        $page = self::page(Progress::OrdersSince->get());
+        Progress::OrdersSince->set($page['next_since']);
+        return $page['has_more'] ?? false;
+    }
+
+    private static function page(?string $since): array
+    {
+        $query = http_build_query(['limit' => self::PAGE, 'since' => $since], '', '&');
+        $page = Store::read('/v1/channel-orders', $query);
+        self::compare(array_column($page['orders'], null, 'reference'));
+        return $page;
     }
 
     /** @param array<string, array<string, mixed>> $theirs */

@@ -15,7 +15,7 @@ use Pygmy\Woo\Data\ShopOrders;
 /** Links products to items while customers buy. Each step can be interrupted and repeated. */
 final class Links
 {
-    private const BATCH = 100;
+    private const BATCH = 250;
     private const REPORTS_PER_STEP = 20;
     private const LOCK = 'links';
     private const LOCK_WAIT_S = 5;
@@ -143,8 +143,9 @@ final class Links
                 $openLines[$line->product_id][] = $line;
             }
             Db::atomically(static function () use ($locked, $products, $openLines): void {
+                $lastLine = ShopOrders::lastLine();
                 foreach ($locked as $id) {
-                    self::record($products[$id], $openLines[$id] ?? []);
+                    self::record($products[$id], $openLines[$id] ?? [], $lastLine);
                 }
             });
         } finally {
@@ -187,7 +188,7 @@ final class Links
     }
 
     /** @param list<\stdClass> $openLines */
-    private static function record(\stdClass $product, array $openLines): void
+    private static function record(\stdClass $product, array $openLines, int $lastLine): void
     {
         $settings = Settings::load();
         $stock = Products::stock((int) $product->product_id);
@@ -212,7 +213,7 @@ final class Links
             $product->line === null ? null : Stock::number($product->line),
             (int) $stock,
             (int) ceil(array_sum(array_column($openLines, 'reduced'))),
-            ShopOrders::lastLine(),
+            $lastLine,
             $isCreated,
             $isCreated,
             $product->product_id,

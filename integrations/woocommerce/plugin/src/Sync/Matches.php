@@ -15,7 +15,7 @@ final class Matches
     private array $lines = [];
     /** @var array<array-key, true> the SKUs that are the present one of their item */
     private array $exact = [];
-    /** @var array<array-key, int> the product that has taken a SKU or an item in this batch */
+    /** @var array<array-key, int> the product that has each item, or each SKU without an item */
     private array $taken = [];
 
     /** @param list<string> $skus */
@@ -33,6 +33,17 @@ final class Matches
             foreach (Store::read('/v1/items', "skus={$query}")['items'] as $item) {
                 $this->exact[$item['sku']] = true;
             }
+        }
+        $links = Db::rows(
+            'SELECT product_id, sku, item FROM {pygmy_products}
+            WHERE (sku IN (?) OR item IN (?)) AND state IN (?)',
+            $skus,
+            array_column($this->lines, 'item'),
+            Products::LINKED,
+        );
+        foreach ($links as $link) {
+            $this->taken["sku {$link->sku}"] = (int) $link->product_id;
+            $this->taken[$link->item] = (int) $link->product_id;
         }
     }
 
@@ -85,15 +96,8 @@ final class Matches
     /** Another product with the same item. Both would book its open orders and its edits. */
     private function twin(int $productId, string $sku, ?int $item): ?int
     {
-        $linked = Db::ids(
-            'SELECT product_id FROM {pygmy_products}
-            WHERE (sku = ? OR item = ?) AND product_id <> ? AND state IN (?)',
-            $sku,
-            $item,
-            $productId,
-            Products::LINKED,
-        );
-        $first = $linked[0] ?? ($this->taken[$item ?? "sku {$sku}"] ??= $productId);
+        $this->taken[$item ?? "sku {$sku}"] ??= $productId;
+        $first = $this->taken[$item ?? "sku {$sku}"];
         return $first === $productId ? null : $first;
     }
 

@@ -9,7 +9,7 @@ use Pygmy\Woo\Data\Db;
 /** Creates the items that Pygmy lacks, with the shelf that their products had at the link. */
 final class NewItems
 {
-    private const BATCH = 100;
+    private const BATCH = 250;
     /** Pygmy's limits are in bytes, and a character has up to four. */
     private const TITLE_CHARACTERS = 250;
     private const TOPIC_CHARACTERS = 50;

@@ -118,7 +118,7 @@ final class Store
                 'pygmy-for-woocommerce',
             ),
             Cause::Copy => __(
-                'This site is not the one that was connected to Pygmy, so it makes no call and sells no shared product. Say under WooCommerce → Pygmy whether it is a copy or has moved.',
+                'This site is not the one that was connected to Pygmy, so it makes no call and gets no holds. Say under WooCommerce → Pygmy whether it is a copy or has moved.',
                 'pygmy-for-woocommerce',
             ),
         };

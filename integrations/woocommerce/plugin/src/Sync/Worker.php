@@ -79,12 +79,8 @@ final class Worker
 
     private static function work(float $deadline): bool
     {
-        $hasMoreChanges = true;
-        $follow = static function () use (&$hasMoreChanges): bool {
-            $wasAsked = $hasMoreChanges;
-            $hasMoreChanges = $hasMoreChanges && Feed::follow();
-            return $wasAsked;
-        };
+        $follow = self::onePass(Feed::follow(...));
+        $followOrders = self::onePass(Comparison::follow(...));
         // The first position tells a later restore from the present store.
         if (Progress::StockSince->get() === null) {
             $follow();
@@ -99,12 +95,26 @@ final class Worker
             || $follow()
             || Numbers::refresh()
             || Links::step()
+            || $followOrders()
         );
         if (self::repeat($step, $deadline)) {
             return true;
         }
         LatePayments::retry();
         return false;
+    }
+
+    /** Makes a step that reads the pages of a list until it has reached the end once. */
+    private static function onePass(callable $readPage): \Closure
+    {
+        $hasMore = true;
+        return static function () use ($readPage, &$hasMore): bool {
+            if (!$hasMore) {
+                return false;
+            }
+            $hasMore = $readPage();
+            return true;
+        };
     }
 
     private static function repeat(callable $step, float $deadline): bool
