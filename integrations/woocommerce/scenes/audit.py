@@ -5,6 +5,10 @@ from urllib.parse import quote
 
 from store import Books
 
+HAS_HPOS = """
+    SELECT option_value FROM wp_options
+    WHERE option_name = 'woocommerce_custom_orders_table_enabled'
+"""
 SHARED_PRODUCTS = """
     if (!$ids || !has_action('pygmy_tick') || !get_option('pygmy_settings')) {
         return [];
@@ -34,6 +38,7 @@ def audit(shop):
             (line,) = shop.store.ask("GET", f"/v1/stock?skus={text}", token=shop.name)["items"]
             number = line["available"] - line["backordered"] + line["held"]
             assert shown == number, f"{shop.name} shows {shown}, and Pygmy has {line}"
+        assert shop.sql(HAS_HPOS) == ("yes" if shop.storage == "hpos" else "no")
     finally:
         audit_logs(shop)
 

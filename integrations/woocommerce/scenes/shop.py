@@ -38,6 +38,7 @@ class Shop(Site):
 
     def open(self, template, storage):
         """Starts from the dump of a new shop, with a token and without the plugin."""
+        self.storage = storage
         has_hpos = "yes" if storage == "hpos" else "no"
         self.load(template, blogname=self.name, woocommerce_custom_orders_table_enabled=has_hpos)
         self.token_file = self.store.create_token(self.name, "shop", "--location", "any")

@@ -40,7 +40,7 @@ def test_copy_makes_no_call(live, new_shop, store):
     expect(live, lamp, shown=3, on_hand=5, committed=2)
 
 
-@pytest.mark.parametrize("difference", ["address", "database", "environment"])
+@pytest.mark.parametrize("difference", ["address", "database", "prefix", "environment"])
 def test_one_difference_makes_a_copy(live, difference):
     lamp, calls = live.product(5), live.log("calls")
     dump = live.dump()
@@ -50,6 +50,10 @@ def test_one_difference_makes_a_copy(live, difference):
         case "database":
             live.hosting.load(f"{live.name}_copy", dump)
             live.define(DB_NAME=f"{live.name}_copy")
+        case "prefix":
+            live.sql(dump.replace("`wp_", "`copy_"))
+            live.settings["table_prefix"] = "copy_"
+            live.define()
         case "environment":
             live.define(WP_ENVIRONMENT_TYPE="staging")
     live.order({lamp: 1})

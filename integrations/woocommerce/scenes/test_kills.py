@@ -52,6 +52,21 @@ def test_killed_cancellation_is_reported(shop, point):
     expect(shop, lamp, shown=5, on_hand=5)
 
 
+def test_worker_reads_between_mark_and_write(shop):
+    lamp = shop.product(5)
+    order = buy(shop, {lamp: 2}).order
+    shop.forget_marks()
+    cancel = """
+        add_action('woocommerce_before_order_object_save', fn () => do_action('pygmy_tick'), 99);
+        $order->update_status('cancelled');
+    """
+    with shop.dying("after-status:cancelled") as death:
+        shop.on_order(order, cancel, death=death)
+    shop.skip_waits()
+    shop.tick()
+    expect(shop, lamp, shown=5, on_hand=5)
+
+
 def test_kill_before_cancellation_changes_nothing(shop):
     lamp = shop.product(5)
     order = buy(shop, {lamp: 2}).order

@@ -78,7 +78,7 @@ def test_restored_shop_settles_lost_order(new_shop, storage, verdict, left):
     # The new order gets the number of the lost one, and must not replace it.
     assert buy(shop, {lamp: 1}).order == lost
     expect(shop, lamp, shown=6, on_hand=10, committed=4)
-    shop.wp("pygmy", "compare")
+    shop.tick()
     assert [finding["subject"] for finding in shop.findings("lost_order")] == [reference]
     shop.wp("pygmy", "settle", reference, f"--as={verdict}")
     shop.wp("pygmy", "run")
@@ -96,7 +96,7 @@ def test_restored_shop_keeps_later_states(new_shop, storage):
     shop.edit(lamp, stock_quantity=12)
     shop.load(backup)
 
-    shop.wp("pygmy", "compare")
+    shop.tick()
     shop.on_order(overruled, "$order->set_customer_note('Ring twice'); $order->save();")
     expect(shop, lamp, shown=12, on_hand=12)
     subjects = {finding["subject"] for finding in shop.findings("later_state")}

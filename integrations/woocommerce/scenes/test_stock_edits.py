@@ -128,8 +128,27 @@ def test_form_cannot_remove_held_units(north, clerk):
 def test_rest_cannot_remove_held_units(north, clerk):
     lamp = north.product(5)
     buy(north, {lamp: 2}, gateway="bank")
-    assert clerk.rest("PUT", f"products/{lamp.id}", {"stock_quantity": 0}).status_code == 409
+    reply = clerk.rest("PUT", f"products/{lamp.id}", {"stock_quantity": 0})
+    assert reply.status_code == 400
+    assert lamp.sku in reply.json()["message"]
     expect(north, lamp, shown=5, on_hand=5, held=2)
+
+
+def test_form_with_new_sku_keeps_stock(north, store, clerk):
+    """The new SKU may mean another item, so the difference has no place yet."""
+    lamp = north.product(5)
+    renamed = lamp._replace(sku=new_sku())
+    clerk.save_product(renamed, shown=5, stock=9)
+    expect(north, renamed, shown=5, on_hand=5)
+    assert store.item(renamed.sku)["id"] == store.item(lamp.sku)["id"]
+    assert str(lamp.id) in [finding["subject"] for finding in north.findings("edit")]
+
+
+def test_rest_with_new_sku_keeps_stock(north, clerk):
+    lamp = north.product(5)
+    change = {"sku": new_sku(), "stock_quantity": 9}
+    assert clerk.rest("PUT", f"products/{lamp.id}", change).status_code == 400
+    expect(north, lamp, shown=5, on_hand=5)
 
 
 def test_comparison_repairs_written_meta(north):
