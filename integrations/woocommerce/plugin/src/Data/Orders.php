@@ -10,7 +10,8 @@ namespace Pygmy\Woo\Data;
  * `revision` counts the holds and reports. It is no clock, so that a restored shop falls behind
  * Pygmy and is noticed. `hold` is `none`, `asked`, `granted`, or `void` if it is to be released.
  * `planned` is the newest report, `is_unsent` until Pygmy has answered with `booked`, and `seen_at`
- * is when Pygmy has last shown the order. An order with a `pause` is not reported.
+ * is when Pygmy has last shown the order. An order with a `pause` is not reported, and one that
+ * `is_removed` has been on its way to the trash or to its deletion.
  */
 final class Orders
 {

@@ -50,6 +50,7 @@ final class Schema
             booked mediumtext NULL,
             is_unsent tinyint NOT NULL DEFAULT 0,
             pause varchar(16) NOT NULL DEFAULT '',
+            is_removed tinyint NOT NULL DEFAULT 0,
             error text NULL,
             marked_at bigint NOT NULL DEFAULT 0,
             due_at bigint NULL,

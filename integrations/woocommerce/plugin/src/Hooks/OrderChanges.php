@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Hooks;
 
+use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Orders;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Outbox;
@@ -73,6 +74,7 @@ final class OrderChanges
     {
         if (Orders::find((int) $id) !== null) {
             Outbox::plan((int) $id);
+            Db::run('UPDATE {pygmy_orders} SET is_removed = 1 WHERE order_id = ?', (int) $id);
             self::mark($id);
         }
     }

@@ -45,11 +45,16 @@ final class Outbox
                 Orders::pause($id, '');
                 continue;
             }
-            $phase = $isLate ? Phase::Unpaid : $state->phase;
+            $sold = ShopOrders::lines($id, $state);
+            $phase = match (true) {
+                $isLate => Phase::Unpaid,
+                // WooCommerce deletes the lines before the order.
+                $row->is_removed && $sold === [] => Phase::Removed,
+                default => $state->phase,
+            };
             $previous = Orders::plannedLines($row);
             // After a kill, the mark is the best guess for the time of the change.
             $at = time() > ($row->marked_at + self::SETTLE_S) ? (int) $row->marked_at : time();
-            $sold = ShopOrders::lines($id, $state);
             $lines = Report::lines($phase, $sold, $previous, Store::time($at));
             $keepsHold =
                 $phase === Phase::Unpaid && in_array($row->hold, ['asked', 'granted'], true);

@@ -17,7 +17,7 @@ use Pygmy\Woo\Data\Settings;
 final class Store
 {
     /** With the shop's own work, a customer has the refusal within 3 s. */
-    private const WAIT_S = 2.4;
+    private const WAIT_S = 2.2;
     private const BACKGROUND_S = 8.0;
     /** After a fault, a request makes no further call for this long, so that it waits only once. */
     private const REST_S = 10;
