@@ -141,7 +141,7 @@ def test_form_with_new_sku_keeps_stock(north, store, clerk):
     clerk.save_product(renamed, shown=5, stock=9)
     expect(north, renamed, shown=5, on_hand=5)
     assert store.item(renamed.sku)["id"] == store.item(lamp.sku)["id"]
-    assert str(lamp.id) in [finding["subject"] for finding in north.findings("edit")]
+    assert "SKU first" in clerk.notices()
 
 
 def test_rest_with_new_sku_keeps_stock(north, clerk):
