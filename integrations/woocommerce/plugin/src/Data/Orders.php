@@ -56,13 +56,15 @@ final class Orders
         Db::run('UPDATE {pygmy_orders} SET pause = ? WHERE order_id = ?', $pause, $id);
     }
 
-    /** Gives the order's next call a revision above all that Pygmy can have. */
+    /** Reports the order again, with a revision above all that Pygmy can have. */
     public static function overtake(int $id): void
     {
         Db::run(
             'UPDATE {pygmy_orders} SET revision = GREATEST(revision + 1, ?),
-                planned_revision = revision, due_at = ? WHERE order_id = ?',
+                planned_revision = revision, planned = COALESCE(planned, ?), is_unsent = 1,
+                due_at = ? WHERE order_id = ?',
             (int) (microtime(true) * 1000),
+            wp_json_encode(['lines' => []]),
             time(),
             $id,
         );
