@@ -50,6 +50,8 @@ class Hosting(Processes):
 
     def _start_database(self):
         own = ("--no-defaults", f"--datadir={self.directory}/db", f"--user={getpass.getuser()}")
+        # A server that starts deletes the temporary tables in its directory, also those of others.
+        own += (f"--tmpdir={self.directory}",)
         # Many scenes create a database, and none cuts the power.
         quick = ("--innodb-log-file-size=32M", "--innodb-file-per-table=0", "--sync-frm=0")
         quick += ("--innodb-flush-method=nosync", "--innodb-flush-log-at-trx-commit=0")

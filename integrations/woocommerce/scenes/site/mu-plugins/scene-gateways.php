@@ -1,7 +1,7 @@
 <?php
 /**
  * Plugin Name: Scenes: gateways
- * Description: A card that pays, a card that is declined, a redirect to a bank, and express buttons.
+ * Description: Cards that pay or are declined, a redirect to a bank, and express buttons.
  */
 
 /** Takes the customer's money. */
