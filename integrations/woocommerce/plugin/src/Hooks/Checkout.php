@@ -70,6 +70,7 @@ final class Checkout
             }
             Request::noteHold($order->get_id());
             Holds::take($order, $lines);
+            Payments::noteGranted($order->get_id());
             return null;
         } catch (Fault) {
             return Settings::load()->isSellingOn ? null : $unavailable;

@@ -15,6 +15,9 @@ final class Payments
     /** @var array<int, bool> whether an order may go on, until its next status is saved */
     private static array $verdicts = [];
 
+    /** @var array<int, true> the orders that have just got their hold, and kept their status */
+    private static array $held = [];
+
     public static function register(): void
     {
         add_action('woocommerce_pre_payment_complete', Request::guarded(self::onPayment(...)));
@@ -23,8 +26,17 @@ final class Payments
         add_action('woocommerce_before_order_object_save', Request::guarded(self::onSave(...)), 4);
     }
 
+    public static function noteGranted(int $id): void
+    {
+        self::$held[$id] = true;
+    }
+
     private static function onPayment(mixed $id): void
     {
+        if (isset(self::$held[(int) $id])) {
+            self::$verdicts[(int) $id] = true;
+            return;
+        }
         $order = wc_get_order($id);
         if ($order instanceof \WC_Order && Settings::load()->isConnected) {
             self::$verdicts[$order->get_id()] = LatePayments::check($order);
@@ -51,8 +63,9 @@ final class Payments
         $id = $order->get_id();
         $isDecided =
             isset(self::$verdicts[$id])
+            || isset(self::$held[$id])
             || wp_is_serving_rest_request() && current_user_can('edit_shop_orders');
-        unset(self::$verdicts[$id]);
+        unset(self::$verdicts[$id], self::$held[$id]);
         $isPaid = $id > 0 && $order->has_status(self::PAID) && Settings::load()->isConnected;
         if ($isPaid && !$isDecided && !LatePayments::check($order)) {
             $order->set_status('on-hold');
