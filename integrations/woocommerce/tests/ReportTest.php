@@ -66,6 +66,31 @@ final class ReportTest extends TestCase
         $this->assertSame(7, Cluster::onHand($sku));
     }
 
+    /**
+     * 3 of 10 lamps are shipped, and the 7 others are counted. Then the order changes its status.
+     *
+     * @testWith [["processing", "completed"], 7]
+     *           [["cancelled"], 10]
+     */
+    public function testChangeAfterCountMovesOnlyItsUnits($statuses, $onHand)
+    {
+        $sku = Cluster::newItem(10);
+        $order = Cluster::newOrder();
+        $report = Report::lines(Phase::Shipped, [new Line($sku, 3)], [], self::ago(300));
+        Cluster::call('PUT', $order, ['revision' => 1, 'lines' => $report]);
+        $count = ['set' => 7, 'reason' => 'count', 'happened_at' => self::ago(200)];
+        Cluster::call('POST', "/v1/skus/{$sku}/stock", $count, 'admin');
+        foreach ($statuses as $step => $status) {
+            $phase = Phase::of($status, true, true);
+            $report = Report::lines($phase, [new Line($sku, 3)], $report, self::ago(100 - $step));
+            Cluster::call('PUT', $order, ['revision' => 2 + $step, 'lines' => $report]);
+        }
+        $this->assertSame([$onHand, $onHand], [
+            Cluster::onHand($sku),
+            Cluster::line($sku)['available'],
+        ]);
+    }
+
     /** Whatever becomes of an order, and whichever reports are lost, the last one is enough. */
     public function testAnyHistoryEndsAtTheShopsOwnNumber()
     {
@@ -106,11 +131,11 @@ final class ReportTest extends TestCase
 
     public function testLargeOrderDropsItsTimes()
     {
-        $lines = array_map(fn ($n) => new Line("PART-{$n}", 2, 1, 1), range(1, 600));
-        $report = Report::lines(Phase::Shipped, $lines, [], self::ago(0));
+        $lines = array_map(fn ($n) => new Line("PART-{$n}", 2, 1, 0), range(1, 600));
+        $report = Report::lines(Phase::Open, $lines, [], self::ago(0));
         $this->assertCount(600, $report);
         $this->assertSame(
-            ['sku' => 'PART-1', 'quantity' => 2, 'shipped' => 2, 'restocked' => 1],
+            ['sku' => 'PART-1', 'quantity' => 2, 'shipped' => 1, 'restocked' => 0],
             $report[0],
         );
     }

@@ -6,7 +6,8 @@ namespace Pygmy\Woo\Core;
 
 /**
  * The lines of an order's report. Each parcel and each return is a line with its own time, so that
- * a late report does not change a shelf that was counted since.
+ * a late report does not change a shelf that was counted since. None is ever taken back: if a
+ * completed order is cancelled or opened again, its units return at that time.
  *
  * @phpstan-type Units array{quantity: int, shipped: int, restocked: int}
  * @phpstan-type Reported array{
@@ -33,13 +34,16 @@ final class Report
         foreach ($previous as $line) {
             $before[$line['sku']][] = $line;
         }
+        $totals = self::totals($current);
         $dated = [];
-        $undated = [];
-        foreach (self::totals($current) as $key => $units) {
+        foreach (array_keys($before + $totals) as $sku) {
             // PHP turns a key such as "123" into a number.
-            $sku = (string) $key;
-            $undated[] = ['sku' => $sku, ...$units];
-            array_push($dated, ...self::dated($sku, $units, $before[$key] ?? [], $now));
+            $units = $totals[$sku] ?? self::NO_UNITS;
+            array_push($dated, ...self::dated((string) $sku, $units, $before[$sku] ?? [], $now));
+        }
+        $undated = [];
+        foreach (self::totals($dated) as $sku => $units) {
+            $undated[] = ['sku' => (string) $sku, ...$units];
         }
         return count($dated) <= self::LINES_MAX ? $dated : $undated;
     }
@@ -63,6 +67,26 @@ final class Report
         }
         ksort($totals, SORT_STRING);
         return array_filter($totals, static fn (array $units): bool => $units['quantity'] > 0);
+    }
+
+    /**
+     * The units of each SKU that are committed and that have left, however they got there.
+     *
+     * @param list<Reported> $lines
+     * @return array<array-key, array{open: int, gone: int}>
+     */
+    public static function effect(array $lines): array
+    {
+        $effect = [];
+        foreach (self::totals($lines) as $sku => $units) {
+            if ($units['quantity'] > $units['restocked']) {
+                $effect[$sku] = [
+                    'open' => $units['quantity'] - $units['shipped'],
+                    'gone' => $units['shipped'] - $units['restocked'],
+                ];
+            }
+        }
+        return $effect;
     }
 
     /**
@@ -110,36 +134,24 @@ final class Report
         if ($units['quantity'] > $units['shipped']) {
             $lines[] = [...$empty, 'quantity' => $units['quantity'] - $units['shipped']];
         }
-        foreach (self::byTime('shipped', $units['shipped'], $previous, $now) as $at => $moved) {
-            $lines[] = [...$empty, 'quantity' => $moved, 'shipped' => $moved, 'happened_at' => $at];
-        }
-        foreach (self::byTime('restocked', $units['restocked'], $previous, $now) as $at => $moved) {
-            $lines[] = [...$empty, 'restocked' => $moved, 'happened_at' => $at];
-        }
-        return $lines;
-    }
-
-    /**
-     * Spreads a total over the earlier movements and a new one. If it has fallen, the newest go.
-     *
-     * @param 'shipped'|'restocked' $field
-     * @param list<Reported> $previous
-     * @return array<string, int>
-     */
-    private static function byTime(string $field, int $total, array $previous, string $now): array
-    {
-        $movements = [];
+        $leaving = $units['shipped'] - $units['restocked'];
         foreach ($previous as $line) {
-            $at = $line['happened_at'] ?? $now;
-            $kept = min($line[$field], $total);
-            if ($kept > 0) {
-                $movements[$at] = ($movements[$at] ?? 0) + $kept;
-                $total -= $kept;
+            if ($line['shipped'] > 0 || $line['restocked'] > 0) {
+                $line['quantity'] = $line['shipped'];
+                $lines[] = $line;
+                $leaving -= $line['shipped'] - $line['restocked'];
             }
         }
-        if ($total > 0) {
-            $movements[$now] = ($movements[$now] ?? 0) + $total;
+        if ($leaving > 0) {
+            $lines[] = [
+                ...$empty,
+                'quantity' => $leaving,
+                'shipped' => $leaving,
+                'happened_at' => $now,
+            ];
+        } elseif ($leaving < 0) {
+            $lines[] = [...$empty, 'restocked' => -$leaving, 'happened_at' => $now];
         }
-        return $movements;
+        return $lines;
     }
 }

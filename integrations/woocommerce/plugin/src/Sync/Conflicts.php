@@ -22,10 +22,10 @@ final class Conflicts
     {
         $row = Orders::find($id);
         $theirs = self::stored($row->reference);
-        $booked = Report::totals($theirs['lines'] ?? []);
+        $booked = Report::effect($theirs['lines'] ?? []);
         $state = ShopOrders::state($id);
         $lines = ShopOrders::lines($id, $state);
-        $ours = Report::totals(Report::lines(
+        $ours = Report::effect(Report::lines(
             $state->phase,
             $lines,
             Orders::plannedLines($row),
