@@ -57,7 +57,7 @@ final class Status
     {
         return ShopOrders::onHold(Db::ids(
             'SELECT order_id FROM {pygmy_orders} WHERE pause IN (?)',
-            [Orders::NO_UNITS, Orders::NO_ANSWER],
+            Orders::LATE,
         ));
     }
 

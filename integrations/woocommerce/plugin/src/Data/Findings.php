@@ -50,6 +50,21 @@ enum Findings: string
         );
     }
 
+    /**
+     * @param list<int> $subjects
+     * @return list<\stdClass> with `subject` and `text`
+     */
+    public function about(array $subjects, int $since): array
+    {
+        return Db::rows(
+            'SELECT subject, text FROM {pygmy_findings}
+            WHERE kind = ? AND subject IN (?) AND found_at >= ?',
+            $this->value,
+            array_map(strval(...), $subjects),
+            $since,
+        );
+    }
+
     /** @return list<\stdClass> with `kind`, `subject` and `text` */
     public function newest(int $limit): array
     {

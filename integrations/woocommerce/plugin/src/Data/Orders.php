@@ -19,6 +19,7 @@ final class Orders
     public const NO_UNITS = 'no_units';
     public const NO_ANSWER = 'no_answer';
     public const LATER_STATE = 'later_state';
+    public const LATE = [self::NO_UNITS, self::NO_ANSWER];
 
     public static function find(int $id): ?\stdClass
     {

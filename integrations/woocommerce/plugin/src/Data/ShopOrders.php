@@ -117,7 +117,8 @@ final class ShopOrders
     }
 
     /**
-     * The lines whose units WooCommerce has subtracted from these products, and not shipped.
+     * The lines whose units WooCommerce has subtracted from these products, and not shipped. A
+     * line stays with its item if its variation has got a stock of its own since, or has lost it.
      *
      * @param list<int> $productIds
      * @return list<\stdClass>
@@ -133,11 +134,14 @@ final class ShopOrders
         $columns = self::LINE;
         $joins = self::lineJoins();
         $lines = Db::rows(
-            "SELECT STRAIGHT_JOIN orders.status, {$columns} FROM ({$orders}) orders
+            "SELECT STRAIGHT_JOIN orders.status, noted.product_id AS noted_id, {$columns}
+            FROM ({$orders}) orders
             JOIN {woocommerce_order_items} item ON item.order_id = orders.id
             JOIN {woocommerce_order_itemmeta} sold ON sold.order_item_id = item.order_item_id
                 AND sold.meta_key IN ('_product_id', '_variation_id') AND sold.meta_value IN (?)
-            {$joins} WHERE reduced.meta_value > 0 HAVING product_id IN (?)",
+            {$joins} LEFT JOIN {pygmy_lines} noted ON noted.line_id = item.order_item_id
+            WHERE reduced.meta_value > 0
+            HAVING product_id IN (?) AND (noted_id IS NULL OR noted_id = product_id)",
             $statuses,
             array_map(strval(...), $productIds),
             $productIds,

@@ -4,8 +4,10 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Hooks;
 
+use Pygmy\Woo\Admin\Notices;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Phase;
+use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Orders;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Settings;
@@ -85,7 +87,8 @@ final class Request
             return;
         }
         self::endReply();
-        $deadline = microtime(true) + self::LIMIT_S;
+        $startedAt = time();
+        $deadline = $startedAt + self::LIMIT_S;
         $hasTime = static fn (): bool => PHP_SAPI === 'cli' || microtime(true) < $deadline;
         foreach (self::$reserved as $id) {
             // WooCommerce has given up this payment, but has left the order pending.
@@ -109,6 +112,21 @@ final class Request
                 $changed !== [] && Links::step($changed)
                 || Numbers::refresh([...$changed, ...$moved]);
         } while ($hasWorked && $hasTime());
+        self::tellOfReplacedNumbers($changed, $startedAt);
+    }
+
+    /** @param list<int> $ids products that may have been linked to an item with another number */
+    private static function tellOfReplacedNumbers(array $ids, int $since): void
+    {
+        foreach ($ids === [] ? [] : Findings::Number->about($ids, $since) as $finding) {
+            /* translators: 1: name of a product, 2: a sentence with both numbers */
+            $text = __(
+                '“%1$s” has got the stock of its item in Pygmy. %2$s',
+                'pygmy-for-woocommerce',
+            );
+            $name = wp_strip_all_tags(get_post((int) $finding->subject)->post_title ?? '');
+            Notices::add(sprintf($text, $name, $finding->text));
+        }
     }
 
     private static function endReply(): void

@@ -11,6 +11,8 @@ use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Settings;
 
+// phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- Pages escape messages.
+
 /** Books the stock that a person or a program enters in the shop, as a difference and once. */
 final class Edits
 {
@@ -92,13 +94,9 @@ final class Edits
         if ($isDated) {
             $body['happened_at'] = Store::time((int) $edit->made_at);
         }
+        $item = self::item($edit->sku, $isAwaited);
         try {
-            Store::call(
-                'POST',
-                '/v1/skus/' . rawurlencode($edit->sku) . '/stock',
-                $body,
-                $isAwaited,
-            );
+            Store::call('POST', "/v1/items/{$item}/stock", $body, $isAwaited);
         } catch (Refused $refusal) {
             if ($isDated && $refusal->reason === 'invalid') {
                 self::post($edit, isDated: false, isAwaited: $isAwaited);
@@ -108,6 +106,25 @@ final class Edits
         }
         Db::run('UPDATE {pygmy_edits} SET due_at = NULL WHERE id = ?', $edit->id);
         Findings::Edit->remove($edit->product_id);
+    }
+
+    /** The item that a SKU sells now. Its SKU may be another one, and a restore changes numbers. */
+    private static function item(string $sku, bool $isAwaited): int
+    {
+        $path = '/v1/items?consistency=linearizable&code=' . rawurlencode($sku);
+        $item = Store::call('GET', $path, isAwaited: $isAwaited)['items'][0] ?? null;
+        if ($item === null) {
+            throw new Refused('not_found', __('It has no such item.', 'pygmy-for-woocommerce'));
+        }
+        // The shop shows 0 for such an item, so each attempt would add the entered units again.
+        if ($isAwaited && !($item['active'] ?? true)) {
+            $text = __(
+                'The item is not for sale. Activate it in Pygmy first.',
+                'pygmy-for-woocommerce',
+            );
+            throw new Refused('not_for_sale', $text);
+        }
+        return $item['id'];
     }
 
     private static function drop(\stdClass $edit, Refused $refusal): string

@@ -125,6 +125,9 @@ final class Holds
             throw $refusal;
         }
         Db::run($settle, 'granted', $until, $id, $revision);
+        if (in_array($before->pause, Orders::LATE, true)) {
+            Orders::pause($id, '');
+        }
     }
 
     /** @param list<Line> $lines */

@@ -25,7 +25,7 @@ final class LatePayments
     {
         $id = $order->get_id();
         $row = Orders::find($id);
-        $isPaused = in_array($row?->pause, [Orders::NO_UNITS, Orders::NO_ANSWER], true);
+        $isPaused = in_array($row?->pause, Orders::LATE, true);
         $hasUnits = !in_array(ShopOrders::state($id)->phase, [Phase::Unpaid, Phase::Dropped], true);
         // WooCommerce checks no stock for the order of a clerk or a program.
         $isOfCheckout =

@@ -40,7 +40,7 @@ final class Outbox
         // The row is read before the order, so a higher revision never has an older state.
         while ($row = Orders::find($id)) {
             $state = ShopOrders::state($id);
-            $isLate = $row->pause === Orders::NO_UNITS || $row->pause === Orders::NO_ANSWER;
+            $isLate = in_array($row->pause, Orders::LATE, true);
             if ($isLate && self::isAccepted($state)) {
                 Orders::pause($id, '');
                 continue;
