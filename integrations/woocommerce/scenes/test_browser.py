@@ -97,7 +97,7 @@ def test_owner_connects_a_selling_shop(own_store, new_shop):
         press(page, "Test and save")
 
         share = page.get_by_role("button", name="Share the stock")
-        see(page.get_by_role("row", name="Desk lamp LAMP 10 2 20")).to_be_visible()
+        see(page.get_by_role("row", name="Desk lamp LAMP 10 2 20 18")).to_be_visible()
         see(page.get_by_role("heading", name="New to Pygmy (1)")).to_be_visible()
         see(page.get_by_role("heading", name="Without a SKU (1)")).to_be_visible()
         assert own_store.item("MUG") is None

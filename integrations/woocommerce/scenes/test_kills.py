@@ -76,7 +76,7 @@ def test_kill_before_cancellation_changes_nothing(shop):
     expect(shop, lamp, shown=3, on_hand=5, committed=2)
 
 
-@pytest.mark.parametrize("point", ["before-call:1", "after-call:1"])
+@pytest.mark.parametrize("point", ["before-call:1", "after-call:1", "after-call:2"])
 def test_killed_stock_edit_is_booked_once(north, point):
     lamp = north.product(5)
     with north.dying(point) as death:

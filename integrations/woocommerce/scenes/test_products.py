@@ -126,3 +126,40 @@ def test_item_that_is_not_for_sale_is_refused(north, store):
     store.ask("PATCH", f"/v1/items/{store.item(lamp.sku)['id']}", {"active": False})
     assert lamp.sku in customer.pay().message
     expect(north, lamp, shown=0, on_hand=5)
+
+
+def test_open_line_stays_with_parent_of_variation(shop):
+    shirt, small = shop.variable_product(properties(new_sku(), 10), properties(new_sku(), None))
+    order = buy(shop, {small: 2}).order
+    shop.edit(small, manage_stock=True, stock_quantity=4)
+    shop.set_status(order, "completed")
+    expect(shop, shirt, shown=8, on_hand=8)
+    expect(shop, small, shown=4, on_hand=4)
+
+
+def test_item_that_is_no_longer_counted_is_listed(new_shop, store):
+    shop = new_shop().join()
+    lamp = shop.product(5)
+    store.ask("PATCH", f"/v1/skus/{lamp.sku}", {"track_stock": False})
+    shop.tick()
+    shop.products.clear()
+    (listed,) = shop.status()["unshared_products"]
+    assert "does not count" in listed["reason"]
+
+
+def test_token_books_at_its_location(own_store, new_shop):
+    own_store.pygmy("location", "set", "town")
+    shop = new_shop()
+    flags = ("--channel", shop.name, "--location", "town")
+    shop.install_plugin()
+    shop.connect(token_file=own_store.create_token("town", "shop", *flags))
+    shop.wp("pygmy", "adopt")
+    lamp = shop.product(5)
+    order = buy(shop, {lamp: 3}).order
+    shop.set_status(order, "completed")
+    shop.refund(order, 1, restock=True)
+    shop.edit(lamp, stock_quantity=7)
+    shelves = {
+        shelf["location"]: shelf["on_hand"] for shelf in own_store.item(lamp.sku)["locations"]
+    }
+    assert (shelves["town"], sum(shelves.values())) == (7, 7)

@@ -65,3 +65,18 @@ def test_shop_joins_again(new_shop):
     buy(shop, {lamp: 1})
     expect(shop, lamp, shown=7, on_hand=8, committed=1)
     assert shop.status()["findings"] == []
+
+
+@pytest.mark.parametrize("is_counted", [False, True])
+def test_reconnected_shop_books_open_orders_once(new_shop, store, is_counted):
+    shop = new_shop().join()
+    lamp = shop.product(10)
+    buy(shop, {lamp: 3})
+    shipped_meanwhile = buy(shop, {lamp: 1}).order
+    shop.wp("pygmy", "disconnect")
+    shop.set_status(shipped_meanwhile, "completed")
+    if is_counted:
+        store.count(lamp.sku, 9)
+    shop.connect()
+    shop.wp("pygmy", "adopt")
+    expect(shop, lamp, shown=6, on_hand=9, committed=3)

@@ -157,3 +157,33 @@ def test_comparison_repairs_written_meta(north):
     north.wp("pygmy", "compare")
     expect(north, lamp, shown=5, on_hand=5)
     assert str(lamp.id) in [finding["subject"] for finding in north.findings("number")]
+
+
+def test_edit_follows_item_renamed_in_pygmy(north, store):
+    lamp = north.product(5)
+    store.ask("PATCH", f"/v1/skus/{lamp.sku}", {"sku": new_sku()})
+    north.edit(lamp, stock_quantity=9)
+    expect(north, lamp, shown=9, on_hand=9)
+
+
+def test_edit_needs_no_sku_in_a_path(north):
+    lamp = north.product(5, "..")
+    north.edit(lamp, stock_quantity=9)
+    expect(north, lamp, shown=9, on_hand=9)
+
+
+def test_edit_of_inactive_item_is_refused(north, store, clerk):
+    lamp = north.product(5)
+    store.ask("PATCH", f"/v1/skus/{lamp.sku}", {"active": False})
+    north.tick()
+    clerk.save_product(lamp, shown=0, stock=9)
+    expect(north, lamp, shown=0, on_hand=5)
+    assert "not for sale" in clerk.notices()
+
+
+def test_replaced_number_gives_a_notice(north, clerk):
+    lamp = north.product(5)
+    north.edit(lamp, manage_stock=False)
+    clerk.save_product(lamp, shown="", stock=30)
+    expect(north, lamp, shown=5, on_hand=5)
+    assert "The shop had 30, and Pygmy 5." in clerk.notices()

@@ -20,6 +20,7 @@ final class OrderBox
                 self::show(...),
                 wc_get_page_screen_id('shop-order'),
                 'side',
+                'high',
             );
         }
     }

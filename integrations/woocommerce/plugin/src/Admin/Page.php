@@ -182,7 +182,9 @@ final class Page
             );
             Html::print(Html::button(
                 'disconnect',
-                __('Disconnect', 'pygmy-for-woocommerce'),
+                $settings->isConnected
+                    ? __('Disconnect', 'pygmy-for-woocommerce')
+                    : __('Forget these settings', 'pygmy-for-woocommerce'),
                 question: $settings->isConnected ? $question : '',
             ));
         }

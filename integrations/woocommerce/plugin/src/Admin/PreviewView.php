@@ -15,7 +15,7 @@ final class PreviewView
     {
         return Db::rows(
             'SELECT product_id, state, sku, own_stock AS shop_stock, open_units,
-                number AS pygmy_stock, reason
+                number AS pygmy_stock, number - open_units AS new_stock, reason
             FROM {pygmy_products} WHERE state = ?
             ORDER BY number <=> own_stock + open_units, product_id LIMIT ?',
             $state,
@@ -89,7 +89,10 @@ final class PreviewView
             'open_units' => __('In open orders', 'pygmy-for-woocommerce'),
             ...(
                 $state === 'known'
-                    ? ['pygmy_stock' => __('Available in Pygmy', 'pygmy-for-woocommerce')]
+                    ? [
+                        'pygmy_stock' => __('Available in Pygmy', 'pygmy-for-woocommerce'),
+                        'new_stock' => __('Afterwards', 'pygmy-for-woocommerce'),
+                    ]
                     : []
             ),
             ...($state === 'refused' ? ['reason' => __('Reason', 'pygmy-for-woocommerce')] : []),

@@ -64,13 +64,24 @@ final class Status
     /**
      * The products that are not shared as their SKU says, and why.
      *
-     * @return list<\stdClass> with `product_id`, `sku`, and a `reason` unless the item is gone
+     * @return list<\stdClass> with `product_id`, `sku` and `reason`
      */
     public static function unsharedProducts(int $limit): array
     {
+        $gone = __(
+            'Pygmy no longer has this item, so the product is sold out. Create the item there, or change the SKU.',
+            'pygmy-for-woocommerce',
+        );
+        $uncounted = __(
+            'Pygmy does not count this item. Switch on its track_stock there.',
+            'pygmy-for-woocommerce',
+        );
         return Db::rows(
-            "SELECT product_id, sku, reason FROM {pygmy_products}
-            WHERE reason IS NOT NULL OR (state = 'shared' AND item = 0) LIMIT ?",
+            "SELECT product_id, sku, COALESCE(reason, IF(item = 0, ?, ?)) AS reason
+            FROM {pygmy_products} WHERE reason IS NOT NULL
+                OR (state = 'shared' AND stale = 0 AND (item = 0 OR number IS NULL)) LIMIT ?",
+            $gone,
+            $uncounted,
             $limit,
         );
     }

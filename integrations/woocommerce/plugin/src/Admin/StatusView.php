@@ -127,16 +127,12 @@ final class StatusView
 
     private static function showProducts(): void
     {
-        $gone = __(
-            'Pygmy no longer has this item, so the product is sold out. Create the item there, or change the SKU.',
-            'pygmy-for-woocommerce',
-        );
         self::section(
             __('Products that cannot be shared', 'pygmy-for-woocommerce'),
             array_map(static fn ($row): array => [
                 Html::product($row->product_id),
                 esc_html($row->sku),
-                esc_html($row->reason ?? $gone),
+                esc_html($row->reason),
             ], Status::unsharedProducts(Page::ROWS)),
         );
         $product = static fn ($row): array => [Html::product($row->subject), esc_html($row->text)];

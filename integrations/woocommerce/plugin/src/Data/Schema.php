@@ -68,6 +68,12 @@ final class Schema
             attempts int NOT NULL DEFAULT 0,
             due_at bigint NULL,
             KEY (due_at)',
+        // The orders that the end of a connection has booked as shipped.
+        'closed' => '
+            reference varchar(191) NOT NULL PRIMARY KEY,
+            order_id bigint unsigned NOT NULL,
+            created_at bigint NOT NULL,
+            revision bigint NOT NULL',
         'findings' => '
             kind varchar(16) NOT NULL,
             subject varchar(160) NOT NULL,
@@ -89,9 +95,10 @@ final class Schema
         update_option(self::OPTION, self::VERSION, true);
     }
 
+    /** Empties the tables of the present connection. */
     public static function clear(): void
     {
-        foreach (array_keys(self::TABLES) as $name) {
+        foreach (array_diff(array_keys(self::TABLES), ['closed']) as $name) {
             Db::run("TRUNCATE TABLE {pygmy_{$name}}");
         }
     }

@@ -157,6 +157,7 @@ final class Connection
         $ship = static fn (array $line): array => Report::allShipped($line) + $now;
         $planned = ['lines' => array_map($ship, Orders::plannedLines($row)), 'end_hold' => true];
         $created = Store::time((int) $row->created_at);
+        Reconnection::remember($row, $revision);
         // If the shop stays connected after all, the mark reports the order's true state again.
         Db::run(
             "UPDATE {pygmy_orders} SET revision = ?, planned_revision = revision, planned = ?,

@@ -60,7 +60,7 @@ final class Matches
         if ($twin !== null) {
             /* translators: %d: ID of a product */
             $text = __(
-                'The product #%d shares this item already. Give one of them another SKU.',
+                'The product #%d shares the item with this SKU. If it has had this SKU by mistake, correct the item’s SKU in Pygmy. Otherwise choose another SKU here.',
                 'pygmy-for-woocommerce',
             );
             return sprintf($text, $twin);
@@ -87,7 +87,7 @@ final class Matches
             && !in_array($sku, $item['codes'] ?? [], true);
         /* translators: 1: title of an item, 2: its SKU */
         $text = __(
-            'This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one.',
+            'This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one, or create the item with “pygmy create-item --take”.',
             'pygmy-for-woocommerce',
         );
         return $isFormer ? sprintf($text, $item['title'], $item['sku'] ?? '') : null;

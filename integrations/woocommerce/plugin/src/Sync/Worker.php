@@ -95,6 +95,7 @@ final class Worker
             || $follow()
             || Numbers::refresh()
             || Links::step()
+            || Reconnection::step()
             || $followOrders()
         );
         if (self::repeat($step, $deadline)) {
