@@ -15,6 +15,12 @@ readonly OUTPUT
 
 package() {
     command -v python3 >/dev/null || die "python3 is missing; on Debian: apt-get install python3"
+    local version file
+    version=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
+    for file in "$NAME.php" readme.txt src/Plugin.php; do
+        grep -qF "$version" "integrations/woocommerce/plugin/$file" ||
+            die "the plugin's $file lacks the version $version of Cargo.toml"
+    done
     rm -rf "${OUTPUT:?}/$NAME" "$OUTPUT/$NAME.zip"
     mkdir -p "$OUTPUT"
     cp -r integrations/woocommerce/plugin "$OUTPUT/$NAME"

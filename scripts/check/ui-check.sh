@@ -48,7 +48,8 @@ printf '{"private": true}\n' >"$WORK/package.json"
 npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${PACKAGES[@]}" ||
     die "npm cannot install ${PACKAGES[*]}"
 NODE_PATH="$WORK/node_modules" "$WORK/node_modules/.bin/eslint" \
-    --config scripts/check/ui/eslint.config.cjs src/http/ui scripts/check/ui ||
+    --config scripts/check/ui/eslint.config.cjs src/http/ui scripts/check/ui \
+    integrations/woocommerce/plugin/assets ||
     die "ESLint has findings"
 # It checks the files that ask for it with @ts-check.
 "$WORK/node_modules/.bin/tsc" --allowJs --noEmit --strict false --target esnext --module esnext \
