@@ -46,6 +46,8 @@ def test_declined_card_frees_unit_until_retry(shop, way):
     customer = Customer(shop, {lamp: 1}, way)
     assert "declined" in customer.pay("declined").message
     expect(shop, lamp, shown=1, on_hand=1)
+    # WooCommerce 9.4 refuses to renew its own reservation within the same second.
+    shop.sql("UPDATE wp_wc_reserved_stock SET expires = expires - INTERVAL 1 SECOND")
     assert customer.pay("bank").is_accepted
     expect(shop, lamp, shown=1, on_hand=1, held=1)
     customer.return_from_bank()
