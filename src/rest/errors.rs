@@ -331,6 +331,10 @@ fn stockroom_advice(why: &StockroomRefusal) -> &'static str {
              the office move this one with `take=true` (pygmy patch-item --take), so that it sells \
              this item in all channels."
         }
+        StockroomRefusal::OtherCapitals { .. } => {
+            " If this is the same product, write its SKU as that item has it. Otherwise choose \
+             another SKU, or let the office allow this one with `take=true` (--take)."
+        }
         StockroomRefusal::CodeOfCase(_) => {
             " Enter the units of a case under the item's own code. If the store counts this item \
              in such cases, the office can add the code with `take=true` (pygmy patch-item --take)."
@@ -464,7 +468,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             _ => ApiError::new(Code::WrongState, detail),
         },
         Rejection::Stockroom(why) => match why {
-            StockroomRefusal::CodeTaken { item, .. } | StockroomRefusal::NameTaken { item, .. } => {
+            StockroomRefusal::CodeTaken { item, .. }
+            | StockroomRefusal::NameTaken { item, .. }
+            | StockroomRefusal::OtherCapitals { item, .. } => {
                 ApiError::new(Code::SkuTaken, detail).item(*item)
             }
             StockroomRefusal::UnknownPaper(_) | StockroomRefusal::UnknownOrder(_) => {

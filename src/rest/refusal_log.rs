@@ -56,6 +56,7 @@ impl Sent {
     /// "out of stock" to the request for a promise.
     fn fault(self, why: &Rejection) -> Option<ApiError> {
         use Rejection::{TooManyOpenOrders, TooManyReservations, UnknownSku};
+        use StockroomRefusal::{NameTaken, OtherCapitals};
         let error = match self.is_channel_order {
             true => errors::channel_rejection(why),
             false => errors::rejection(why),
@@ -67,7 +68,7 @@ impl Sent {
                 true
             }
             // The shop may go on to sell its product under a text that means another item.
-            (_, Rejection::Stockroom(StockroomRefusal::NameTaken { .. })) => self.is_new_item,
+            (_, Rejection::Stockroom(NameTaken { .. } | OtherCapitals { .. })) => self.is_new_item,
             _ => self.is_sale || self.is_stock,
         };
         is_fault.then_some(error)

@@ -608,6 +608,9 @@ fn additions_of_level_17_have_golden_bytes() {
     let moved =
         StockroomRefusal::NameMoved { name: "a".into(), former: "b".into(), is_replaceable: true };
     check_sealed(&moved, "11130161016201");
+    let [sku, name, written] = ["a", "b", "A"].map(str::to_owned);
+    let twin = StockroomRefusal::OtherCapitals { sku, item: 7, name, kind: NameKind::Sku, written };
+    check_sealed(&twin, "11140161070162000141");
     check_sealed(&Rejection::OtherGoods(()), "1133");
     check_sealed(&Rejection::GoodsGone(()), "1134");
     check_sealed(&Rejection::HoldOutdated { newest: 7 }, "113507");

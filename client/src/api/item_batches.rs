@@ -44,7 +44,8 @@ pub struct ItemResult {
     pub sku: String,
     /// Whether the store has the item now.
     pub status: ItemResultStatus,
-    /// The number of the new item, or of the one that has the SKU.
+    /// The number of the new item, or of the one that has the SKU. With `refused`: of the one that
+    /// has it in other capitals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item: Option<u64>,
     /// Why it was refused.

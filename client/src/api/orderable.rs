@@ -45,6 +45,10 @@ pub struct StockLine {
     /// The number of its item. Missing if no item has this text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub item: Option<u64>,
+    /// Without `item`: the texts of items that differ from this one only in their capitals. Such an
+    /// item is most likely the same product, so use its text.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_capitals: Vec<String>,
     /// Whether a hold gets one unit.
     pub orderable: bool,
     /// The most units that a hold gets, with back-orders, and within the limit for each customer.

@@ -148,6 +148,12 @@ fn decide(result: &mut api::ItemResult, outcome: &Outcome) {
         Outcome::Rejected(Rejection::Stockroom(StockroomRefusal::NameTaken {
             text, item, ..
         })) if *text == result.sku => (ItemResultStatus::Exists, Some(*item)),
+        Outcome::Rejected(
+            why @ Rejection::Stockroom(StockroomRefusal::OtherCapitals { item, .. }),
+        ) => {
+            result.detail = Some(errors::detail(why));
+            (ItemResultStatus::Refused, Some(*item))
+        }
         Outcome::Rejected(why) => return result.detail = Some(errors::detail(why)),
         _ => (ItemResultStatus::Refused, None),
     };

@@ -227,7 +227,8 @@ query_parameters! {
     /// How a write treats a text that another item has.
     Taking {
         /// `true`: other items lose the SKU and the codes of this request, if they have them as
-        /// codes or as former SKUs. It needs the scope `stock`.
+        /// codes or as former SKUs, and the SKU may be one that they have in other capitals. It
+        /// needs the scope `stock`.
         TAKE: Switch = switch("take", false);
     }
 }

@@ -159,7 +159,7 @@ fn shown(skus: Vec<String>, found: Vec<Orderable>, index: LogIndex, cluster: Str
         line.max_quantity = found.max_quantity.min(QUANTITY_MAX);
         line.orderable = line.max_quantity > 0;
         (line.available, line.backordered) = (found.available, found.backordered);
-        line.held = found.held;
+        (line.held, line.other_capitals) = (found.held, found.other_capitals);
         line
     });
     let mut stock = api::Stock::default();

@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 use pygmy_client::api::WriteOutcome;
 use pygmy_http::problem::Code;
 
+use super::facts::table;
 use crate::fixtures::store::{Store, TestRequest, buy, request};
 
 fn import(query: &str, file: &str) -> TestRequest {
@@ -146,4 +147,18 @@ async fn inventory_with_two_stocks_needs_map() {
 
     store.send(import("stock=set&map=Available%3Dstock", file)).await;
     assert_eq!(store.get("/v1/items?sku=A").await.json()["items"][0]["available"], 7);
+}
+
+#[tokio::test]
+async fn preview_and_import_refuse_other_capitals() {
+    let store = Store::start().await;
+    let head = "sku,title,topic,price_cents\n";
+    store.send(import("", &format!("{head}Lamp,Lamp,A,1\n"))).await;
+    let file = format!("{head}LAMP,Lamp,A,1\nmug,Mug,A,1\nMug,Mug,A,1\nmug,Mug,A,1\n");
+    for query in ["dry_run=true", ""] {
+        let report = store.send(import(query, &file)).await.json();
+        assert_eq!(report["created"], 1, "{report}");
+        assert_eq!(table(&report["problems"], "line"), ["2", "4"], "{report}");
+        assert_eq!(report.to_string().matches("capitals").count(), 2, "{report}");
+    }
 }

@@ -9,7 +9,7 @@ use super::{
     shipping::{ok, units},
     shops::{secured, token},
 };
-use crate::fixtures::store::{TestRequest, post};
+use crate::fixtures::store::{TestRequest, get, post};
 
 fn item(sku: Option<&str>, title: &str, codes: &[&str]) -> Value {
     json!({
@@ -66,4 +66,25 @@ async fn malformed_item_stops_no_other() {
         ["OVERSOLD refused", "BARE refused", " refused", "NEW created"]
     );
     assert!(results[0]["detail"].as_str().unwrap().contains("/stock"), "{results}");
+}
+
+#[tokio::test]
+async fn sku_in_other_capitals_gets_no_second_stock() {
+    let store = clothes().await;
+    let items = ["Lamp-Red", "LAMP-RED"].map(|sku| item(Some(sku), "Lamp", &[]));
+    let results = ok(&store, batch(&items)).await["results"].take();
+    assert_eq!(table(&results, "status"), ["created", "refused"]);
+    assert_eq!(results[1]["item"], results[0]["item"]);
+    assert!(results[1]["detail"].as_str().unwrap().contains("\"Lamp-Red\""), "{results}");
+    let refused = store.send(post("/v1/items", &items[1])).await.json();
+    assert_eq!([&refused["code"], &refused["item"]], [&json!("sku_taken"), &results[0]["item"]]);
+
+    let lines = ok(&store, get("/v1/stock?skus=LAMP-RED,Lamp-Red,NONE")).await["items"].take();
+    assert_eq!(lines[0]["other_capitals"], json!(["Lamp-Red"]));
+    assert_eq!([1, 2].map(|line| lines[line].get("other_capitals")), [None; 2]);
+
+    ok(&store, post("/v1/items?take=true", &items[1])).await;
+    let lines = ok(&store, get("/v1/stock?skus=lamp-red")).await["items"].take();
+    assert_eq!(lines[0]["other_capitals"], json!(["LAMP-RED", "Lamp-Red"]));
+    assert_consistent(&store);
 }

@@ -25,6 +25,17 @@ pub fn code_key(text: &str) -> Cow<'_, str> {
     gtin(text).map_or(text.into(), |number| format!("{number:014}").into())
 }
 
+/// The [`code_key`] in capitals, which is the same for `Lamp-Red` and `LAMP-RED`.
+pub fn capital_key(text: &str) -> Cow<'_, str> {
+    in_capitals(code_key(text))
+}
+
+/// Unicode never changes which of its letters are a pair, so the builds of all members agree.
+pub(crate) fn in_capitals(text: Cow<'_, str>) -> Cow<'_, str> {
+    let is_capital = text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_lowercase());
+    if is_capital { text } else { text.to_uppercase().into() }
+}
+
 /// Whether a text is a barcode in one of its forms.
 pub fn is_barcode(text: &str) -> bool {
     gtin(bare(text)).is_some()

@@ -85,7 +85,7 @@ pub(crate) use self::{
 };
 pub use self::{
     amendments::{Amendment, RefundSubject, Return},
-    barcode::code_key,
+    barcode::{capital_key, code_key},
     bound::Pickup,
     catalog::Item,
     changes::{Change, ChangeAction, ChangeKind, ChangePage, ChangeRow, Changes, Event},

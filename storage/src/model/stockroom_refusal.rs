@@ -108,4 +108,13 @@ pub enum StockroomRefusal {
         /// Whether it is a delivery or a transfer.
         is_replaceable: bool,
     },
+    #[error("{sku:?} differs only in its capitals from the {kind} {written:?} of {name}")]
+    OtherCapitals {
+        #[serde(with = "Added::<17>")]
+        sku: String,
+        item: ItemId,
+        name: String,
+        kind: NameKind,
+        written: String,
+    },
 }

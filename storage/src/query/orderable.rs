@@ -12,11 +12,15 @@ use crate::{
 
 /// The chunks of the change history that one page reads. Most rows repeat an item or name none.
 const CHUNKS_PER_PAGE: u64 = 16;
+/// The most names in other capitals that an unknown text gets.
+const OTHER_CAPITALS_MAX: usize = 10;
 
 /// What a new hold from the pool finds under a text. The default is that of an unknown text.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Orderable {
     pub item: Option<ItemId>,
+    /// For an unknown text: the names that differ from it only in their capitals.
+    pub other_capitals: Vec<String>,
     /// The most units that the hold gets.
     pub max_quantity: u64,
     /// The units that can be sold without a back-order.
@@ -37,6 +41,7 @@ impl Orderable {
         let limit = if item.customer_limit == 0 { u64::MAX } else { item.customer_limit };
         Self {
             item: Some(item.id),
+            other_capitals: Vec::new(),
             max_quantity: in_stock.min(limit),
             available,
             backordered: item.backordered(),
@@ -69,7 +74,14 @@ impl State {
         let items = Vec::from_iter(texts.iter().map(|text| self.item_with_code(text)));
         let held = self.holds.units_of_channel(channel, items.iter().flatten().copied());
         let of = |item: &Arc<Item>| Orderable::of(item, held.get(&item.id).copied().unwrap_or(0));
-        items.into_iter().map(|item| item.map(of).unwrap_or_default()).collect()
+        let found = items.into_iter().zip(texts);
+        found.map(|(item, text)| item.map_or_else(|| self.unknown(text), of)).collect()
+    }
+
+    fn unknown(&self, text: &str) -> Orderable {
+        let names = self.names_in_any_capitals(text).into_iter().take(OTHER_CAPITALS_MAX);
+        let other_capitals = names.map(|name| name.text.to_string()).collect();
+        Orderable { other_capitals, ..Orderable::default() }
     }
 }
 

@@ -12,7 +12,7 @@ use crate::{
     disk::{Level, Since, codec, level::RETIRED_ITEM_IDS},
     model::{
         Item, ItemId, LedgerRow, LogIndex, NameKind, PriceHistory, PriceSpan, RecordKind,
-        Rejection, StateHash, code_key, padded, record_hash,
+        Rejection, StateHash, barcode::in_capitals, capital_key, code_key, padded, record_hash,
     },
     packed::{Packed, Sequence},
 };
@@ -112,11 +112,11 @@ impl State {
     }
 }
 
-/// The hashes of the [`code_key`]s of an item. A SKU that is its own key needs none, because the
-/// list of SKUs finds it.
+/// The hashes of the [`capital_key`]s of an item. A SKU that is its own key needs none, because
+/// the list of SKUs finds it.
 fn name_hashes(item: &Item) -> impl Iterator<Item = u64> {
     item.names().filter_map(|(kind, text)| {
-        let key = code_key(text);
+        let key = capital_key(text);
         (kind != NameKind::Sku || *key != **text).then(|| codec::hash64(0, key.as_bytes()))
     })
 }
@@ -147,9 +147,10 @@ impl Catalog {
         &self.skus
     }
 
-    /// The items that may have a name with this [`code_key`].
+    /// The items that may have a name with this [`code_key`] or [`capital_key`].
     pub(super) fn named(&self, key: &str) -> impl Iterator<Item = ItemId> + use<'_> {
-        let (hash, by_sku) = (codec::hash64(0, key.as_bytes()), self.skus.get(key).copied());
+        let hash = codec::hash64(0, in_capitals(key.into()).as_bytes());
+        let by_sku = self.skus.get(key).copied();
         let listed = self.names.range((hash, 0)..=(hash, ItemId::MAX)).map(|(_, id)| *id);
         by_sku.into_iter().chain(listed.filter(move |id| Some(*id) != by_sku))
     }

@@ -3,13 +3,18 @@
 //! Texts with the same [`code_key`] are one name, and a name has one item, because
 //! `apply/catalog/names.rs` gives it to no second one. But a store from before that rule can have a
 //! name on several items. Each text then keeps the item that it has had.
+//!
+//! A text in other capitals is another name, and means no item. But it is most likely the same
+//! product in another system, so only the office can give it to a second item as its SKU.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use super::State;
 use crate::{
     disk::level::{ONE_MEANING, STOCKROOM},
-    model::{Item, ItemId, LogIndex, NameKind, barcode, code_key, padded, padded_forms},
+    model::{
+        Item, ItemId, LogIndex, NameKind, barcode, capital_key, code_key, padded, padded_forms,
+    },
 };
 
 /// One of the names of an item.
@@ -76,11 +81,20 @@ impl State {
 
     /// All names that are forms of a text.
     pub(crate) fn names_like(&self, text: &str) -> Vec<ItemName<'_>> {
-        let key = code_key(text);
+        self.names_with_key(text, code_key)
+    }
+
+    /// All names that are forms of a text in any capitals.
+    pub fn names_in_any_capitals(&self, text: &str) -> Vec<ItemName<'_>> {
+        self.names_with_key(text, capital_key)
+    }
+
+    fn names_with_key(&self, text: &str, key_of: fn(&str) -> Cow<'_, str>) -> Vec<ItemName<'_>> {
+        let key = key_of(text);
         let items = self.catalog.named(&key).filter_map(|id| self.item(id));
         let names = items
             .flat_map(|item| item.names().map(move |(kind, text)| ItemName { item, kind, text }));
-        names.filter(|name| code_key(name.text) == key).collect()
+        names.filter(|name| key_of(name.text) == key).collect()
     }
 
     /// The name by which an item other than this one has a text.

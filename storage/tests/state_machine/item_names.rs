@@ -102,6 +102,28 @@ fn writes_of_shops_redirect_no_text() {
 }
 
 #[test]
+fn sku_in_other_capitals_needs_the_office() {
+    let mut m = Machine::memory();
+    m.run(Command::RaiseLevel(Level::SERVED));
+    for command in [create("Lamp-Red", &["Größe-1"]), create("ab", &[]), create("AB", &[])] {
+        assert!(matches!(m.run(command), Outcome::Item(_)));
+    }
+    m.run(Command::RaiseLevel(Level::LATEST));
+    let mut m = m.restarted();
+    let mut is_accepted = |command| matches!(m.run(command), Outcome::Item(_));
+    for sku in ["LAMP-RED", "lamp-red", " lAmp-red", "GRÖSSE-1", "Ab"] {
+        assert!(!is_accepted(create(sku, &[])), "{sku}");
+    }
+    assert!(!is_accepted(rename(2, "LAMP-RED", false)));
+    assert!(is_accepted(rename(2, "ab", false)), "an item keeps its SKU");
+    assert!(is_accepted(rename(1, "LAMP-red", false)), "and changes its capitals");
+    assert!(is_accepted(rename(3, "LAMP-RED", true)));
+    let meant = |text| m.state().item_with_code(text).map(|item| item.id);
+    assert_eq!(["Lamp-Red", "LAMP-RED", "lamp-red"].map(meant), [Some(1), Some(3), None]);
+    m.assert_consistent();
+}
+
+#[test]
 fn earlier_twins_open_and_are_listed() {
     let mut m = Machine::memory();
     m.run(Command::RaiseLevel(Level::SERVED));

@@ -166,7 +166,7 @@ fn stock_is_judged_like_a_hold() {
                 continue;
             }
             for (text, found) in now {
-                let copy = mirror.lines.get(&text).copied().unwrap_or_default();
+                let copy = mirror.lines.get(&text).cloned().unwrap_or_default();
                 assert_eq!(copy, found, "{seed} {step} {text}");
             }
         }
@@ -230,7 +230,7 @@ fn mirror_learns_lost_texts_from_full_chunks() {
         for (limit, mirror) in &mut mirrors {
             mirror.catch_up(&view, *limit);
             for (text, found) in asked(&view, &texts) {
-                let copy = mirror.lines.get(&text).copied().unwrap_or_default();
+                let copy = mirror.lines.get(&text).cloned().unwrap_or_default();
                 assert_eq!(copy, found, "{round} {limit} {text}");
             }
         }

@@ -157,7 +157,7 @@ pub(in crate::cli) struct PutItem {
     /// Your stock keeping unit, unique [default: unchanged]
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    /// Take the SKU and the codes from other items' codes or former SKUs, or allow other capitals
     #[arg(long)]
     pub(in crate::cli) take: bool,
     #[command(flatten)]
@@ -304,7 +304,7 @@ pub(in crate::cli) struct CreateItem {
     /// Your stock keeping unit, unique
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    /// Take the SKU and the codes from other items' codes or former SKUs, or allow other capitals
     #[arg(long)]
     pub(in crate::cli) take: bool,
     #[command(flatten)]
@@ -357,7 +357,7 @@ pub(in crate::cli) struct PatchItem {
     /// A further barcode or number of a supplier, as the only change. Can be repeated
     #[arg(long, value_name = "CODE", conflicts_with = "if_version")]
     pub(in crate::cli) add_code: Vec<String>,
-    /// Take the SKU and the codes from other items that have them as codes or as former SKUs
+    /// Take the SKU and the codes from other items' codes or former SKUs, or allow other capitals
     #[arg(long)]
     pub(in crate::cli) take: bool,
     #[command(flatten)]

@@ -2,14 +2,14 @@
 //! refuses no row.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     hash::{BuildHasher, RandomState},
 };
 
 use pygmy_client::api::ItemCodes;
 use pygmy_storage::{
     disk::level::ONE_MEANING,
-    model::{Item, ItemId, NewCodes, PutItemsRow, StockroomRefusal, code_key},
+    model::{Item, ItemId, NewCodes, PutItemsRow, StockroomRefusal, capital_key, code_key},
     query::View,
 };
 
@@ -63,6 +63,8 @@ pub(super) struct Codes {
     claims: HashMap<u64, Claim>,
     /// By the hash of each item that has got a code: the number of all its codes.
     counts: HashMap<u64, usize>,
+    /// In a dry run: the hashes of the new SKUs in capitals.
+    new_skus: HashSet<u64>,
     left_out: Findings,
     hidden: Findings,
 }
@@ -88,6 +90,14 @@ impl Codes {
         }
         self.claim(sku, (line, own), true);
         earlier.is_some() && view.state.level() >= ONE_MEANING
+    }
+
+    /// For a row of a dry run that would create its item: whether the store would refuse it for the
+    /// SKU of an earlier row.
+    pub(super) fn repeats_in_other_capitals(&mut self, view: &View, row: &PutItemsRow) -> bool {
+        let is_compared = view.state.level() >= ONE_MEANING && self.new_skus.len() < TEXTS_MAX;
+        let Some(sku) = row.sku.as_deref().filter(|_| is_compared) else { return false };
+        !self.new_skus.insert(self.hasher.hash_one(capital_key(sku))) && !row.takes
     }
 
     /// Returns whether the item of the row gets a code. The view can lack the earlier rows.

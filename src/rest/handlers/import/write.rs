@@ -427,6 +427,11 @@ impl Writer<'_> {
                 changed.retain(|_| occurrence != Some(&Occurrence::Same));
                 changed.extend(added_codes(view, row, item).filter(|_| has_new_codes));
             }
+            let is_created = matches!(predicted, Prediction::Created) && occurrence.is_none();
+            if is_created && progress.codes.repeats_in_other_capitals(view, row) {
+                let why = "an earlier row has this SKU in other capitals";
+                predicted = Prediction::Refused("sku", format!("{why}; {TAKEN_SKU_ADVICE}"));
+            }
             match (predicted, occurrence) {
                 (Prediction::Created, None) => progress.created += 1,
                 (Prediction::Created, Some(Occurrence::Same)) if !has_new_codes => {
@@ -522,6 +527,9 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
     Prediction::Stored(item, differences(row, item, stock))
 }
 
+const TAKEN_SKU_ADVICE: &str = "for the same product, use that item's SKU, and for another one, \
+    create it with `pygmy create-item --take`";
+
 /// Why a row was refused and, where that is not obvious, what to do.
 fn detail(reason: &Rejection) -> String {
     match reason {
@@ -529,10 +537,9 @@ fn detail(reason: &Rejection) -> String {
         Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
             format!("{reason}; a new item needs the columns title, topic and price_cents")
         }
-        Rejection::Stockroom(StockroomRefusal::NameTaken { .. }) => format!(
-            "{reason}; for the same product, use that item's SKU, and for another one, create it \
-             with `pygmy create-item --take`"
-        ),
+        Rejection::Stockroom(
+            StockroomRefusal::NameTaken { .. } | StockroomRefusal::OtherCapitals { .. },
+        ) => format!("{reason}; {TAKEN_SKU_ADVICE}"),
         _ => reason.to_string(),
     }
 }

@@ -72,7 +72,27 @@ pub(crate) fn check_sku(
         Some(&owner) if owner != item => Err(Rejection::SkuTaken { item: owner, sku: sku.into() }),
         Some(_) if !takes => Ok(()),
         _ if state.level() < ONE_MEANING => Ok(()),
-        _ => Ok(check_owner(state, item, sku, takes)?),
+        _ => {
+            check_owner(state, item, sku, takes)?;
+            if takes { Ok(()) } else { Ok(check_capitals(state, item, sku)?) }
+        }
+    }
+}
+
+/// Two systems that write one SKU in different capitals would each bring the product's stock, and
+/// its units would be sold twice. An item can always take one of its own texts as its SKU.
+fn check_capitals(state: &State, item: ItemId, sku: &str) -> Result<(), StockroomRefusal> {
+    let names = state.names_in_any_capitals(sku);
+    let is_own = names.iter().any(|name| name.item.id == item);
+    match names.first().filter(|_| !is_own) {
+        Some(twin) => Err(StockroomRefusal::OtherCapitals {
+            sku: sku.to_owned(),
+            item: twin.item.id,
+            name: twin.item.name(),
+            kind: twin.kind,
+            written: twin.text.to_string(),
+        }),
+        None => Ok(()),
     }
 }
 
