@@ -101,14 +101,6 @@ def test_product_without_managed_stock_leaves(north):
     expect(north, lamp, shown=None, on_hand=1)
 
 
-def test_sku_in_other_case_is_not_linked(north, store):
-    store.create_item(sku := new_sku(), 7)
-    lamp = north.product(3, sku.lower())
-    assert north.link(lamp) == "refused"
-    buy(north, {lamp: 1})
-    assert (north.stock(lamp), store.books(sku)) == (2, (7, 0, 0))
-
-
 def test_duplicate_is_not_linked(north, store):
     stem = new_sku()
     lamp = north.product(5, f"{stem}-7")

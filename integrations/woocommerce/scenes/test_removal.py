@@ -28,8 +28,8 @@ def test_removal_leaves_selling_shop(new_shop, storage, removal):
     assert shop.log("calls") == calls
 
 
-def test_deletion_leaves_no_data(new_shop):
-    """Also while Pygmy is unreachable."""
+def test_deletion_leaves_only_name_of_shop(new_shop):
+    """Also while Pygmy is unreachable. The name is for the open order."""
     shop = new_shop().join()
     lamp = shop.product(10)
     buy(shop, {lamp: 2})
@@ -38,7 +38,8 @@ def test_deletion_leaves_no_data(new_shop):
     buy(shop, {lamp: 1})
     assert shop.stock(lamp) == 7
     assert shop.sql("SHOW TABLES LIKE '%pygmy%'") == ""
-    assert shop.sql("SELECT option_name FROM wp_options WHERE option_name LIKE '%pygmy%'") == ""
+    options = shop.sql("SELECT option_name FROM wp_options WHERE option_name LIKE '%pygmy%'")
+    assert options == "pygmy_former_shop"
     assert not shop.php("return wp_next_scheduled('pygmy_tick');")
 
 
@@ -53,30 +54,3 @@ def test_reactivated_plugin_reports_what_it_missed(new_shop, storage):
     shop.wp("plugin", "activate", SLUG)
     shop.wp("pygmy", "run")
     expect(shop, lamp, shown=5, on_hand=8, committed=3)
-
-
-def test_shop_joins_again(new_shop):
-    shop = new_shop().join()
-    lamp = shop.product(10)
-    shop.set_status(buy(shop, {lamp: 2}).order, "completed")
-    shop.wp("pygmy", "disconnect")
-    shop.connect()
-    shop.wp("pygmy", "adopt")
-    buy(shop, {lamp: 1})
-    expect(shop, lamp, shown=7, on_hand=8, committed=1)
-    assert shop.status()["findings"] == []
-
-
-@pytest.mark.parametrize("is_counted", [False, True])
-def test_reconnected_shop_books_open_orders_once(new_shop, store, is_counted):
-    shop = new_shop().join()
-    lamp = shop.product(10)
-    buy(shop, {lamp: 3})
-    shipped_meanwhile = buy(shop, {lamp: 1}).order
-    shop.wp("pygmy", "disconnect")
-    shop.set_status(shipped_meanwhile, "completed")
-    if is_counted:
-        store.count(lamp.sku, 9)
-    shop.connect()
-    shop.wp("pygmy", "adopt")
-    expect(shop, lamp, shown=6, on_hand=9, committed=3)

@@ -38,11 +38,11 @@ final class Plugin
     {
         Data\Schema::ensure();
         try {
-            Sync\Connection::disconnect(PHP_SAPI === 'cli' ? HOUR_IN_SECONDS : 15);
+            Sync\Disconnection::run(PHP_SAPI === 'cli' ? HOUR_IN_SECONDS : 15);
         } catch (Core\Fault|Core\Refused) {
             Sync\Store::wake();
         }
-        Sync\Connection::forget();
+        Sync\Disconnection::forget();
         Data\Schema::drop();
     }
 

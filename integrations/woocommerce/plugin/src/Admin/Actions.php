@@ -9,6 +9,7 @@ use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Comparison;
 use Pygmy\Woo\Sync\Conflicts;
 use Pygmy\Woo\Sync\Connection;
+use Pygmy\Woo\Sync\Disconnection;
 use Pygmy\Woo\Sync\Store;
 use Pygmy\Woo\Sync\Worker;
 
@@ -101,10 +102,10 @@ final class Actions
                 Connection::confirmMove();
                 break;
             case 'forget':
-                Connection::forget();
+                Disconnection::forget();
                 return __('This shop sells its own stock now.', 'pygmy-for-woocommerce');
             case 'disconnect':
-                return Connection::disconnect(self::DISCONNECT_S)
+                return Disconnection::run(self::DISCONNECT_S)
                     ? __('This shop sells its own stock now.', 'pygmy-for-woocommerce')
                     : __(
                         'A part of the open orders is booked. Press Disconnect again for the others.',

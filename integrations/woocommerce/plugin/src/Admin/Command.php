@@ -11,6 +11,7 @@ use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Comparison;
 use Pygmy\Woo\Sync\Conflicts;
 use Pygmy\Woo\Sync\Connection;
+use Pygmy\Woo\Sync\Disconnection;
 use Pygmy\Woo\Sync\Store;
 use Pygmy\Woo\Sync\Worker;
 
@@ -60,13 +61,13 @@ final class Command
     public function preview(array $arguments, array $options): void
     {
         self::expect('preview');
-        Products::markAll();
+        self::attempt(static fn () => Connection::start(Settings::load()));
         self::work();
         $rows = [];
-        foreach (['refused', 'known', 'new', 'no_sku'] as $state) {
+        foreach (['blocked', 'refused', 'known', 'new', 'no_sku'] as $state) {
             $rows = [...$rows, ...PreviewView::products($state, PHP_INT_MAX)];
         }
-        $fields = 'product_id,sku,state,shop_stock,open_units,pygmy_stock,reason';
+        $fields = 'product_id,sku,state,shop_stock,open_units,pygmy_stock,new_stock,reason';
         \WP_CLI\Utils\format_items($options['format'] ?? 'table', $rows, $fields);
     }
 
@@ -175,14 +176,14 @@ final class Command
     /** Forget the connection without a call, in a copy of the shop or if Pygmy is gone. */
     public function forget(): void
     {
-        self::attempt(Connection::forget(...));
+        self::attempt(Disconnection::forget(...));
         \WP_CLI::success('This shop sells its own stock now.');
     }
 
     /** Book the open orders as shipped, and forget the connection. */
     public function disconnect(): void
     {
-        while (!self::attempt(static fn (): bool => Connection::disconnect(self::STEP_S))) {
+        while (!self::attempt(static fn (): bool => Disconnection::run(self::STEP_S))) {
             \WP_CLI::log('Booking the open orders…');
         }
         \WP_CLI::success('This shop sells its own stock now.');

@@ -4,27 +4,16 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Admin;
 
+use Pygmy\Woo\Data\Messages;
+
 /** Tells of refused edits and of lasting faults in the admin's pages, and in Site Health. */
 final class Notices
 {
-    private const KEPT_MAX = 20;
-
-    /** The present user sees the text once, on the next page. */
-    public static function add(string $text): void
-    {
-        if (get_current_user_id() > 0) {
-            $texts = array_unique([...(get_transient(self::key()) ?: []), $text]);
-            set_transient(self::key(), array_slice($texts, -self::KEPT_MAX), HOUR_IN_SECONDS);
-        }
-    }
-
     public static function show(): void
     {
-        $texts = get_transient(self::key()) ?: [];
-        foreach ($texts as $text) {
+        foreach (Messages::take() as $text) {
             Html::notice('error', $text);
         }
-        $texts && delete_transient(self::key());
         $isOwnPage = get_current_screen()?->id === 'woocommerce_page_' . Page::SLUG;
         $problems = !$isOwnPage && current_user_can(Page::CAPABILITY) ? Status::problems() : [];
         if ($problems !== []) {
@@ -57,10 +46,5 @@ final class Notices
     {
         $link = Html::link(Page::url(), __('Open Pygmy’s page', 'pygmy-for-woocommerce'));
         return '<p>' . esc_html(implode(' ', $problems)) . " {$link}</p>";
-    }
-
-    private static function key(): string
-    {
-        return 'pygmy_notices_' . get_current_user_id();
     }
 }

@@ -15,9 +15,12 @@ final class PreviewView
     {
         return Db::rows(
             'SELECT product_id, state, sku, own_stock AS shop_stock, open_units,
-                number AS pygmy_stock, number - open_units AS new_stock, reason
-            FROM {pygmy_products} WHERE state = ?
-            ORDER BY number <=> own_stock + open_units, product_id LIMIT ?',
+                number AS pygmy_stock, number - open_units + COALESCE((
+                    SELECT SUM(quantity - restocked) FROM {pygmy_earlier} earlier
+                    WHERE earlier.item = link.item AND is_open = 1
+                ), 0) AS new_stock, reason
+            FROM {pygmy_products} link WHERE state = ?
+            ORDER BY new_stock <=> own_stock, product_id LIMIT ?',
             $state,
             $limit,
         );
@@ -33,7 +36,25 @@ final class PreviewView
         if ($isWorking) {
             return;
         }
+        $earlier = (int) Db::value(
+            'SELECT COUNT(DISTINCT order_id) FROM {pygmy_earlier} WHERE is_open = 1',
+        );
+        if ($earlier > 0) {
+            /* translators: %d: number of orders */
+            $text = __(
+                'Open orders that Pygmy has from an earlier connection: %d. They are not subtracted again, unless their shelf was counted since Disconnect.',
+                'pygmy-for-woocommerce',
+            );
+            Html::paragraph(sprintf($text, $earlier));
+        }
         $sections = [
+            'blocked' => [
+                __('Cannot be sold', 'pygmy-for-woocommerce'),
+                __(
+                    'Others may sell the same goods through Pygmy. So these products will be out of stock until you remove the cause.',
+                    'pygmy-for-woocommerce',
+                ),
+            ],
             'refused' => [
                 __('Cannot be shared', 'pygmy-for-woocommerce'),
                 __(
@@ -95,7 +116,11 @@ final class PreviewView
                     ]
                     : []
             ),
-            ...($state === 'refused' ? ['reason' => __('Reason', 'pygmy-for-woocommerce')] : []),
+            ...(
+                in_array($state, ['blocked', 'refused'], true)
+                    ? ['reason' => __('Reason', 'pygmy-for-woocommerce')]
+                    : []
+            ),
         ];
         $rows = [];
         foreach (self::products($state, Page::ROWS) as $product) {

@@ -9,6 +9,7 @@ use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Orders;
+use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Data\ShopOrders;
@@ -64,7 +65,7 @@ final class Status
     /**
      * The products that are not shared as their SKU says, and why.
      *
-     * @return list<\stdClass> with `product_id`, `sku` and `reason`
+     * @return list<\stdClass> with `product_id`, `sku`, `state` and `reason`
      */
     public static function unsharedProducts(int $limit): array
     {
@@ -77,9 +78,10 @@ final class Status
             'pygmy-for-woocommerce',
         );
         return Db::rows(
-            "SELECT product_id, sku, COALESCE(reason, IF(item = 0, ?, ?)) AS reason
+            "SELECT product_id, sku, state, COALESCE(reason, IF(item = 0, ?, ?)) AS reason
             FROM {pygmy_products} WHERE reason IS NOT NULL
-                OR (state = 'shared' AND stale = 0 AND (item = 0 OR number IS NULL)) LIMIT ?",
+                OR (state = 'shared' AND stale = 0 AND (item = 0 OR number IS NULL))
+            ORDER BY state <> 'blocked' LIMIT ?",
             $gone,
             $uncounted,
             $limit,
@@ -144,6 +146,7 @@ final class Status
             WHERE is_unsent = 1 AND (error IS NOT NULL OR due_at < ?)',
             time() - self::LASTING_S,
         );
+        $blocked = count(Products::blocked());
         $counts = [
             /* translators: %d: number of orders */
             __('Orders that Pygmy has not booked: %d.', 'pygmy-for-woocommerce') => (int) $stuck,
@@ -158,10 +161,14 @@ final class Status
             ) =>
                 Findings::LostOrder->count() + Findings::LaterState->count(),
             /* translators: %d: number of products */
+            __('Products that are not sold until you correct them: %d.', 'pygmy-for-woocommerce') =>
+                $blocked,
+            /* translators: %d: number of products */
             __(
                 'Products that cannot be shared: %d.',
                 'pygmy-for-woocommerce',
-            ) => count(self::unsharedProducts(PHP_INT_MAX)),
+            ) =>
+                count(self::unsharedProducts(PHP_INT_MAX)) - $blocked,
         ];
         $counts = array_filter($counts);
         return array_map(sprintf(...), array_keys($counts), $counts);

@@ -127,13 +127,26 @@ final class StatusView
 
     private static function showProducts(): void
     {
-        self::section(
-            __('Products that cannot be shared', 'pygmy-for-woocommerce'),
-            array_map(static fn ($row): array => [
+        $unshared = ['blocked' => [], 'other' => []];
+        foreach (Status::unsharedProducts(Page::ROWS) as $row) {
+            $unshared[$row->state === 'blocked' ? 'blocked' : 'other'][] = [
                 Html::product($row->product_id),
                 esc_html($row->sku),
                 esc_html($row->reason),
-            ], Status::unsharedProducts(Page::ROWS)),
+            ];
+        }
+        self::section(
+            __('Products that cannot be sold', 'pygmy-for-woocommerce'),
+            $unshared['blocked'],
+            count(Products::blocked()),
+            __(
+                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause.',
+                'pygmy-for-woocommerce',
+            ),
+        );
+        self::section(
+            __('Products that cannot be shared', 'pygmy-for-woocommerce'),
+            $unshared['other'],
         );
         $product = static fn ($row): array => [Html::product($row->subject), esc_html($row->text)];
         self::findings(

@@ -26,7 +26,10 @@ final class Orders
         return Db::row('SELECT * FROM {pygmy_orders} WHERE order_id = ?', $id);
     }
 
-    /** Makes an order due. A restored shop uses its numbers again, so the reference is random. */
+    /**
+     * Makes an order due. Its reference begins with its name, and ends at random, because each
+     * connection and each restore of the shop reports it anew.
+     */
     public static function mark(int $id, string $shop, ?int $changedAt = null): void
     {
         $now = time();
@@ -35,10 +38,48 @@ final class Orders
             VALUES (?, ?, ?, ?, ?)
             ON DUPLICATE KEY UPDATE marked_at = VALUES(marked_at), due_at = VALUES(due_at)',
             $id,
-            "{$shop}:{$id}-" . bin2hex(random_bytes(4)),
+            "{$shop}:" . self::name($id, ShopOrders::key($id)) . bin2hex(random_bytes(3)),
             $now,
             $changedAt ?? $now,
             $now,
+        );
+    }
+
+    /**
+     * The shop's orders that these references of any connection mean.
+     *
+     * @param list<string> $references
+     * @return array<string, \stdClass> by reference, with `id` and `is_closed`
+     */
+    public static function recognize(array $references): array
+    {
+        $ids = [];
+        foreach ($references as $reference) {
+            if (preg_match('/:(\d{1,18})-\w+-\w+$/', $reference, $parts)) {
+                $ids[$reference] = (int) $parts[1];
+            }
+        }
+        $orders = ShopOrders::keys(array_values($ids));
+        $recognized = [];
+        foreach ($ids as $reference => $id) {
+            $key = $orders[$id]->order_key ?? '';
+            if ($key !== '' && str_contains($reference, ':' . self::name($id, $key))) {
+                $recognized[$reference] = $orders[$id];
+            }
+        }
+        return $recognized;
+    }
+
+    /** @return list<int> the orders that hold or commit units in Pygmy, or are still to be sent */
+    public static function unfinished(): array
+    {
+        // Only a line of unshipped units has nothing shipped and nothing restocked.
+        return Db::ids(
+            "SELECT order_id FROM {pygmy_orders} WHERE pause <> ?
+                AND (is_unsent = 1 OR (hold <> 'none' AND held_until > ?) OR planned LIKE ?)",
+            self::LATER_STATE,
+            time(),
+            '%"shipped":0,"restocked":0%',
         );
     }
 
@@ -80,5 +121,14 @@ final class Orders
     public static function path(string $reference): string
     {
         return '/v1/channel-orders/' . rawurlencode($reference);
+    }
+
+    /**
+     * A restored shop uses its numbers again, but not its orders' keys. A key opens its order's
+     * pages, so only a hash of it leaves the shop.
+     */
+    private static function name(int $id, string $key): string
+    {
+        return "{$id}-" . substr(hash('sha256', $key), 0, 6) . '-';
     }
 }

@@ -7,14 +7,18 @@ namespace Pygmy\Woo\Data;
 /**
  * The table of the products and variations that manage their own stock.
  *
- * A product is `unseen` at first, and then `no_sku`, `refused` with a `reason`, `new` or `known`.
- * In a connected shop, the last two become `booking` while their open orders are reported, and then
- * `shared`. `own_stock` and `open_units` are the shop's numbers at that moment, and `last_old_line`
- * is the newest line of any order. `is_absent` says that the item must be created, at first or
- * after a restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
+ * A product is `unseen` at first, and then `no_sku`, `new` or `known`. With a `reason` against its
+ * link, it is `blocked` if others may sell its goods, and otherwise `refused`. In a connected shop,
+ * `new` and `known` become `booking` while their open orders are reported, and then `shared`.
+ *
+ * `sku` is `own_sku` in Pygmy's capitals. `own_stock` and `open_units` are the shop's numbers at
+ * the link, and `last_old_line` is the newest line of any order. `is_absent` says that the item
+ * must be created, at first or after a restore. `number` is Pygmy's, as of `log_index` in
+ * `cluster_id`.
  */
 final class Products
 {
+    public const PREVIEWED = ['new', 'known'];
     public const LINKED = ['booking', 'shared'];
     /** Values of `due`: the product has changed, or is being examined. */
     public const CHANGED = 1;
@@ -55,6 +59,20 @@ final class Products
             WHERE meta_key = '_manage_stock' AND meta_value = 'yes' AND product_id IS NULL",
         );
         array_map(self::markEach(...), array_chunk($unseen, 1000));
+    }
+
+    /** @return array<int, int> the products that a connected shop does not sell, by themselves */
+    public static function blocked(): array
+    {
+        $ids = Db::ids("SELECT product_id FROM {pygmy_products} WHERE state = 'blocked'");
+        return array_combine($ids, $ids);
+    }
+
+    public static function markBlocked(int $limit): void
+    {
+        $ids = self::blocked();
+        shuffle($ids);
+        self::markEach(array_slice($ids, 0, $limit));
     }
 
     /** @param list<int> $ids */

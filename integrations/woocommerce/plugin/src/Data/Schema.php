@@ -15,6 +15,7 @@ final class Schema
             product_id bigint unsigned NOT NULL PRIMARY KEY,
             state varchar(16) NOT NULL DEFAULT 'unseen',
             sku varchar(191) NOT NULL DEFAULT '',
+            own_sku varchar(191) NOT NULL DEFAULT '',
             reason text NULL,
             item bigint unsigned NOT NULL DEFAULT 0,
             own_stock bigint NOT NULL DEFAULT 0,
@@ -28,13 +29,15 @@ final class Schema
             due tinyint NOT NULL DEFAULT 0,
             stale tinyint NOT NULL DEFAULT 0,
             KEY (state), KEY (sku), KEY (item), KEY (is_absent), KEY (due), KEY (stale)",
-        // The lines that reports have, so that a renamed or deleted product keeps its sale.
+        // The lines that reports have, so that a renamed or deleted product keeps its sale. A
+        // line has an `adopted_item` if it was open when its product was linked to that item.
         'lines' => '
             line_id bigint unsigned NOT NULL PRIMARY KEY,
             order_id bigint unsigned NOT NULL,
             sold_id bigint unsigned NOT NULL,
             product_id bigint unsigned NOT NULL,
             sku varchar(191) NOT NULL,
+            adopted_item bigint unsigned NOT NULL,
             KEY (order_id), KEY (product_id)',
         // `Orders` describes the columns.
         'orders' => "
@@ -68,12 +71,19 @@ final class Schema
             attempts int NOT NULL DEFAULT 0,
             due_at bigint NULL,
             KEY (due_at)',
-        // The orders that the end of a connection has booked as shipped.
-        'closed' => '
-            reference varchar(191) NOT NULL PRIMARY KEY,
+        // The lines that Pygmy has from an earlier connection, until they are settled.
+        'earlier' => '
+            reference varchar(191) NOT NULL,
+            item bigint unsigned NOT NULL,
             order_id bigint unsigned NOT NULL,
-            created_at bigint NOT NULL,
-            revision bigint NOT NULL',
+            revision bigint NOT NULL,
+            is_open tinyint NOT NULL,
+            sku varchar(191) NOT NULL,
+            quantity bigint NOT NULL,
+            shipped bigint NOT NULL,
+            restocked bigint NOT NULL,
+            due_at bigint NOT NULL DEFAULT 0,
+            PRIMARY KEY (reference, item), KEY (item), KEY (due_at)',
         'findings' => '
             kind varchar(16) NOT NULL,
             subject varchar(160) NOT NULL,
@@ -95,10 +105,9 @@ final class Schema
         update_option(self::OPTION, self::VERSION, true);
     }
 
-    /** Empties the tables of the present connection. */
     public static function clear(): void
     {
-        foreach (array_diff(array_keys(self::TABLES), ['closed']) as $name) {
+        foreach (array_keys(self::TABLES) as $name) {
             Db::run("TRUNCATE TABLE {pygmy_{$name}}");
         }
     }

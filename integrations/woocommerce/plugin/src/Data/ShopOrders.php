@@ -154,17 +154,56 @@ final class ShopOrders
     }
 
     /** Puts a line with `line_id`, `order_id`, `sold_id` and `product_id` into the reports. */
-    public static function note(\stdClass $line, string $sku): void
+    public static function note(\stdClass $line, string $sku, int $adoptedItem = 0): void
     {
         Db::run(
-            'REPLACE INTO {pygmy_lines} (line_id, order_id, sold_id, product_id, sku)
-            VALUES (?, ?, ?, ?, ?)',
+            'REPLACE INTO {pygmy_lines} (line_id, order_id, sold_id, product_id, sku, adopted_item)
+            VALUES (?, ?, ?, ?, ?, ?)',
             $line->line_id,
             $line->order_id,
             $line->sold_id,
             $line->product_id,
             $sku,
+            $adoptedItem,
         );
+    }
+
+    /**
+     * @param list<int> $ids
+     * @return array<int, \stdClass> by ID, with `id`, `order_key` and `is_closed`
+     */
+    public static function keys(array $ids): array
+    {
+        $statement = self::hasOwnTables()
+            ? "SELECT orders.id, order_key, status IN (?) AS is_closed FROM {wc_orders} orders
+                LEFT JOIN {wc_order_operational_data} ON order_id = orders.id
+                WHERE type = 'shop_order' AND orders.id IN (?)"
+            : "SELECT ID AS id, meta_value AS order_key, post_status IN (?) AS is_closed FROM {posts}
+                LEFT JOIN {postmeta} ON post_id = ID AND meta_key = '_order_key'
+                WHERE post_type = 'shop_order' AND ID IN (?)";
+        return array_column(Db::rows($statement, self::CLOSED, $ids), null, 'id');
+    }
+
+    /** With orders as posts, WooCommerce gives a clerk's new order its key only after its lines. */
+    public static function key(int $id): string
+    {
+        $order = self::keys([$id])[$id] ?? null;
+        if ($order !== null && empty($order->order_key) && !self::hasOwnTables()) {
+            $order->order_key = wc_generate_order_key();
+            update_post_meta($id, '_order_key', $order->order_key);
+        }
+        return $order->order_key ?? '';
+    }
+
+    /** @param list<int> $ids */
+    public static function isAnyOpen(array $ids): bool
+    {
+        foreach (self::keys($ids) as $id => $order) {
+            if (!$order->is_closed && self::state($id)->phase === Phase::Open) {
+                return true;
+            }
+        }
+        return false;
     }
 
     public static function isNoted(int $lineId): bool

@@ -4,10 +4,10 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Hooks;
 
-use Pygmy\Woo\Admin\Notices;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Phase;
 use Pygmy\Woo\Data\Findings;
+use Pygmy\Woo\Data\Messages;
 use Pygmy\Woo\Data\Orders;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Settings;
@@ -125,7 +125,7 @@ final class Request
                 'pygmy-for-woocommerce',
             );
             $name = wp_strip_all_tags(get_post((int) $finding->subject)->post_title ?? '');
-            Notices::add(sprintf($text, $name, $finding->text));
+            Messages::add(sprintf($text, $name, $finding->text));
         }
     }
 

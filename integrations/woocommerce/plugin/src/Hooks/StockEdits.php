@@ -4,7 +4,7 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Hooks;
 
-use Pygmy\Woo\Admin\Notices;
+use Pygmy\Woo\Data\Messages;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Sync\Edits;
 use Pygmy\Woo\Sync\Numbers;
@@ -28,7 +28,7 @@ final class StockEdits
         $link = Products::linked($id);
         $refusal = $link === null ? null : Edits::book($link, (int) round($delta), $reason);
         if ($refusal !== null) {
-            Notices::add($refusal);
+            Messages::add($refusal);
         }
         return $refusal;
     }
@@ -54,7 +54,7 @@ final class StockEdits
                 'The stock was not changed together with the SKU. Save the SKU first, and then enter the stock.',
                 'pygmy-for-woocommerce',
             );
-            Notices::add($refusal);
+            Messages::add($refusal);
         } elseif ($isMeant) {
             $refusal = self::book($id, $entered - $present, 'correction');
         }
@@ -78,7 +78,7 @@ final class StockEdits
         if ($isChanged && Products::linked($product->get_id()) !== null) {
             $product->set_stock_quantity(self::loadedStock($product));
             $product->set_manage_stock(true);
-            Notices::add(__(
+            Messages::add(__(
                 'The import has not changed the stock of the products that are shared through Pygmy. Book deliveries and counts in Pygmy.',
                 'pygmy-for-woocommerce',
             ));
@@ -113,7 +113,7 @@ final class StockEdits
                 'The stock of “%1$s” was not changed, because it has become %2$d since the list was loaded. Enter it again.',
                 'pygmy-for-woocommerce',
             );
-            Notices::add(sprintf($text, $product->get_name(), $present));
+            Messages::add(sprintf($text, $product->get_name(), $present));
         }
         return false;
     }

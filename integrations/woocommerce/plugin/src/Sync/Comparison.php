@@ -92,9 +92,8 @@ final class Comparison
             }
         }
         Db::run('UPDATE {pygmy_orders} SET seen_at = ? WHERE order_id IN (?)', time(), $seen);
-        foreach ($theirs as $order) {
-            $isOpen = static fn (array $units): bool => $units['quantity'] > $units['shipped'];
-            if (array_filter(Report::totals($order['lines']), $isOpen) !== []) {
+        foreach (Reconnection::notice($theirs) as $order) {
+            if (Report::isUnshipped($order['lines'])) {
                 Findings::LostOrder->note(
                     $order['reference'],
                     Conflicts::describe($order['lines']),

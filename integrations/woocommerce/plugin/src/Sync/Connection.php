@@ -7,18 +7,16 @@ namespace Pygmy\Woo\Sync;
 use Pygmy\Woo\Core\Client;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
-use Pygmy\Woo\Core\Report;
 use Pygmy\Woo\Core\Signature;
 use Pygmy\Woo\Data\Db;
-use Pygmy\Woo\Data\Orders;
+use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
-use Pygmy\Woo\Data\Schema;
 use Pygmy\Woo\Data\Settings;
 
 // phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- Pages escape messages.
 
-/** Tests, saves and ends the connection. A mistake is a `DomainException` with its remedy. */
+/** Tests, saves and starts the connection. A mistake is a `DomainException` with its remedy. */
 final class Connection
 {
     private const ADDRESSES_MAX = 5;
@@ -56,10 +54,20 @@ final class Connection
         }
         $settings->site = Settings::thisSite();
         $settings->relaySecret = $settings->relaySecret ?: Signature::newSecret();
-        $settings->save();
-        if (!$settings->isConnected) {
+        $settings->isConnected ? $settings->save() : self::start($settings);
+    }
+
+    /** Saves the settings, and lets the background work look at all orders and products again. */
+    public static function start(Settings $settings): void
+    {
+        // A worker with the old settings would take the marks, and go on from its position.
+        Worker::whileIdle(static function () use ($settings): void {
+            Progress::OrdersSince->clear();
+            Findings::LostOrder->removeBefore(PHP_INT_MAX);
+            Db::run('DELETE FROM {pygmy_earlier}');
             Products::markAll();
-        }
+            $settings->save();
+        });
     }
 
     /** From now on, the background work links the products. */
@@ -77,11 +85,7 @@ final class Connection
             Progress::TickedAt->set(time());
             $settings->isConnected = true;
         }
-        // A worker of the preview would take the marks without linking their products.
-        self::whileIdle(static function () use ($settings): void {
-            Products::markAll();
-            $settings->save();
-        });
+        self::start($settings);
     }
 
     /** This site is the live shop, at a new address or in a new database. */
@@ -93,90 +97,6 @@ final class Connection
             $settings->save();
             Comparison::start();
         }
-    }
-
-    /**
-     * Books the open orders as shipped, because Pygmy will not hear of their parcels, and then
-     * forgets the connection. Returns false if the time was up before.
-     *
-     * @throws Fault|Refused
-     */
-    public static function disconnect(int $limitS): bool
-    {
-        $deadline = microtime(true) + $limitS;
-        $isLate = static fn (): bool => microtime(true) > $deadline;
-        // An unshipped line ends after `restocked`, because it has no time.
-        $unfinished = Db::ids(
-            "SELECT order_id FROM {pygmy_orders} WHERE pause <> ?
-                AND (is_unsent = 1 OR (hold <> 'none' AND held_until > ?) OR planned LIKE ?)",
-            Orders::LATER_STATE,
-            time(),
-            '%"restocked":0}%',
-        );
-        foreach ($unfinished as $id) {
-            if ($isLate()) {
-                return false;
-            }
-            self::close(Orders::find($id));
-        }
-        while (Edits::sendDue()) {
-            if ($isLate()) {
-                return false;
-            }
-        }
-        self::forget();
-        return true;
-    }
-
-    /** Makes no call, and leaves a shop that sells its own stock. */
-    public static function forget(): void
-    {
-        self::whileIdle(static function (): void {
-            delete_option(Settings::OPTION);
-            array_map(static fn (Progress $progress) => $progress->clear(), Progress::cases());
-            WordPressTransport::removeFiles();
-            Schema::clear();
-        });
-    }
-
-    private static function whileIdle(callable $action): void
-    {
-        if (!Worker::exclusively($action)) {
-            throw new \DomainException(__(
-                'The background work is busy, and nothing was changed. Try again in a moment.',
-                'pygmy-for-woocommerce',
-            ));
-        }
-    }
-
-    /** It needs nothing of WooCommerce, which may have been removed first. */
-    private static function close(\stdClass $row): void
-    {
-        $revision = $row->revision + 1;
-        $now = ['happened_at' => Store::time(time())];
-        $ship = static fn (array $line): array => Report::allShipped($line) + $now;
-        $planned = ['lines' => array_map($ship, Orders::plannedLines($row)), 'end_hold' => true];
-        $created = Store::time((int) $row->created_at);
-        Reconnection::remember($row, $revision);
-        // If the shop stays connected after all, the mark reports the order's true state again.
-        Db::run(
-            "UPDATE {pygmy_orders} SET revision = ?, planned_revision = revision, planned = ?,
-                hold = 'none', is_unsent = 1, due_at = ? WHERE order_id = ?",
-            $revision,
-            wp_json_encode($planned),
-            time() + (10 * MINUTE_IN_SECONDS),
-            $row->order_id,
-        );
-        Store::call(
-            'PUT',
-            Orders::path($row->reference),
-            $planned + ['revision' => $revision, 'created_at' => $created],
-        );
-        Db::run(
-            'UPDATE {pygmy_orders} SET is_unsent = 0 WHERE order_id = ? AND planned_revision = ?',
-            $row->order_id,
-            $revision,
-        );
     }
 
     /** @return non-empty-list<string> */
@@ -301,6 +221,15 @@ final class Connection
                 'These addresses belong to different stores. Enter only those of one store.',
                 'pygmy-for-woocommerce',
             ));
+        }
+        $former = $settings->isConnected ? null : Disconnection::formerName($stores[0]);
+        if ($former !== null && $former !== $settings->shop) {
+            /* translators: 1: name of a shop, 2: former name of this shop */
+            $text = __(
+                'This token is for the shop %1$s, but Pygmy has this shop’s open orders under the name %2$s, and would subtract them twice. Create a token with “--channel %2$s”.',
+                'pygmy-for-woocommerce',
+            );
+            throw new \DomainException(sprintf($text, $settings->shop, $former));
         }
     }
 }

@@ -57,6 +57,7 @@ final class Links
             $statement = "UPDATE {pygmy_products} SET state = 'shared', stale = ?
                 WHERE product_id IN (?)";
             Db::run($statement, Products::COMPARED, $ids);
+            Reconnection::wake($ids);
         }
         return true;
     }
@@ -82,7 +83,7 @@ final class Links
             $isLinked = in_array($product->state, Products::LINKED, true);
             if (!$product->is_counted || !($isLinked || $product->is_published)) {
                 $gone[] = $product->product_id;
-            } elseif (!$isLinked || !in_array($product->shop_sku, ['', $product->sku], true)) {
+            } elseif (!$isLinked || !in_array($product->shop_sku, ['', $product->own_sku], true)) {
                 $undecided[(int) $product->product_id] = $product;
             }
         }
@@ -122,10 +123,11 @@ final class Links
         $skus = array_values(array_diff(array_column($products, 'shop_sku'), ['']));
         $matches = new Matches($skus);
         foreach ($products as $id => $product) {
-            $product->line = $matches->line($product->shop_sku);
-            $product->objection = $product->shop_sku === ''
-                ? null
-                : $matches->objection($id, $product->shop_sku);
+            $sku = $matches->spelling($product->shop_sku);
+            $product->new_sku = $sku;
+            $product->line = $matches->line($sku);
+            $product->objection = $sku === '' ? null : $matches->objection($id, $sku);
+            $product->is_contested = $matches->isContested($id, $sku);
             if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
                 unset($products[$id]);
             }
@@ -171,7 +173,7 @@ final class Links
             return false;
         } elseif ($meant === null && $product->item) {
             try {
-                $codes = ['codes' => [$product->shop_sku]];
+                $codes = ['codes' => [$product->new_sku]];
                 Store::call('POST', "/v1/items/{$product->item}/codes", $codes);
                 $reason = null;
             } catch (Refused $refusal) {
@@ -179,8 +181,9 @@ final class Links
             }
         }
         Db::run(
-            'UPDATE {pygmy_products} SET sku = ?, reason = ? WHERE product_id = ?',
-            $reason === null ? $product->shop_sku : $product->sku,
+            'UPDATE {pygmy_products} SET sku = ?, own_sku = ?, reason = ? WHERE product_id = ?',
+            $reason === null ? $product->new_sku : $product->sku,
+            $reason === null ? $product->shop_sku : $product->own_sku,
             $reason,
             $product->product_id,
         );
@@ -197,16 +200,17 @@ final class Links
         }
         $state = match (true) {
             $product->shop_sku === '' => 'no_sku',
-            $product->objection !== null => 'refused',
+            $product->objection !== null => $product->is_contested ? 'blocked' : 'refused',
             $settings->isConnected => 'booking',
             default => $product->line === null ? 'new' : 'known',
         };
         $isCreated = $state === 'booking' && $product->line === null;
         Db::run(
-            'UPDATE {pygmy_products} SET state = ?, sku = ?, reason = ?, item = ?, number = ?,
-                own_stock = ?, open_units = ?, last_old_line = ?, is_creator = ?, is_absent = ?
-            WHERE product_id = ?',
+            'UPDATE {pygmy_products} SET state = ?, sku = ?, own_sku = ?, reason = ?, item = ?,
+                number = ?, own_stock = ?, open_units = ?, last_old_line = ?, is_creator = ?,
+                is_absent = ? WHERE product_id = ?',
             $state,
+            mb_substr($product->new_sku, 0, 191),
             mb_substr($product->shop_sku, 0, 191),
             $product->objection,
             $product->line['item'] ?? 0,
@@ -219,7 +223,7 @@ final class Links
             $product->product_id,
         );
         foreach ($state === 'booking' ? $openLines : [] as $line) {
-            ShopOrders::note($line, $product->shop_sku);
+            ShopOrders::note($line, $product->new_sku, $product->line['item'] ?? 0);
             Orders::mark((int) $line->order_id, $settings->shop);
         }
     }

@@ -5,6 +5,7 @@ declare(strict_types=1);
 namespace Pygmy\Woo\Sync;
 
 use Pygmy\Woo\Data\Db;
+use Pygmy\Woo\Data\Products;
 
 /** Creates the items that Pygmy lacks, with the shelf that their products had at the link. */
 final class NewItems
@@ -57,10 +58,12 @@ final class NewItems
             Db::run($statement, $result['item'] ?? 0, $id);
             return;
         }
+        // If an item has just got this SKU in other capitals, the product is examined again.
         Db::run(
             "UPDATE {pygmy_products} SET state = 'refused', reason = ?, is_absent = 0,
-                is_creator = 0 WHERE product_id = ?",
+                is_creator = 0, due = GREATEST(due, ?) WHERE product_id = ?",
             $result['detail'],
+            isset($result['item']) ? Products::CHANGED : 0,
             $id,
         );
         Db::run('DELETE FROM {pygmy_lines} WHERE product_id = ? AND sku = ?', $id, $row->sku);

@@ -6,6 +6,7 @@ namespace Pygmy\Woo\Sync;
 
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Data\Db;
+use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
 use Pygmy\Woo\Data\Settings;
 
@@ -16,6 +17,8 @@ final class Worker
     /** Leaves time for a last step within a request of 30 s. */
     private const TICK_S = 15;
     private const ORDERS_PER_STEP = 20;
+    /** Their cause can end in Pygmy or in another product, which marks none of them. */
+    private const BLOCKED_PER_TICK = 50;
     private const LOCK = 'worker';
 
     /** WP-Cron calls this each minute. The status page shows a fault. */
@@ -27,6 +30,7 @@ final class Worker
             Comparison::start();
         }
         try {
+            Products::markBlocked(self::BLOCKED_PER_TICK);
             self::run(self::TICK_S);
             Progress::Error->clear();
         } catch (Fault) {
@@ -54,27 +58,33 @@ final class Worker
         }
         try {
             Store::wake();
-            if (!$settings->isConnected) {
-                return self::repeat(Links::step(...), $deadline);
-            }
-            return self::work($deadline);
+            return $settings->isConnected ? self::work($deadline) : self::preview($deadline);
         } finally {
             Db::unlock(self::LOCK);
         }
     }
 
-    /** Runs an action while no worker does. Returns false if one has not finished in time. */
-    public static function exclusively(callable $action): bool
+    /** Runs an action while no worker does. */
+    public static function whileIdle(callable $action): void
     {
         if (!Db::lock(self::LOCK, self::TICK_S + 5)) {
-            return false;
+            throw new \DomainException(esc_html__(
+                'The background work is busy, and nothing was changed. Try again in a moment.',
+                'pygmy-for-woocommerce',
+            ));
         }
         try {
             $action();
         } finally {
             Db::unlock(self::LOCK);
         }
-        return true;
+    }
+
+    private static function preview(float $deadline): bool
+    {
+        $followOrders = self::onePass(Comparison::follow(...));
+        $step = static fn (): bool => Products::waiting() > 0 && $followOrders() || Links::step();
+        return self::repeat($step, $deadline);
     }
 
     private static function work(float $deadline): bool
@@ -92,11 +102,11 @@ final class Worker
             || Edits::sendDue()
             || Outbox::sendDue(self::ORDERS_PER_STEP)
             || Comparison::step()
+            || Reconnection::step()
             || $follow()
             || Numbers::refresh()
-            || Links::step()
-            || Reconnection::step()
             || $followOrders()
+            || Links::step()
         );
         if (self::repeat($step, $deadline)) {
             return true;

@@ -1,0 +1,93 @@
+"""No product sells a stock of its own beside an item that may have the same goods."""
+
+import json
+
+import pytest
+from audit import expect
+from customer import WAYS, Customer, buy
+from shop import new_sku, properties
+
+
+def rename(store, sku):
+    """Makes a SKU a former one, and returns the new one."""
+    store.ask("PATCH", f"/v1/skus/{sku}", {"sku": (present := new_sku())})
+    return present
+
+
+def test_sku_in_other_capitals_shares_the_item(north, store):
+    stem = new_sku()
+    store.create_item(sku := f"{stem}-Lamp-Red", 7)
+    lamp = north.product(3, sku.upper())
+    assert store.item(lamp.sku) is None
+    buy(north, {lamp: 1})
+    north.edit(lamp, stock_quantity=8)
+    north.wp("pygmy", "compare")
+    assert (north.stock(lamp), store.books(sku)) == (8, (9, 1, 0))
+
+
+def test_sku_of_several_items_is_blocked(north, store):
+    stem = new_sku()
+    store.create_item(f"{stem}-ab", 7)
+    other = {"sku": f"{stem}-AB", "title": "Other", "topic": "Scenes", "price_cents": 1, "stock": 5}
+    store.ask("POST", "/v1/items?take=true", other)
+    lamp = north.product(3, f"{stem}-Ab")
+    assert not Customer(north, {}).add(lamp)
+    north.edit(lamp, sku=other["sku"])
+    buy(north, {lamp: 1})
+    assert (north.stock(lamp), store.books(other["sku"])) == (4, (5, 1, 0))
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_former_sku_is_not_sold(north, store, way):
+    store.create_item(sku := new_sku(), 7)
+    present = rename(store, sku)
+    lamp = north.product(3, sku="")
+    customer, payments = Customer(north, {lamp: 1}, way), north.payments()
+    north.edit(lamp, sku=sku)
+    assert not customer.pay().is_accepted
+    assert north.payments() == payments
+    north.edit(lamp, sku=present)
+    buy(north, {lamp: 1})
+    assert (north.stock(lamp), store.books(present)) == (6, (7, 1, 0))
+
+
+def test_preview_names_blocked_product_and_still_sells_it(new_shop, store):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 7)
+    present = rename(store, sku)
+    variations = properties(sku, 3), properties(present, 3)
+    _, old, new = shop.variable_product(properties(new_sku(), None), *variations)
+    shop.install_plugin()
+    shop.connect()
+    preview = json.loads(shop.wp("pygmy", "preview", "--format=json").stdout)
+    assert [(row["sku"], row["state"]) for row in preview] == [(sku, "blocked"), (present, "known")]
+    buy(shop, {old: 1})
+
+    shop.wp("pygmy", "adopt")
+    assert not Customer(shop, {}).add(old)
+    buy(shop, {new: 1})
+    assert shop.status()["problems"] == ["Products that are not sold until you correct them: 1."]
+
+    item = {"sku": sku, "title": "Other", "topic": "Scenes", "price_cents": 1, "stock": 3}
+    store.ask("POST", "/v1/items?take=true", item)
+    shop.tick()
+    buy(shop, {old: 1})
+    expect(shop, old, shown=1, on_hand=3, committed=2)
+
+
+def test_second_product_of_new_item_is_blocked(new_shop, store):
+    """WooCommerce refuses such a SKU in its forms, but not in imports by SQL."""
+    shop = new_shop()
+    first, second = shop.product(5), shop.product(5)
+    shop.php("update_post_meta($id, '_sku', $sku);", id=second.id, sku=first.sku.lower())
+    shop.join()
+    assert store.item(first.sku.lower()) is None
+    assert [shop.link(product) for product in (first, second)] == ["shared", "blocked"]
+
+
+def test_product_of_uncounted_item_sells_its_own_stock(north, store):
+    store.create_item(sku := new_sku(), 0)
+    store.ask("PATCH", f"/v1/skus/{sku}", {"track_stock": False})
+    lamp = north.product(3, sku)
+    buy(north, {lamp: 1})
+    assert (north.link(lamp), north.stock(lamp)) == ("refused", 2)
