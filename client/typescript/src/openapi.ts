@@ -2345,7 +2345,7 @@ export interface components {
             detail?: string | null;
             /**
              * Format: int64
-             * @description The number of the new item, or of the one that has the SKU.
+             * @description The number of the new item, or of the one that has the SKU. With `refused`: of the one that has it in other capitals.
              */
             item?: number | null;
             /** @description Its SKU in the request. */
@@ -4473,6 +4473,8 @@ export interface components {
             max_quantity: number;
             /** @description Whether a hold gets one unit. */
             orderable: boolean;
+            /** @description Without `item`: the texts of items that differ from this one only in their capitals. Such an item is most likely the same product, so use its text. */
+            other_capitals?: string[];
             /** @description The SKU of the request. In a list: the SKU, a code or a former SKU of an item. */
             sku: string;
             /** @description Whether the store counts the units of the item. */
@@ -5946,7 +5948,7 @@ export interface operations {
     create_item: {
         parameters: {
             query?: {
-                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs, and the SKU may be one that they have in other capitals. It needs the scope `stock`. */
                 take?: boolean;
             };
             header?: never;
@@ -6030,7 +6032,7 @@ export interface operations {
     put_item: {
         parameters: {
             query?: {
-                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs, and the SKU may be one that they have in other capitals. It needs the scope `stock`. */
                 take?: boolean;
             };
             header?: never;
@@ -6096,7 +6098,7 @@ export interface operations {
     patch_item: {
         parameters: {
             query?: {
-                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs, and the SKU may be one that they have in other capitals. It needs the scope `stock`. */
                 take?: boolean;
             };
             header?: never;
@@ -6163,7 +6165,7 @@ export interface operations {
     add_item_codes: {
         parameters: {
             query?: {
-                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs, and the SKU may be one that they have in other capitals. It needs the scope `stock`. */
                 take?: boolean;
             };
             header?: never;
@@ -7538,7 +7540,7 @@ export interface operations {
     patch_item_of_sku: {
         parameters: {
             query?: {
-                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs. It needs the scope `stock`. */
+                /** @description `true`: other items lose the SKU and the codes of this request, if they have them as codes or as former SKUs, and the SKU may be one that they have in other capitals. It needs the scope `stock`. */
                 take?: boolean;
             };
             header?: never;

@@ -1372,6 +1372,8 @@ class StockLine(TypedDict):
     """The most units that a hold gets, with back-orders, and within the limit for each customer."""
     orderable: bool
     """Whether a hold gets one unit."""
+    other_capitals: NotRequired[list[str]]
+    """Without `item`: the texts of items that differ from this one only in their capitals. Such an item is most likely the same product, so use its text."""
     sku: str
     """The SKU of the request. In a list: the SKU, a code or a former SKU of an item."""
     tracked: bool
@@ -2459,7 +2461,7 @@ class ItemResult(TypedDict):
     detail: NotRequired[str | None]
     """Why it was refused."""
     item: NotRequired[int | None]
-    """The number of the new item, or of the one that has the SKU."""
+    """The number of the new item, or of the one that has the SKU. With `refused`: of the one that has it in other capitals."""
     sku: str
     """Its SKU in the request."""
     status: ItemResultStatus
