@@ -107,9 +107,9 @@ class Store(Processes):
         assert reply.is_success, f"{method} {path}: {reply.text}"
         return reply.json()
 
-    def create_item(self, sku, stock):
-        item = {"sku": sku, "title": sku, "topic": "Scenes", "price_cents": 1000, "stock": stock}
-        return self.ask("POST", "/v1/items", item)
+    def create_item(self, sku, stock, title=None):
+        item = {"sku": sku, "title": title or sku, "topic": "Scenes", "price_cents": 1000}
+        return self.ask("POST", "/v1/items", item | {"stock": stock})
 
     def item(self, text):
         """The item that a SKU or a code sells, or None."""
@@ -157,6 +157,11 @@ class Store(Processes):
             lines = [{"sku": sku, "quantity": quantity, "shipped": quantity}]
             self.ask("PUT", path, {"revision": 1, "lines": lines}, token="till")
         return bool(path)
+
+    def await_waiting_sales(self):
+        """The store books the sales of an unknown SKU soon after it has got the item."""
+        path = "/v1/orders?unknown_sku=*"
+        until(lambda: not self.ask("GET", path)["orders"], "the waiting sales are booked")
 
     def leader(self):
         return until(lambda: self.ask("GET", "/v1/cluster")["leader"], "a leader exists")

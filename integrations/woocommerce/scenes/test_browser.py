@@ -74,7 +74,7 @@ def press(page, name):
 
 def test_owner_connects_a_selling_shop(own_store, new_shop):
     shop, other = new_shop(), new_shop("posts").join()
-    own_store.create_item("LAMP", 20)
+    own_store.create_item("LAMP", 20, "Desk lamp")
     lamp = shop.product(12, "LAMP", name="Desk lamp")
     mug = shop.product(500, "MUG", name="Enamel mug")
     shop.product(5, "", name="Poster")
@@ -97,7 +97,7 @@ def test_owner_connects_a_selling_shop(own_store, new_shop):
         press(page, "Test and save")
 
         share = page.get_by_role("button", name="Share the stock")
-        see(page.get_by_role("row", name="Desk lamp LAMP 10 2 20 18")).to_be_visible()
+        see(page.get_by_role("row", name="Desk lamp LAMP 10 2 Desk lamp 20 18")).to_be_visible()
         see(page.get_by_role("heading", name="New to Pygmy (1)")).to_be_visible()
         see(page.get_by_role("heading", name="Without a SKU (1)")).to_be_visible()
         assert own_store.item("MUG") is None

@@ -85,9 +85,48 @@ def test_second_product_of_new_item_is_blocked(new_shop, store):
     assert [shop.link(product) for product in (first, second)] == ["shared", "blocked"]
 
 
-def test_product_of_uncounted_item_sells_its_own_stock(north, store):
+def test_code_in_other_capitals_is_no_link(north, store):
+    item = store.create_item(new_sku(), 40)
+    store.ask("POST", f"/v1/items/{item['id']}/codes", {"codes": [code := new_sku()]})
+    lamp = north.product(2, code.lower())
+    assert (north.link(lamp), north.stock(lamp)) == ("blocked", 2)
+
+
+def test_orders_of_blocked_product_are_booked_later(new_shop, storage, store):
+    shop = new_shop(storage)
+    store.create_item(sku := new_sku(), 10)
+    present = rename(store, sku)
+    lamp = shop.product(11, sku)
+    shop.set_status(buy(shop, {lamp: 1}).order, "completed")
+    order, at_bank = buy(shop, {lamp: 2}).order, buy(shop, {lamp: 4}, gateway="bank")
+    shop.join()
+    at_bank.return_from_bank()
+    shop.set_status(order, "completed")
+    assert store.books(present) == (10, 0, 0)
+    shop.edit(lamp, sku=present)
+    expect(shop, lamp, shown=4, on_hand=8, committed=4)
+
+
+def test_hold_decides_as_soon_as_item_is_counted(north, store):
     store.create_item(sku := new_sku(), 0)
     store.ask("PATCH", f"/v1/skus/{sku}", {"track_stock": False})
-    lamp = north.product(3, sku)
-    buy(north, {lamp: 1})
-    assert (north.link(lamp), north.stock(lamp)) == ("refused", 2)
+    lamp = north.product(4, sku)
+    north.set_status(buy(north, {lamp: 1}).order, "completed")
+    assert north.stock(lamp) == 3
+    store.ask("PATCH", f"/v1/skus/{sku}", {"track_stock": True})
+    store.count(sku, 3)
+    assert store.sell_at_till(sku, 3)
+    assert not Customer(north, {lamp: 1}).pay().is_accepted
+    expect(north, lamp, shown=0, on_hand=0)
+
+
+def test_product_of_an_outage_is_not_sold_before_its_link(shop, store):
+    """Without WP-Cron, the first attempt after the outage links it."""
+    store.create_item(sku := new_sku(), 1)
+    with shop.gate.outage():
+        lamp = shop.product(5, sku)
+        customer = Customer(shop, {lamp: 1})
+        assert not customer.pay().is_accepted
+    assert not customer.pay().is_accepted
+    assert customer.pay().is_accepted
+    expect(shop, lamp, shown=0, on_hand=1, committed=1)

@@ -28,18 +28,22 @@ def test_removal_leaves_selling_shop(new_shop, storage, removal):
     assert shop.log("calls") == calls
 
 
-def test_deletion_leaves_only_name_of_shop(new_shop):
-    """Also while Pygmy is unreachable. The name is for the open order."""
+@pytest.mark.parametrize("removes_all", [False, True])
+def test_deletion_leaves_only_the_kept_tables(new_shop, removes_all):
+    """Also while Pygmy is unreachable."""
     shop = new_shop().join()
     lamp = shop.product(10)
     buy(shop, {lamp: 2})
+    shop.define(WC_REMOVE_ALL_DATA=removes_all)
     with shop.gate.outage():
         shop.wp(*REMOVALS["delete"])
     buy(shop, {lamp: 1})
     assert shop.stock(lamp) == 7
-    assert shop.sql("SHOW TABLES LIKE '%pygmy%'") == ""
-    options = shop.sql("SELECT option_name FROM wp_options WHERE option_name LIKE '%pygmy%'")
-    assert options == "pygmy_former_shop"
+    left = shop.sql(
+        "SHOW TABLES LIKE '%pygmy%'; "
+        "SELECT option_name FROM wp_options WHERE option_name LIKE '%pygmy%'"
+    ).split()
+    assert [name for name in left if removes_all or "pygmy_kept" not in name] == []
     assert not shop.php("return wp_next_scheduled('pygmy_tick');")
 
 

@@ -64,6 +64,23 @@ def test_checkout_comes_before_restore_is_noticed(own_store, new_shop):
     expect(shop, lamp, shown=5, on_hand=10, committed=5)
 
 
+def test_lost_item_is_asked_for_before_restore_is_noticed(own_store, new_shop):
+    """It is created again, unlike an item that the office has deleted."""
+    shop = new_shop().join()
+    own_store.back_up()
+    lamp, deleted = shop.product(10), shop.product(0)
+    own_store.call("DELETE", f"/v1/items/{own_store.item(deleted.sku)['id']}")
+    order = buy(shop, {lamp: 2}).order
+    shop.forget_marks()
+    own_store.restore()
+    shop.set_status(order, "completed")
+    shop.wp("pygmy", "run")
+    own_store.await_waiting_sales()
+    shop.tick()
+    expect(shop, lamp, shown=8, on_hand=8)
+    assert own_store.item(deleted.sku) is None
+
+
 @pytest.mark.parametrize(
     ("storage", "verdict", "left"), [("hpos", "shipped", 7), ("posts", "cancelled", 10)]
 )

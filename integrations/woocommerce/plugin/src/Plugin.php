@@ -44,6 +44,9 @@ final class Plugin
         }
         Sync\Disconnection::forget();
         Data\Schema::drop();
+        if (defined('WC_REMOVE_ALL_DATA') && WC_REMOVE_ALL_DATA === true) {
+            Sync\Reconnection::discard();
+        }
     }
 
     /** Orders may have changed while the plugin was not active. */
@@ -68,6 +71,7 @@ final class Plugin
         }
         add_action(Sync\Worker::HOOK, [Sync\Worker::class, 'tick']);
         Hooks\Checkout::register();
+        Hooks\UnlinkedProducts::register();
         Hooks\Payments::register();
         Hooks\OrderChanges::register();
         Hooks\ProductChanges::register();

@@ -61,13 +61,17 @@ final class Command
     public function preview(array $arguments, array $options): void
     {
         self::expect('preview');
-        self::attempt(static fn () => Connection::start(Settings::load()));
+        if (Settings::load()->isReturning) {
+            \WP_CLI::warning(PreviewView::returning());
+            return;
+        }
+        Products::markAll();
         self::work();
         $rows = [];
         foreach (['blocked', 'refused', 'known', 'new', 'no_sku'] as $state) {
             $rows = [...$rows, ...PreviewView::products($state, PHP_INT_MAX)];
         }
-        $fields = 'product_id,sku,state,shop_stock,open_units,pygmy_stock,new_stock,reason';
+        $fields = 'product_id,sku,state,shop_stock,open_units,item_title,pygmy_stock,new_stock,reason';
         \WP_CLI\Utils\format_items($options['format'] ?? 'table', $rows, $fields);
     }
 

@@ -55,9 +55,11 @@ final class Page
         } else {
             if ($settings->mode() !== 'off') {
                 $isWorking = self::showProgress($settings);
-                $settings->isConnected
-                    ? StatusView::show($settings)
-                    : PreviewView::show($isWorking);
+                match (true) {
+                    $settings->isConnected => StatusView::show($settings),
+                    $settings->isReturning => PreviewView::showReturning(),
+                    default => PreviewView::show($isWorking),
+                };
             }
             self::showForm($settings, $result['entered'] ?? []);
         }

@@ -14,13 +14,10 @@ final class PreviewView
     public static function products(string $state, int $limit): array
     {
         return Db::rows(
-            'SELECT product_id, state, sku, own_stock AS shop_stock, open_units,
-                number AS pygmy_stock, number - open_units + COALESCE((
-                    SELECT SUM(quantity - restocked) FROM {pygmy_earlier} earlier
-                    WHERE earlier.item = link.item AND is_open = 1
-                ), 0) AS new_stock, reason
-            FROM {pygmy_products} link WHERE state = ?
-            ORDER BY new_stock <=> own_stock, product_id LIMIT ?',
+            'SELECT product_id, state, sku, own_stock AS shop_stock, open_units, item_title,
+                number AS pygmy_stock, number - open_units AS new_stock, reason
+            FROM {pygmy_products} WHERE state = ?
+            ORDER BY number <=> own_stock + open_units, product_id LIMIT ?',
             $state,
             $limit,
         );
@@ -35,17 +32,6 @@ final class PreviewView
         ));
         if ($isWorking) {
             return;
-        }
-        $earlier = (int) Db::value(
-            'SELECT COUNT(DISTINCT order_id) FROM {pygmy_earlier} WHERE is_open = 1',
-        );
-        if ($earlier > 0) {
-            /* translators: %d: number of orders */
-            $text = __(
-                'Open orders that Pygmy has from an earlier connection: %d. They are not subtracted again, unless their shelf was counted since Disconnect.',
-                'pygmy-for-woocommerce',
-            );
-            Html::paragraph(sprintf($text, $earlier));
         }
         $sections = [
             'blocked' => [
@@ -95,6 +81,27 @@ final class PreviewView
             self::showTable($state);
             StatusView::noteHiddenRows($counts[$state]);
         }
+        self::showButton();
+    }
+
+    /** What a shop reads in place of the preview if it has been connected to this store before. */
+    public static function returning(): string
+    {
+        return __(
+            'This shop has been connected to this store before, and goes on where it has stopped. Pygmy books all that has happened to its orders in between, and no order twice. The products then get Pygmy’s numbers, and the status lists those that have differed.',
+            'pygmy-for-woocommerce',
+        );
+    }
+
+    public static function showReturning(): void
+    {
+        Html::heading(__('Preview', 'pygmy-for-woocommerce'));
+        Html::paragraph(self::returning());
+        self::showButton();
+    }
+
+    private static function showButton(): void
+    {
         Html::print(Html::button(
             'adopt',
             __('Share the stock', 'pygmy-for-woocommerce'),
@@ -111,6 +118,7 @@ final class PreviewView
             ...(
                 $state === 'known'
                     ? [
+                        'item_title' => __('Item in Pygmy', 'pygmy-for-woocommerce'),
                         'pygmy_stock' => __('Available in Pygmy', 'pygmy-for-woocommerce'),
                         'new_stock' => __('Afterwards', 'pygmy-for-woocommerce'),
                     ]

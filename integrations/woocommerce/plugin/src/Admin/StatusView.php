@@ -75,7 +75,10 @@ final class StatusView
                 array_slice(Status::latePayments(), 0, Page::ROWS),
             ),
         );
-        $waits = __('It is sent as soon as Pygmy answers.', 'pygmy-for-woocommerce');
+        $waits = __(
+            'It is sent by the background work, as soon as that reaches Pygmy.',
+            'pygmy-for-woocommerce',
+        );
         self::section(
             __('Waiting reports', 'pygmy-for-woocommerce'),
             array_map(static fn ($row): array => [
@@ -138,9 +141,9 @@ final class StatusView
         self::section(
             __('Products that cannot be sold', 'pygmy-for-woocommerce'),
             $unshared['blocked'],
-            count(Products::blocked()),
+            count(Products::states(['blocked'])),
             __(
-                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause.',
+                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause. Do that soon, because only then does Pygmy subtract their open orders.',
                 'pygmy-for-woocommerce',
             ),
         );

@@ -69,14 +69,6 @@ final class Report
         return array_filter($totals, static fn (array $units): bool => $units['quantity'] > 0);
     }
 
-    /** @param list<Reported> $lines */
-    public static function isUnshipped(array $lines): bool
-    {
-        return (
-            array_sum(array_column($lines, 'quantity')) > array_sum(array_column($lines, 'shipped'))
-        );
-    }
-
     /**
      * The units of each SKU that are committed and that have left, however they got there.
      *

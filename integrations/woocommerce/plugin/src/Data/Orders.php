@@ -11,7 +11,8 @@ namespace Pygmy\Woo\Data;
  * Pygmy and is noticed. `hold` is `none`, `asked`, `granted`, or `void` if it is to be released.
  * `planned` is the newest report, `is_unsent` until Pygmy has answered with `booked`, and `seen_at`
  * is when Pygmy has last shown the order. An order with a `pause` is not reported, and one that
- * `is_removed` has been on its way to the trash or to its deletion.
+ * `is_removed` has been on its way to the trash or to its deletion. While the report with
+ * `closed_revision` is unsent, Pygmy has the order as shipped, because the shop is disconnecting.
  */
 final class Orders
 {
@@ -20,6 +21,8 @@ final class Orders
     public const NO_ANSWER = 'no_answer';
     public const LATER_STATE = 'later_state';
     public const LATE = [self::NO_UNITS, self::NO_ANSWER];
+    /** Matches `planned` with unshipped units. Each other line is a parcel or a return. */
+    public const UNSHIPPED = '%"shipped":0,"restocked":0%';
 
     public static function find(int $id): ?\stdClass
     {
@@ -27,59 +30,38 @@ final class Orders
     }
 
     /**
-     * Makes an order due. Its reference begins with its name, and ends at random, because each
-     * connection and each restore of the shop reports it anew.
+     * Makes orders due. A restored shop uses its numbers again, so a reference ends at random.
+     *
+     * @param array<int, int> $changes the time of each order's change
      */
-    public static function mark(int $id, string $shop, ?int $changedAt = null): void
+    public static function mark(array $changes, string $shop): void
     {
         $now = time();
-        Db::run(
-            'INSERT INTO {pygmy_orders} (order_id, reference, created_at, marked_at, due_at)
-            VALUES (?, ?, ?, ?, ?)
-            ON DUPLICATE KEY UPDATE marked_at = VALUES(marked_at), due_at = VALUES(due_at)',
-            $id,
-            "{$shop}:" . self::name($id, ShopOrders::key($id)) . bin2hex(random_bytes(3)),
-            $now,
-            $changedAt ?? $now,
-            $now,
-        );
-    }
-
-    /**
-     * The shop's orders that these references of any connection mean.
-     *
-     * @param list<string> $references
-     * @return array<string, \stdClass> by reference, with `id` and `is_closed`
-     */
-    public static function recognize(array $references): array
-    {
-        $ids = [];
-        foreach ($references as $reference) {
-            if (preg_match('/:(\d{1,18})-\w+-\w+$/', $reference, $parts)) {
-                $ids[$reference] = (int) $parts[1];
-            }
+        $rows = [];
+        foreach ($changes as $id => $changedAt) {
+            $rows[] = [$id, "{$shop}:{$id}-" . bin2hex(random_bytes(4)), $now, $changedAt, $now];
         }
-        $orders = ShopOrders::keys(array_values($ids));
-        $recognized = [];
-        foreach ($ids as $reference => $id) {
-            $key = $orders[$id]->order_key ?? '';
-            if ($key !== '' && str_contains($reference, ':' . self::name($id, $key))) {
-                $recognized[$reference] = $orders[$id];
-            }
+        if ($rows !== []) {
+            $values = implode(',', array_fill(0, count($rows), '(?)'));
+            Db::run(
+                "INSERT INTO {pygmy_orders} (order_id, reference, created_at, marked_at, due_at)
+                VALUES {$values}
+                ON DUPLICATE KEY UPDATE marked_at = VALUES(marked_at), due_at = VALUES(due_at)",
+                ...$rows,
+            );
         }
-        return $recognized;
     }
 
     /** @return list<int> the orders that hold or commit units in Pygmy, or are still to be sent */
     public static function unfinished(): array
     {
-        // Only a line of unshipped units has nothing shipped and nothing restocked.
         return Db::ids(
-            "SELECT order_id FROM {pygmy_orders} WHERE pause <> ?
+            "SELECT order_id FROM {pygmy_orders}
+            WHERE pause <> ? AND NOT (is_unsent = 1 AND closed_revision = revision)
                 AND (is_unsent = 1 OR (hold <> 'none' AND held_until > ?) OR planned LIKE ?)",
             self::LATER_STATE,
             time(),
-            '%"shipped":0,"restocked":0%',
+            self::UNSHIPPED,
         );
     }
 
@@ -121,14 +103,5 @@ final class Orders
     public static function path(string $reference): string
     {
         return '/v1/channel-orders/' . rawurlencode($reference);
-    }
-
-    /**
-     * A restored shop uses its numbers again, but not its orders' keys. A key opens its order's
-     * pages, so only a hash of it leaves the shop.
-     */
-    private static function name(int $id, string $key): string
-    {
-        return "{$id}-" . substr(hash('sha256', $key), 0, 6) . '-';
     }
 }

@@ -7,9 +7,10 @@ namespace Pygmy\Woo\Data;
 /**
  * The table of the products and variations that manage their own stock.
  *
- * A product is `unseen` at first, and then `no_sku`, `new` or `known`. With a `reason` against its
- * link, it is `blocked` if others may sell its goods, and otherwise `refused`. In a connected shop,
- * `new` and `known` become `booking` while their open orders are reported, and then `shared`.
+ * A product is `unseen` at first, or `pending` if a connected shop has saved it with a SKU. It then
+ * becomes `no_sku`, `new` or `known`. With a `reason` against its link, it is `blocked` if others
+ * may sell its goods, and otherwise `refused`. In a connected shop, `new` and `known` become
+ * `booking` while their open orders are reported, and then `shared`.
  *
  * `sku` is `own_sku` in Pygmy's capitals. `own_stock` and `open_units` are the shop's numbers at
  * the link, and `last_old_line` is the newest line of any order. `is_absent` says that the item
@@ -34,7 +35,7 @@ final class Products
     }
 
     /** Marks a product with its variations, and returns those that manage stock or once did. */
-    public static function mark(int $id): array
+    public static function mark(int $id, bool $isConnected): array
     {
         $variations = "SELECT ID FROM {posts} WHERE post_parent = ?
             AND post_type = 'product_variation'";
@@ -46,7 +47,13 @@ final class Products
             $family,
             $family,
         );
-        self::markEach($ids);
+        $withSku = Db::ids(
+            "SELECT post_id FROM {postmeta}
+            WHERE post_id IN (?) AND meta_key = '_sku' AND TRIM(meta_value) <> ''",
+            $isConnected ? $ids : [],
+        );
+        self::markEach($withSku, 'pending');
+        self::markEach(array_values(array_diff($ids, $withSku)));
         return $ids;
     }
 
@@ -61,16 +68,19 @@ final class Products
         array_map(self::markEach(...), array_chunk($unseen, 1000));
     }
 
-    /** @return array<int, int> the products that a connected shop does not sell, by themselves */
-    public static function blocked(): array
+    /**
+     * @param list<string> $states
+     * @return array<int, string> the state of each product that has one of these
+     */
+    public static function states(array $states): array
     {
-        $ids = Db::ids("SELECT product_id FROM {pygmy_products} WHERE state = 'blocked'");
-        return array_combine($ids, $ids);
+        $statement = 'SELECT product_id, state FROM {pygmy_products} WHERE state IN (?)';
+        return array_column(Db::rows($statement, $states), 'state', 'product_id');
     }
 
     public static function markBlocked(int $limit): void
     {
-        $ids = self::blocked();
+        $ids = array_keys(self::states(['blocked']));
         shuffle($ids);
         self::markEach(array_slice($ids, 0, $limit));
     }
@@ -83,6 +93,11 @@ final class Products
             self::STALE,
             $ids,
         );
+    }
+
+    public static function markCompared(): void
+    {
+        Db::run("UPDATE {pygmy_products} SET stale = ? WHERE state = 'shared'", self::COMPARED);
     }
 
     /** The shop's present number. */
@@ -116,14 +131,15 @@ final class Products
     }
 
     /** @param list<int> $ids */
-    private static function markEach(array $ids): void
+    private static function markEach(array $ids, string $state = 'unseen'): void
     {
         if ($ids !== []) {
-            $values = implode(',', array_fill(0, count($ids), '(?, ' . self::CHANGED . ')'));
+            $values = implode(',', array_fill(0, count($ids), '(?)'));
             Db::run(
-                "INSERT INTO {pygmy_products} (product_id, due) VALUES {$values}
-                ON DUPLICATE KEY UPDATE due = VALUES(due)",
-                ...$ids,
+                "INSERT INTO {pygmy_products} (product_id, due, state) VALUES {$values}
+                ON DUPLICATE KEY UPDATE due = VALUES(due),
+                    state = IF(state IN ('unseen', 'no_sku', 'refused'), VALUES(state), state)",
+                ...array_map(static fn (int $id): array => [$id, self::CHANGED, $state], $ids),
             );
         }
     }

@@ -4,7 +4,10 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Data;
 
-/** The plugin's tables. All times are seconds since 1970. */
+/**
+ * The plugin's tables. Those of an ended connection are named `pygmy_kept_…`. All times are seconds
+ * since 1970.
+ */
 final class Schema
 {
     public const OPTION = 'pygmy_schema';
@@ -16,6 +19,7 @@ final class Schema
             state varchar(16) NOT NULL DEFAULT 'unseen',
             sku varchar(191) NOT NULL DEFAULT '',
             own_sku varchar(191) NOT NULL DEFAULT '',
+            item_title text NULL,
             reason text NULL,
             item bigint unsigned NOT NULL DEFAULT 0,
             own_stock bigint NOT NULL DEFAULT 0,
@@ -29,15 +33,14 @@ final class Schema
             due tinyint NOT NULL DEFAULT 0,
             stale tinyint NOT NULL DEFAULT 0,
             KEY (state), KEY (sku), KEY (item), KEY (is_absent), KEY (due), KEY (stale)",
-        // The lines that reports have, so that a renamed or deleted product keeps its sale. A
-        // line has an `adopted_item` if it was open when its product was linked to that item.
+        // The lines that reports have, so that a renamed or deleted product keeps its sale. The
+        // lines of a blocked product have no SKU yet.
         'lines' => '
             line_id bigint unsigned NOT NULL PRIMARY KEY,
             order_id bigint unsigned NOT NULL,
             sold_id bigint unsigned NOT NULL,
             product_id bigint unsigned NOT NULL,
             sku varchar(191) NOT NULL,
-            adopted_item bigint unsigned NOT NULL,
             KEY (order_id), KEY (product_id)',
         // `Orders` describes the columns.
         'orders' => "
@@ -50,6 +53,7 @@ final class Schema
             held_until bigint NOT NULL DEFAULT 0,
             planned mediumtext NULL,
             planned_revision bigint NOT NULL DEFAULT 0,
+            closed_revision bigint NOT NULL DEFAULT 0,
             booked mediumtext NULL,
             is_unsent tinyint NOT NULL DEFAULT 0,
             pause varchar(16) NOT NULL DEFAULT '',
@@ -71,19 +75,6 @@ final class Schema
             attempts int NOT NULL DEFAULT 0,
             due_at bigint NULL,
             KEY (due_at)',
-        // The lines that Pygmy has from an earlier connection, until they are settled.
-        'earlier' => '
-            reference varchar(191) NOT NULL,
-            item bigint unsigned NOT NULL,
-            order_id bigint unsigned NOT NULL,
-            revision bigint NOT NULL,
-            is_open tinyint NOT NULL,
-            sku varchar(191) NOT NULL,
-            quantity bigint NOT NULL,
-            shipped bigint NOT NULL,
-            restocked bigint NOT NULL,
-            due_at bigint NOT NULL DEFAULT 0,
-            PRIMARY KEY (reference, item), KEY (item), KEY (due_at)',
         'findings' => '
             kind varchar(16) NOT NULL,
             subject varchar(160) NOT NULL,
@@ -114,9 +105,54 @@ final class Schema
 
     public static function drop(): void
     {
-        foreach (array_keys(self::TABLES) as $name) {
-            Db::run("DROP TABLE IF EXISTS {pygmy_{$name}}");
-        }
+        self::dropAll('pygmy');
         delete_option(self::OPTION);
+    }
+
+    /** Keeps the present tables, and puts empty ones in their place. */
+    public static function setAside(): void
+    {
+        self::dropAll('pygmy_spare');
+        foreach (array_keys(self::TABLES) as $name) {
+            Db::run("CREATE TABLE {pygmy_spare_{$name}} LIKE {pygmy_{$name}}");
+        }
+        self::exchange('pygmy_spare', 'pygmy_kept');
+    }
+
+    public static function bringBack(): void
+    {
+        if (self::hasKept()) {
+            self::exchange('pygmy_kept', 'pygmy_spare');
+            self::dropAll('pygmy_spare');
+        }
+    }
+
+    public static function hasKept(): bool
+    {
+        return Db::row("SHOW TABLES LIKE '{pygmy_kept_orders}'") !== null;
+    }
+
+    public static function dropKept(): void
+    {
+        self::dropAll('pygmy_kept');
+    }
+
+    /** One statement, so that no request misses a table. */
+    private static function exchange(string $incoming, string $outgoing): void
+    {
+        self::dropAll($outgoing);
+        $moves = [];
+        foreach (array_keys(self::TABLES) as $name) {
+            $moves[] = "{pygmy_{$name}} TO {{$outgoing}_{$name}}";
+            $moves[] = "{{$incoming}_{$name}} TO {pygmy_{$name}}";
+        }
+        Db::run('RENAME TABLE ' . implode(', ', $moves));
+    }
+
+    private static function dropAll(string $prefix): void
+    {
+        foreach (array_keys(self::TABLES) as $name) {
+            Db::run("DROP TABLE IF EXISTS {{$prefix}_{$name}}");
+        }
     }
 }

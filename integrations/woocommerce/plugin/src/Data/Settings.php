@@ -15,6 +15,7 @@ final class Settings
      * @param string $shop the token's channel, with which each reference begins
      * @param bool $isSellingOn whether checkouts go on without a hold during an outage
      * @param bool $isConnected false during the preview
+     * @param bool $isReturning whether the shop has been connected to this store before
      */
     public function __construct(
         public array $addresses = [],
@@ -27,6 +28,7 @@ final class Settings
         public string $relaySecret = '',
         public string $site = '',
         public int $tokenExpiresAt = 0,
+        public bool $isReturning = false,
     ) {
     }
 

@@ -33,7 +33,7 @@ final class ShopOrders
             AS product_id,
         reduced.meta_value AS reduced";
 
-    /** With `status`, and the `phase` that it means. */
+    /** With `status`, the `phase` that it means, and `completedAt` if it has that status. */
     public static function state(int $id): \stdClass
     {
         $row = Db::row(
@@ -53,7 +53,15 @@ final class ShopOrders
         $isReduced = !empty($row->reduced);
         $phase = Phase::of($status, $isReduced, !empty($row->completed));
         $phase = Phase::from(apply_filters('pygmy_order_phase', $phase->value, $status, $id));
-        return (object) ['status' => $status, 'phase' => $phase, 'isReduced' => $isReduced];
+        $completed = $status === 'completed' && !empty($row->completed) ? $row->completed : null;
+        return (object) [
+            'status' => $status,
+            'phase' => $phase,
+            'isReduced' => $isReduced,
+            'completedAt' => $completed === null
+                ? null
+                : wc_string_to_timestamp(is_numeric($completed) ? "@{$completed}" : $completed),
+        ];
     }
 
     /**
@@ -105,6 +113,9 @@ final class ShopOrders
                     self::note($row, $row->sku);
                 }
             }
+            if ($row->sku === '') {
+                continue;
+            }
             $lines[] = new Line(
                 $row->sku,
                 self::units($row),
@@ -154,52 +165,24 @@ final class ShopOrders
     }
 
     /** Puts a line with `line_id`, `order_id`, `sold_id` and `product_id` into the reports. */
-    public static function note(\stdClass $line, string $sku, int $adoptedItem = 0): void
+    public static function note(\stdClass $line, string $sku): void
     {
         Db::run(
-            'REPLACE INTO {pygmy_lines} (line_id, order_id, sold_id, product_id, sku, adopted_item)
-            VALUES (?, ?, ?, ?, ?, ?)',
+            'REPLACE INTO {pygmy_lines} (line_id, order_id, sold_id, product_id, sku)
+            VALUES (?, ?, ?, ?, ?)',
             $line->line_id,
             $line->order_id,
             $line->sold_id,
             $line->product_id,
             $sku,
-            $adoptedItem,
         );
-    }
-
-    /**
-     * @param list<int> $ids
-     * @return array<int, \stdClass> by ID, with `id`, `order_key` and `is_closed`
-     */
-    public static function keys(array $ids): array
-    {
-        $statement = self::hasOwnTables()
-            ? "SELECT orders.id, order_key, status IN (?) AS is_closed FROM {wc_orders} orders
-                LEFT JOIN {wc_order_operational_data} ON order_id = orders.id
-                WHERE type = 'shop_order' AND orders.id IN (?)"
-            : "SELECT ID AS id, meta_value AS order_key, post_status IN (?) AS is_closed FROM {posts}
-                LEFT JOIN {postmeta} ON post_id = ID AND meta_key = '_order_key'
-                WHERE post_type = 'shop_order' AND ID IN (?)";
-        return array_column(Db::rows($statement, self::CLOSED, $ids), null, 'id');
-    }
-
-    /** With orders as posts, WooCommerce gives a clerk's new order its key only after its lines. */
-    public static function key(int $id): string
-    {
-        $order = self::keys([$id])[$id] ?? null;
-        if ($order !== null && empty($order->order_key) && !self::hasOwnTables()) {
-            $order->order_key = wc_generate_order_key();
-            update_post_meta($id, '_order_key', $order->order_key);
-        }
-        return $order->order_key ?? '';
     }
 
     /** @param list<int> $ids */
     public static function isAnyOpen(array $ids): bool
     {
-        foreach (self::keys($ids) as $id => $order) {
-            if (!$order->is_closed && self::state($id)->phase === Phase::Open) {
+        foreach ($ids as $id) {
+            if (self::state($id)->phase === Phase::Open) {
                 return true;
             }
         }
@@ -234,15 +217,16 @@ final class ShopOrders
         return Db::ids($statement, $ids);
     }
 
-    /** @return array<int, int> the time of each order's last change */
-    public static function changedSince(int $time): array
+    /** @return array<int, int> the time of each order's last change, in the sequence of the IDs */
+    public static function changedSince(int $time, int $afterId, int $limit): array
     {
         $statement = self::hasOwnTables()
             ? "SELECT id, date_updated_gmt AS changed_at FROM {wc_orders}
-                WHERE type = 'shop_order' AND date_updated_gmt >= ?"
+                WHERE type = 'shop_order' AND date_updated_gmt >= ? AND id > ? ORDER BY id LIMIT ?"
             : "SELECT ID AS id, post_modified_gmt AS changed_at FROM {posts}
-                WHERE post_type = 'shop_order' AND post_modified_gmt >= ?";
-        $rows = Db::rows($statement, gmdate('Y-m-d H:i:s', $time));
+                WHERE post_type = 'shop_order' AND post_modified_gmt >= ?
+                    AND ID > ? ORDER BY ID LIMIT ?";
+        $rows = Db::rows($statement, gmdate('Y-m-d H:i:s', $time), $afterId, $limit);
         return array_map(strtotime(...), array_column($rows, 'changed_at', 'id'));
     }
 

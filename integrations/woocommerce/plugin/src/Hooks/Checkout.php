@@ -8,20 +8,16 @@ use Automattic\WooCommerce\StoreApi\Exceptions\RouteException;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Line;
 use Pygmy\Woo\Core\Refused;
-use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Holds;
 
 // phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- `refusal` escapes them.
 
-/** Asks for the hold before each way to pay, and keeps blocked products from being sold. */
+/** Asks for the hold before each way to pay. */
 final class Checkout
 {
     /** WooCommerce checks its own stock at priority 10. */
     private const PRIORITY = 20;
-
-    /** @var array<int, int>|null read once in a request */
-    private static ?array $blocked = null;
 
     public static function register(): void
     {
@@ -31,41 +27,6 @@ final class Checkout
         $storeApi = 'woocommerce_store_api_checkout_order_processed';
         add_action($storeApi, self::holdInStoreApi(...), self::PRIORITY);
         add_action('woocommerce_before_pay_action', self::holdOnPayPage(...), self::PRIORITY);
-        add_filter(
-            'woocommerce_product_is_in_stock',
-            Request::guarded(self::isInStock(...)),
-            10,
-            2,
-        );
-    }
-
-    private static function isInStock(mixed $isInStock, mixed $product): mixed
-    {
-        return $product instanceof \WC_Product && self::isBlocked($product) ? false : $isInStock;
-    }
-
-    /** Its own stock could be the units that another system sells through Pygmy. */
-    private static function isBlocked(\WC_Product $product): bool
-    {
-        self::$blocked ??= Settings::load()->isConnected ? Products::blocked() : [];
-        return self::$blocked !== [] && isset(self::$blocked[$product->get_stock_managed_by_id()]);
-    }
-
-    /** The message for an order with a blocked product. Not each way to pay checks a cart. */
-    private static function blockedLine(\WC_Order $order): ?string
-    {
-        foreach ($order->get_items() as $item) {
-            $product = $item->get_product();
-            if ($product && self::isBlocked($product)) {
-                /* translators: %s: name of a product */
-                $text = __(
-                    'Sorry, “%s” cannot be ordered right now. You have not been charged.',
-                    'pygmy-for-woocommerce',
-                );
-                return esc_html(sprintf($text, wp_strip_all_tags($product->get_name())));
-            }
-        }
-        return null;
     }
 
     private static function holdOrThrow(\WC_Order $order): void
@@ -99,8 +60,13 @@ final class Checkout
         );
         $lines = [];
         try {
-            if ($message = self::blockedLine($order)) {
-                return $message;
+            if ($product = UnlinkedProducts::find($order)) {
+                /* translators: %s: name of a product */
+                $text = __(
+                    'Sorry, “%s” cannot be ordered right now. You have not been charged.',
+                    'pygmy-for-woocommerce',
+                );
+                return esc_html(sprintf($text, wp_strip_all_tags($product->get_name())));
             }
             $lines = Holds::lines($order);
             if ($lines === []) {

@@ -39,7 +39,7 @@ final class Request
     {
         if (time() >= ((self::$orders[$id] ?? 0) + self::MARK_AGAIN_S)) {
             // This request may have begun before the shop was connected.
-            Orders::mark($id, Settings::load()->shop ?: Settings::reload()->shop);
+            Orders::mark([$id => time()], Settings::load()->shop ?: Settings::reload()->shop);
             self::$orders[$id] = time();
         }
     }
@@ -55,7 +55,7 @@ final class Request
 
     public static function markProduct(int $id): void
     {
-        $ids = Products::mark($id);
+        $ids = Products::mark($id, Settings::load()->isConnected);
         self::$changedProducts += array_combine($ids, $ids);
     }
 

@@ -92,8 +92,9 @@ final class Comparison
             }
         }
         Db::run('UPDATE {pygmy_orders} SET seen_at = ? WHERE order_id IN (?)', time(), $seen);
-        foreach (Reconnection::notice($theirs) as $order) {
-            if (Report::isUnshipped($order['lines'])) {
+        foreach ($theirs as $order) {
+            $isOpen = static fn (array $units): bool => $units['quantity'] > $units['shipped'];
+            if (array_filter(Report::totals($order['lines']), $isOpen) !== []) {
                 Findings::LostOrder->note(
                     $order['reference'],
                     Conflicts::describe($order['lines']),
@@ -114,7 +115,7 @@ final class Comparison
         Findings::Edit->removeBefore(time() - WEEK_IN_SECONDS);
         self::markUnnoticed((int) Progress::ComparedAt->get() - self::OVERLAP_S);
         Products::markAll();
-        Db::run("UPDATE {pygmy_products} SET stale = ? WHERE state = 'shared'", Products::COMPARED);
+        Products::markCompared();
         Progress::ComparedAt->set($startedAt);
         Progress::Comparison->clear();
     }
@@ -123,18 +124,17 @@ final class Comparison
     private static function markUnnoticed(int $since): void
     {
         $shop = Settings::load()->shop;
-        foreach (array_chunk(ShopOrders::changedSince($since), self::PAGE, true) as $changes) {
+        $after = 0;
+        while ($changes = ShopOrders::changedSince($since, $after, self::PAGE)) {
+            $after = array_key_last($changes);
             $statement = 'SELECT order_id, marked_at FROM {pygmy_orders} WHERE order_id IN (?)';
             $marks = array_column(
                 Db::rows($statement, array_keys($changes)),
                 'marked_at',
                 'order_id',
             );
-            foreach ($changes as $id => $changedAt) {
-                if ($changedAt >= ($marks[$id] ?? 0)) {
-                    Orders::mark($id, $shop, $changedAt);
-                }
-            }
+            $isUnnoticed = static fn (int $at, int $id): bool => $at >= ($marks[$id] ?? 0);
+            Orders::mark(array_filter($changes, $isUnnoticed, ARRAY_FILTER_USE_BOTH), $shop);
         }
     }
 }

@@ -8,8 +8,6 @@ use Pygmy\Woo\Core\Client;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Core\Signature;
-use Pygmy\Woo\Data\Db;
-use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
 use Pygmy\Woo\Data\Settings;
@@ -54,38 +52,33 @@ final class Connection
         }
         $settings->site = Settings::thisSite();
         $settings->relaySecret = $settings->relaySecret ?: Signature::newSecret();
-        $settings->isConnected ? $settings->save() : self::start($settings);
-    }
-
-    /** Saves the settings, and lets the background work look at all orders and products again. */
-    public static function start(Settings $settings): void
-    {
-        // A worker with the old settings would take the marks, and go on from its position.
-        Worker::whileIdle(static function () use ($settings): void {
-            Progress::OrdersSince->clear();
-            Findings::LostOrder->removeBefore(PHP_INT_MAX);
-            Db::run('DELETE FROM {pygmy_earlier}');
+        $settings->save();
+        if (!$settings->isConnected && !$settings->isReturning) {
             Products::markAll();
-            $settings->save();
-        });
+        }
     }
 
     /** From now on, the background work links the products. */
     public static function adopt(): void
     {
-        $settings = Settings::load();
-        if ($settings->mode() === 'off') {
+        if (Settings::load()->mode() === 'off') {
             throw new \DomainException(__(
                 'Enter the address and the token first.',
                 'pygmy-for-woocommerce',
             ));
         }
-        if (!$settings->isConnected) {
-            Progress::ComparedAt->set(time());
-            Progress::TickedAt->set(time());
+        // A worker of the preview would take the marks without linking their products.
+        Worker::whileIdle(static function (): void {
+            $settings = Settings::reload();
+            if (!$settings->isConnected) {
+                Progress::TickedAt->set(time());
+                $settings->isReturning ? Reconnection::resume() : Progress::ComparedAt->set(time());
+            }
+            Products::markAll();
             $settings->isConnected = true;
-        }
-        self::start($settings);
+            $settings->save();
+            Reconnection::discard();
+        });
     }
 
     /** This site is the live shop, at a new address or in a new database. */
@@ -222,11 +215,25 @@ final class Connection
                 'pygmy-for-woocommerce',
             ));
         }
-        $former = $settings->isConnected ? null : Disconnection::formerName($stores[0]);
-        if ($former !== null && $former !== $settings->shop) {
+        if (!$settings->isConnected) {
+            self::recognize($settings, $client, $stores[0]);
+        }
+    }
+
+    /** Finds out whether the shop has been connected to this store before. */
+    private static function recognize(Settings $settings, Client $client, string $clusterId): void
+    {
+        $settings->isReturning = Reconnection::isPossible(
+            $client,
+            $settings->shop,
+            $clusterId,
+            self::TEST_S,
+        );
+        $former = $settings->isReturning ? null : Reconnection::nameOfOpenOrders($clusterId);
+        if ($former !== null) {
             /* translators: 1: name of a shop, 2: former name of this shop */
             $text = __(
-                'This token is for the shop %1$s, but Pygmy has this shop’s open orders under the name %2$s, and would subtract them twice. Create a token with “--channel %2$s”.',
+                'This token is for the shop %1$s, but Pygmy has this shop’s open orders under the name %2$s, and would subtract them twice. Create a token with “--channel %2$s”. If this site is a second shop that has begun as a copy, delete the copied orders instead.',
                 'pygmy-for-woocommerce',
             );
             throw new \DomainException(sprintf($text, $settings->shop, $former));

@@ -26,7 +26,7 @@ final class Edits
     /**
      * Returns the reason if Pygmy refuses the edit. During an outage, the edit is booked later.
      *
-     * @param 'correction'|'returned' $reason
+     * @param 'correction'|'returned'|'received' $reason
      */
     public static function book(\stdClass $product, int $delta, string $reason): ?string
     {

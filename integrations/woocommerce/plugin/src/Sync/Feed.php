@@ -40,7 +40,7 @@ final class Feed
     /** Pygmy books none of these twice, so all are sent that it may have lost. */
     private static function bookAgain(): void
     {
-        Db::run('UPDATE {pygmy_products} SET is_absent = 1 WHERE is_creator = 1 AND item > 0');
+        Db::run('UPDATE {pygmy_products} SET is_absent = 1 WHERE is_creator = 1');
         Db::run('UPDATE {pygmy_edits} SET due_at = made_at, attempts = 0');
         Db::run('UPDATE {pygmy_orders} SET held_until = 0 WHERE held_until > ?', time());
         Comparison::start();

@@ -59,7 +59,7 @@ final class Holds
     {
         $id = $order->get_id();
         $wasLive = self::isLive($order, $lines);
-        Orders::mark($id, Settings::load()->shop);
+        Orders::mark([$id => time()], Settings::load()->shop);
         try {
             try {
                 self::ask($order, $lines, $wasLive);

@@ -57,7 +57,6 @@ final class Links
             $statement = "UPDATE {pygmy_products} SET state = 'shared', stale = ?
                 WHERE product_id IN (?)";
             Db::run($statement, Products::COMPARED, $ids);
-            Reconnection::wake($ids);
         }
         return true;
     }
@@ -89,6 +88,7 @@ final class Links
         }
         $remove = 'DELETE FROM {pygmy_products} WHERE product_id IN (?) AND due = ?';
         Db::run($remove, $gone, Products::EXAMINED);
+        Db::run("DELETE FROM {pygmy_lines} WHERE product_id IN (?) AND sku = ''", $gone);
         $busy = $undecided === [] ? [] : self::decide($undecided);
         $done = array_values(array_diff($ids, $busy));
         Db::run($setDue, 0, $done, Products::EXAMINED);
@@ -126,6 +126,7 @@ final class Links
             $sku = $matches->spelling($product->shop_sku);
             $product->new_sku = $sku;
             $product->line = $matches->line($sku);
+            $product->item_title = $matches->title($sku);
             $product->objection = $sku === '' ? null : $matches->objection($id, $sku);
             $product->is_contested = $matches->isContested($id, $sku);
             if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
@@ -207,13 +208,14 @@ final class Links
         $isCreated = $state === 'booking' && $product->line === null;
         Db::run(
             'UPDATE {pygmy_products} SET state = ?, sku = ?, own_sku = ?, reason = ?, item = ?,
-                number = ?, own_stock = ?, open_units = ?, last_old_line = ?, is_creator = ?,
-                is_absent = ? WHERE product_id = ?',
+                item_title = ?, number = ?, own_stock = ?, open_units = ?, last_old_line = ?,
+                is_creator = ?, is_absent = ? WHERE product_id = ?',
             $state,
             mb_substr($product->new_sku, 0, 191),
             mb_substr($product->shop_sku, 0, 191),
             $product->objection,
             $product->line['item'] ?? 0,
+            $product->item_title,
             $product->line === null ? null : Stock::number($product->line),
             (int) $stock,
             (int) ceil(array_sum(array_column($openLines, 'reduced'))),
@@ -222,9 +224,40 @@ final class Links
             $isCreated,
             $product->product_id,
         );
-        foreach ($state === 'booking' ? $openLines : [] as $line) {
-            ShopOrders::note($line, $product->new_sku, $product->line['item'] ?? 0);
-            Orders::mark((int) $line->order_id, $settings->shop);
+        if ($product->state === 'blocked' && $state !== 'blocked') {
+            self::unblock($product, $state === 'booking');
         }
+        if ($settings->isConnected && in_array($state, ['blocked', 'booking'], true)) {
+            foreach ($openLines as $line) {
+                ShopOrders::note($line, $state === 'blocked' ? '' : $product->new_sku);
+            }
+        }
+        if ($state === 'booking') {
+            self::markOrders(array_column($openLines, 'order_id'));
+        }
+    }
+
+    /**
+     * If the product turns out to be the item that was in doubt, that item's number lacks even the
+     * orders that were shipped meanwhile.
+     */
+    private static function unblock(\stdClass $product, bool $isLinked): void
+    {
+        $id = $product->product_id;
+        $lines = "FROM {pygmy_lines} WHERE product_id = ? AND sku = ''";
+        $item = $product->line['item'] ?? null;
+        if (!$isLinked || $item === null || !in_array((int) $product->item, [0, $item], true)) {
+            Db::run("DELETE {$lines}", $id);
+            return;
+        }
+        self::markOrders(Db::ids("SELECT order_id {$lines}", $id));
+        $statement = "UPDATE {pygmy_lines} SET sku = ? WHERE product_id = ? AND sku = ''";
+        Db::run($statement, $product->new_sku, $id);
+    }
+
+    /** @param list<int|string> $ids */
+    private static function markOrders(array $ids): void
+    {
+        Orders::mark(array_fill_keys($ids, time()), Settings::load()->shop);
     }
 }

@@ -15,8 +15,10 @@ final class Matches
     private array $lines = [];
     /** @var array<array-key, list<string>> Pygmy's texts for the SKUs that it has in other capitals */
     private array $otherCapitals = [];
-    /** @var array<array-key, true> the SKUs that are the present one of their item */
-    private array $exact = [];
+    /** @var array<array-key, array<string, mixed>> the items of these lines, by their present SKUs */
+    private array $bySku = [];
+    /** @var array<int, array<string, mixed>> the items that other texts mean */
+    private array $byNumber = [];
     /** @var array<array-key, int> the product that has each item, or each SKU without an item */
     private array $taken = [];
 
@@ -27,7 +29,7 @@ final class Matches
         $this->read(array_merge(...array_values($this->otherCapitals)));
         foreach (Client::skuQueries(array_column($this->lines, 'sku')) as $query) {
             foreach (Store::read('/v1/items', "skus={$query}")['items'] as $item) {
-                $this->exact[$item['sku']] = true;
+                $this->bySku[$item['sku']] = $item;
             }
         }
         $links = Db::rows(
@@ -44,13 +46,17 @@ final class Matches
         }
     }
 
-    /** A SKU as Pygmy writes it. For WooCommerce, `LAMP-RED` and `Lamp-Red` are one SKU. */
+    /** A SKU as its item has it. For WooCommerce, `LAMP-RED` and `Lamp-Red` are one SKU. */
     public function spelling(string $sku): string
     {
-        $texts = array_filter($this->otherCapitals[$sku] ?? [], $this->line(...));
-        $items = array_unique(array_column(array_map($this->line(...), $texts), 'item'));
-        $present = array_filter($texts, fn (string $text): bool => isset($this->exact[$text]));
-        return count($items) === 1 ? [...$present, ...$texts][0] : $sku;
+        $isSku = fn (string $text): bool => isset($this->bySku[$text], $this->lines[$text]);
+        $skus = array_filter($this->otherCapitals[$sku] ?? [], $isSku);
+        return count($skus) === 1 ? reset($skus) : $sku;
+    }
+
+    public function title(string $sku): ?string
+    {
+        return $this->item($sku)['title'] ?? null;
     }
 
     public function line(string $sku): ?array
@@ -68,7 +74,7 @@ final class Matches
     public function isContested(int $productId, string $sku): bool
     {
         $hasTwin = ($this->taken["sku {$sku}"] ?? $productId) !== $productId;
-        return $this->line($sku)['tracked'] ?? isset($this->otherCapitals[$sku]) || $hasTwin;
+        return isset($this->lines[$sku]) || isset($this->otherCapitals[$sku]) || $hasTwin;
     }
 
     /** @param list<string> $skus */
@@ -85,34 +91,35 @@ final class Matches
         }
     }
 
+    private function item(string $sku): ?array
+    {
+        $number = $this->line($sku)['item'] ?? null;
+        if ($number === null) {
+            return null;
+        }
+        return (
+            $this->bySku[$sku] ?? ($this->byNumber[$number] ??= Store::read("/v1/items/{$number}"))
+        );
+    }
+
     private function doubt(string $sku): ?string
     {
         if (isset($this->otherCapitals[$sku])) {
             /* translators: %s: list of SKUs */
             $text = __(
-                'Pygmy has several items with this SKU in other capitals: %s. Enter the right one here.',
+                'Pygmy has this SKU in other capitals, as a code or on several items: %s. If one of them is this product, enter its item’s SKU here. Otherwise choose another SKU.',
                 'pygmy-for-woocommerce',
             );
             return sprintf($text, implode(', ', $this->otherCapitals[$sku]));
         }
-        $line = $this->line($sku);
-        if ($line !== null && !$line['tracked']) {
-            return __(
-                'Pygmy does not count this item. Switch on its track_stock there.',
-                'pygmy-for-woocommerce',
-            );
-        }
-        if ($line === null || isset($this->exact[$sku])) {
-            return null;
-        }
-        $item = Store::read("/v1/items/{$line['item']}");
+        $item = $this->item($sku);
         $isFormer =
             in_array($sku, $item['former_skus'] ?? [], true)
             && !in_array($sku, $item['codes'] ?? [], true)
             && mb_strtoupper($sku) !== mb_strtoupper($item['sku'] ?? '');
         /* translators: 1: title of an item, 2: its SKU */
         $text = __(
-            'This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one, or create the item with “pygmy create-item --take”.',
+            'This is a former SKU of “%1$s” in Pygmy. If it is this product, enter the SKU %2$s here. Otherwise choose another one.',
             'pygmy-for-woocommerce',
         );
         return $isFormer ? sprintf($text, $item['title'], $item['sku'] ?? '') : null;
@@ -124,7 +131,7 @@ final class Matches
         $first = $this->taken[$this->line($sku)['item'] ?? "sku {$sku}"] ??= $productId;
         /* translators: %d: ID of a product */
         $text = __(
-            'The product #%d shares the item with this SKU. If it has had this SKU by mistake, correct the item’s SKU in Pygmy. Otherwise choose another SKU here.',
+            'The product #%d shares the item with this SKU. If this product replaces it, save that one without “Track stock quantity”. Otherwise choose another SKU here.',
             'pygmy-for-woocommerce',
         );
         return $first === $productId ? null : sprintf($text, $first);

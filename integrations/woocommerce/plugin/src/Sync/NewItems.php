@@ -22,6 +22,7 @@ final class NewItems
         if ($rows === []) {
             return false;
         }
+        $rows = array_map(self::separateStock(...), $rows);
         $money = Store::call('GET', '/v1/policy/money');
         $hasSameCurrency = ($money['currency'] ?? '') === get_option('woocommerce_currency');
         $centsPerUnit = $hasSameCurrency ? 10 ** ($money['decimals'] ?? 2) : 0;
@@ -34,19 +35,42 @@ final class NewItems
         return true;
     }
 
+    /**
+     * A restored store may have got reports of an item that it has lost. It would take a stock in
+     * the item for a count after these sales, so that stock follows as a delivery.
+     */
+    private static function separateStock(\stdClass $row): \stdClass
+    {
+        $row->is_late = $row->state === 'shared' && !$row->item;
+        if ($row->is_late) {
+            Db::atomically(static function () use ($row): void {
+                Edits::book($row, self::firstStock($row), 'received');
+                $clear = 'UPDATE {pygmy_products} SET own_stock = 0, open_units = 0 WHERE product_id = ?';
+                Db::run($clear, $row->product_id);
+            });
+        }
+        return $row;
+    }
+
+    private static function firstStock(\stdClass $row): int
+    {
+        return max(0, $row->own_stock + $row->open_units);
+    }
+
     private static function item(\stdClass $row, int $centsPerUnit): array
     {
         $id = (int) $row->product_id;
         $categories = get_the_terms(wp_get_post_parent_id($id) ?: $id, 'product_cat');
         $topic = is_array($categories) ? $categories[0]->name : '';
         $price = (float) get_post_meta($id, '_price', true);
+        $stock = $row->is_late ? [] : ['stock' => self::firstStock($row)];
         return [
+            ...$stock,
             'sku' => $row->sku,
             'title' => self::text(get_post($id)->post_title ?? '', self::TITLE_CHARACTERS)
                 ?: $row->sku,
             'topic' => self::text($topic, self::TOPIC_CHARACTERS) ?: 'Other',
             'price_cents' => max(0, (int) round($price * $centsPerUnit)),
-            'stock' => max(0, $row->own_stock + $row->open_units),
         ];
     }
 

@@ -19,12 +19,16 @@ final class Numbers
     /** Tells the hooks that a change of the stock is no edit. */
     public static bool $isWriting = false;
 
-    /** Takes the `stock` of any reply. A product that has a newer number keeps it. */
-    public static function accept(?array $stock): void
+    /**
+     * Takes the `stock` of any reply. A product that has a newer number keeps it.
+     *
+     * @param bool $isOfReport then a product that is being compared waits for its other reports
+     */
+    public static function accept(?array $stock, bool $isOfReport = false): void
     {
         $lines = array_column($stock['items'] ?? [], null, 'sku');
         $rows = Db::rows(
-            "SELECT product_id, sku, number, stale FROM {pygmy_products}
+            "SELECT product_id, sku, stale FROM {pygmy_products}
             WHERE sku IN (?) AND state = 'shared' AND is_absent = 0",
             array_column($lines, 'sku'),
         );
@@ -40,13 +44,21 @@ final class Numbers
         $cases = 'CASE product_id' . str_repeat(' WHEN ? THEN ?', count($rows)) . ' END';
         $ids = array_map(intval(...), array_column($rows, 'product_id'));
         $version = [$stock['cluster_id'], $stock['index']];
+        // An item that is gone within one cluster was deleted, so no restore creates it again.
         Db::run(
-            "UPDATE {pygmy_products} SET number = {$cases}, item = {$cases}, cluster_id = ?,
-                log_index = ?
+            "UPDATE {pygmy_products}
+            SET is_creator = is_creator AND NOT (cluster_id = ? AND item > 0 AND {$cases} = 0),
+                number = {$cases}, item = {$cases}, cluster_id = ?, log_index = ?
             WHERE product_id IN (?) AND (cluster_id <> ? OR log_index <= ?)",
-            ...[...$numbers, ...$items, ...$version, $ids, ...$version],
+            $stock['cluster_id'],
+            ...[...$items, ...$numbers, ...$items, ...$version, $ids, ...$version],
         );
-        array_map(self::show(...), self::differing($ids));
+        $isShown = static fn (\stdClass $row): bool => (
+            !$isOfReport
+            || (int) $row->stale !== Products::COMPARED
+        );
+        $shown = array_column(array_filter($rows, $isShown), 'product_id');
+        array_map(self::show(...), self::differing($shown));
     }
 
     /**

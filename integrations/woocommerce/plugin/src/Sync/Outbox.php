@@ -53,8 +53,7 @@ final class Outbox
                 default => $state->phase,
             };
             $previous = Orders::plannedLines($row);
-            // After a kill, the mark is the best guess for the time of the change.
-            $at = time() > ($row->marked_at + self::SETTLE_S) ? (int) $row->marked_at : time();
+            $at = self::changedAt($row, $state, $previous);
             $lines = Report::lines($phase, $sold, $previous, Store::time($at));
             $keepsHold =
                 $phase === Phase::Unpaid && in_array($row->hold, ['asked', 'granted'], true);
@@ -118,6 +117,16 @@ final class Outbox
         );
     }
 
+    /** The time of what has moved since the last report. After a kill, the mark is the best guess. */
+    private static function changedAt(\stdClass $row, \stdClass $state, array $previous): int
+    {
+        $isFirstParcel = array_sum(array_column($previous, 'shipped')) === 0;
+        if ($state->completedAt !== null && $isFirstParcel) {
+            return min($state->completedAt, time());
+        }
+        return time() > ($row->marked_at + self::SETTLE_S) ? (int) $row->marked_at : time();
+    }
+
     /** Whether a clerk has decided to serve a late payment. */
     private static function isAccepted(\stdClass $state): bool
     {
@@ -152,7 +161,7 @@ final class Outbox
             (int) $row->order_id,
             (int) $row->planned_revision,
         );
-        Numbers::accept($reply['stock'] ?? null);
+        Numbers::accept($reply['stock'] ?? null, isOfReport: true);
         if ($isFirst > 0) {
             self::noteMissingUnits($row, $reply);
         }

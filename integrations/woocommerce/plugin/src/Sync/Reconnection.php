@@ -4,172 +4,102 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Sync;
 
-use Pygmy\Woo\Core\Phase;
+use Pygmy\Woo\Core\Client;
+use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
-use Pygmy\Woo\Core\Report;
 use Pygmy\Woo\Data\Db;
-use Pygmy\Woo\Data\Findings;
 use Pygmy\Woo\Data\Orders;
 use Pygmy\Woo\Data\Products;
+use Pygmy\Woo\Data\Progress;
+use Pygmy\Woo\Data\Schema;
 use Pygmy\Woo\Data\ShopOrders;
 
 /**
- * The orders that Pygmy has from an earlier connection of this shop. Their references identify
- * them, so the shop needs none of that connection's data.
- *
- * An order that is still open is adopted under a new reference, because its products are linked one
- * by one. Each earlier line is taken back only after that, so that no unit is free in between.
+ * Keeps the tables of an ended connection, also when the plugin is deleted. A shop that returns to
+ * its store goes on with them. A second adoption would book its open orders again.
  */
 final class Reconnection
 {
-    private const BATCH = 20;
-    private const LOOK_AGAIN_S = 50;
+    private const OPTION = 'pygmy_kept';
+    private const KEPT_PROGRESS = [Progress::StockSince, Progress::ComparedAt];
+
+    public static function keep(string $shop): void
+    {
+        $kept = [
+            'shop' => $shop,
+            'cluster_id' => Db::value('SELECT MAX(cluster_id) FROM {pygmy_products}'),
+            'first_reference' => Db::value(
+                'SELECT reference FROM {pygmy_orders} WHERE booked IS NOT NULL ORDER BY order_id LIMIT 1',
+            ),
+        ];
+        foreach (self::KEPT_PROGRESS as $progress) {
+            $kept[$progress->value] = $progress->get();
+        }
+        Schema::setAside();
+        update_option(self::OPTION, $kept, false);
+    }
 
     /**
-     * Notes the orders of earlier connections that are still to be settled.
+     * Whether a client has the store and the name of the kept connection. A restored store has
+     * another cluster, but still has the shop's first order.
      *
-     * @param array<string, array<string, mixed>> $theirs orders with unknown references
-     * @return array<string, array<string, mixed>> the other ones
+     * @throws Fault
      */
-    public static function notice(array $theirs): array
-    {
-        Db::run('DELETE FROM {pygmy_earlier} WHERE reference IN (?)', array_keys($theirs));
-        $recognized = Orders::recognize(array_column($theirs, 'reference'));
-        $adopted = Db::ids(
-            'SELECT order_id FROM {pygmy_lines} WHERE order_id IN (?) AND adopted_item > 0',
-            array_column($recognized, 'id'),
-        );
-        foreach ($recognized as $reference => $order) {
-            $isAdopted = in_array((int) $order->id, $adopted, true);
-            $isUnshipped = Report::isUnshipped($theirs[$reference]['lines']);
-            if ($order->is_closed && !$isAdopted && !$isUnshipped) {
-                continue;
-            }
-            $phase = ShopOrders::state((int) $order->id)->phase;
-            // A restored shop may have lost the payment, so only a person frees the units.
-            if ($isAdopted || $phase === Phase::Open || $isUnshipped && $phase === Phase::Shipped) {
-                self::note($theirs[$reference], (int) $order->id, $phase === Phase::Open);
-                unset($theirs[$reference]);
-            }
+    public static function isPossible(
+        Client $client,
+        string $shop,
+        string $clusterId,
+        float $limitS,
+    ): bool {
+        $kept = get_option(self::OPTION);
+        if (!$kept || $kept['shop'] !== $shop || !Schema::hasKept()) {
+            return false;
         }
-        return $theirs;
+        if ($kept['cluster_id'] === $clusterId || $kept['first_reference'] === null) {
+            return $kept['cluster_id'] === $clusterId;
+        }
+        try {
+            $client->call('GET', Orders::path($kept['first_reference']), null, $limitS);
+            return true;
+        } catch (Refused) {
+            return false;
+        }
     }
 
-    /** @param list<int> $productIds products whose open orders have just been booked */
-    public static function wake(array $productIds): void
+    /** The name under which a store has orders that are still open in the shop. */
+    public static function nameOfOpenOrders(string $clusterId): ?string
     {
+        $kept = get_option(self::OPTION);
+        if (!$kept || $kept['cluster_id'] !== $clusterId || !Schema::hasKept()) {
+            return null;
+        }
+        $statement = 'SELECT order_id FROM {pygmy_kept_orders} WHERE planned LIKE ?';
+        return ShopOrders::isAnyOpen(Db::ids($statement, Orders::UNSHIPPED)) ? $kept['shop'] : null;
+    }
+
+    /** The comparison then finds what has happened in between, as after a deactivation. */
+    public static function resume(): void
+    {
+        $kept = get_option(self::OPTION);
+        Schema::bringBack();
+        foreach (self::KEPT_PROGRESS as $progress) {
+            $progress->set($kept[$progress->value]);
+        }
+        // The comparison finds no change of a deleted order, so all open ones are reported again.
+        // They wait for it, because it gives them the times of their changes.
         Db::run(
-            'UPDATE {pygmy_earlier} JOIN {pygmy_products} USING (item) SET due_at = 0
-            WHERE product_id IN (?)',
-            $productIds,
+            'UPDATE {pygmy_orders} SET revision = revision + 1, planned_revision = revision,
+                is_unsent = 1, due_at = NULL WHERE planned LIKE ? AND pause <> ?',
+            Orders::UNSHIPPED,
+            Orders::LATER_STATE,
         );
+        Products::markCompared();
+        Comparison::start();
     }
 
-    /** Returns whether any order was due. */
-    public static function step(): bool
+    public static function discard(): void
     {
-        $statement = 'SELECT DISTINCT reference FROM {pygmy_earlier} WHERE due_at <= ? LIMIT ?';
-        $due = array_column(Db::rows($statement, time(), self::BATCH), 'reference');
-        array_map(self::settle(...), $due);
-        return $due !== [];
-    }
-
-    private static function note(array $earlier, int $id, bool $isOpen): void
-    {
-        $row = static fn (array $line): array => [
-            $earlier['reference'],
-            $line['item'],
-            $id,
-            $earlier['revision'],
-            $isOpen,
-            $line['sku'],
-            $line['quantity'],
-            $line['shipped'],
-            $line['restocked'],
-        ];
-        $hasUnits = static fn (array $line): bool => $line['quantity'] > 0;
-        $rows = array_map($row, array_values(array_filter($earlier['lines'], $hasUnits)));
-        if ($rows !== []) {
-            Db::run(
-                'REPLACE INTO {pygmy_earlier}
-                    (reference, item, order_id, revision, is_open, sku, quantity, shipped, restocked)
-                VALUES ' . implode(',', array_fill(0, count($rows), '(?)')),
-                ...$rows,
-            );
-        }
-    }
-
-    private static function settle(string $reference): void
-    {
-        $rows = Db::rows('SELECT * FROM {pygmy_earlier} WHERE reference = ?', $reference);
-        $id = (int) $rows[0]->order_id;
-        $phase = ShopOrders::state($id)->phase;
-        $adopted = self::adoptedItems($id);
-        $isLeft = static fn (\stdClass $row): bool => !in_array($row->item, $adopted ?? [], true);
-        $left = array_values(array_filter($rows, $isLeft));
-        $lines = array_map(self::line(...), $left);
-        $isDone = $adopted !== null && $phase !== Phase::Open;
-        $hasLeftShelf = $isDone && $phase === Phase::Shipped && Report::isUnshipped($lines);
-        if ($hasLeftShelf) {
-            $completedAt = wc_get_order($id)->get_date_completed()?->getTimestamp() ?? time();
-            $lines = Report::lines(Phase::Removed, [], $lines, Store::time($completedAt));
-        }
-        $revision = (int) $rows[0]->revision;
-        if ($hasLeftShelf || $left !== $rows) {
-            try {
-                self::report($reference, ++$revision, $lines, array_column($rows, 'item'));
-            } catch (Refused) {
-                // It has changed in Pygmy, or the next comparison finds it again.
-                $isDone = true;
-                $lines = array_map(self::line(...), $rows);
-            }
-        }
-        if ($isDone && Report::isUnshipped($lines)) {
-            Findings::LostOrder->note($reference, Conflicts::describe($lines));
-        }
-        Db::atomically(static function () use ($reference, $isDone, $adopted, $revision): void {
-            $remove = 'DELETE FROM {pygmy_earlier} WHERE reference = ? AND (? OR item IN (?))';
-            Db::run($remove, $reference, $isDone, $adopted);
-            $keep = 'UPDATE {pygmy_earlier} SET revision = ?, due_at = ? WHERE reference = ?';
-            Db::run($keep, $revision, time() + self::LOOK_AGAIN_S, $reference);
-        });
-    }
-
-    /** @return list<string>|null null until Pygmy has booked them under the new reference */
-    private static function adoptedItems(int $id): ?array
-    {
-        $lines = Db::rows(
-            "SELECT adopted_item, is_unsent OR state <=> 'booking' AS is_pending
-            FROM {pygmy_lines} JOIN {pygmy_orders} USING (order_id)
-            LEFT JOIN {pygmy_products} USING (product_id) WHERE order_id = ? AND adopted_item > 0",
-            $id,
-        );
-        $isPending = array_filter(array_column($lines, 'is_pending')) !== [];
-        return $isPending ? null : array_column($lines, 'adopted_item');
-    }
-
-    private static function line(\stdClass $row): array
-    {
-        return [
-            'sku' => $row->sku,
-            'quantity' => (int) $row->quantity,
-            'shipped' => (int) $row->shipped,
-            'restocked' => (int) $row->restocked,
-        ];
-    }
-
-    /** The numbers are read after the last of these reports, so that none is shown too low. */
-    private static function report(
-        string $reference,
-        int $revision,
-        array $lines,
-        array $items,
-    ): void {
-        Products::markStale(Db::ids(
-            'SELECT product_id FROM {pygmy_products} WHERE item IN (?)',
-            $items,
-        ));
-        $body = ['revision' => $revision, 'end_hold' => true, 'lines' => $lines];
-        Store::call('PUT', Orders::path($reference), $body);
+        delete_option(self::OPTION);
+        Schema::dropKept();
     }
 }

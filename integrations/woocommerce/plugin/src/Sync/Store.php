@@ -99,7 +99,7 @@ final class Store
             ),
             /* translators: 1: address, 2: error */
             Cause::Certificate => __(
-                'The certificate of %1$s is not accepted (%2$s). Paste the text of your store’s ca.pem, and use an address that the certificate names.',
+                'The certificate of %1$s is not accepted (%2$s). Paste the text of your store’s ca.pem (in WP-CLI: --ca-file), and use an address that the certificate names.',
                 'pygmy-for-woocommerce',
             ),
             /* translators: 1: address, 2: error */

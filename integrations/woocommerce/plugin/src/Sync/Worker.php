@@ -58,7 +58,10 @@ final class Worker
         }
         try {
             Store::wake();
-            return $settings->isConnected ? self::work($deadline) : self::preview($deadline);
+            if (!$settings->isConnected) {
+                return self::repeat(Links::step(...), $deadline);
+            }
+            return self::work($deadline);
         } finally {
             Db::unlock(self::LOCK);
         }
@@ -80,13 +83,6 @@ final class Worker
         }
     }
 
-    private static function preview(float $deadline): bool
-    {
-        $followOrders = self::onePass(Comparison::follow(...));
-        $step = static fn (): bool => Products::waiting() > 0 && $followOrders() || Links::step();
-        return self::repeat($step, $deadline);
-    }
-
     private static function work(float $deadline): bool
     {
         $follow = self::onePass(Feed::follow(...));
@@ -102,11 +98,10 @@ final class Worker
             || Edits::sendDue()
             || Outbox::sendDue(self::ORDERS_PER_STEP)
             || Comparison::step()
-            || Reconnection::step()
             || $follow()
             || Numbers::refresh()
-            || $followOrders()
             || Links::step()
+            || $followOrders()
         );
         if (self::repeat($step, $deadline)) {
             return true;
