@@ -13,6 +13,12 @@ foreach ($scene_settings['constants'] as $scene_name => $scene_value) {
     define($scene_name, $scene_value);
 }
 
+// Otherwise each of the first visitors stores keys of its own, and the others lose their carts.
+foreach (array('AUTH', 'SECURE_AUTH', 'LOGGED_IN', 'NONCE') as $scene_name) {
+    define("{$scene_name}_KEY", hash('sha256', "{$scene_name} key " . SCENE_KEY));
+    define("{$scene_name}_SALT", hash('sha256', "{$scene_name} salt " . SCENE_KEY));
+}
+
 define('DB_USER', 'root');
 define('DB_PASSWORD', '');
 define('DB_CHARSET', 'utf8mb4');
