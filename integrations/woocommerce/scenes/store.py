@@ -25,6 +25,12 @@ class Books(NamedTuple):
     held: int = 0
 
 
+def await_next_second():
+    """The times of a shop are in whole seconds."""
+    second = int(time.time())
+    until(lambda: time.time() >= second + 1, "the next second has begun")
+
+
 class Store(Processes):
     def open(self):
         plain = write_profile(self.directory)
@@ -138,8 +144,7 @@ class Store(Processes):
 
     def count(self, sku, quantity):
         """Counts the shelf in a later second than all that has happened so far."""
-        second = int(time.time())
-        until(lambda: time.time() >= second + 1, "the next second has begun")
+        await_next_second()
         count = {"set": quantity, "reason": "count", "happened_at": datetime.now(UTC).isoformat()}
         self.ask("POST", f"/v1/skus/{quote(sku, safe='')}/stock", count)
 

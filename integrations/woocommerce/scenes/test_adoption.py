@@ -128,3 +128,17 @@ def test_adoption_goes_on_after_outage(new_shop):
         assert shop.wp("pygmy", "adopt", check=False).returncode != 0
     shop.wp("pygmy", "adopt")
     expect(shop, lamp, shown=3, on_hand=5, committed=2)
+
+
+def test_order_that_is_shipped_before_its_link_is_booked(new_shop, storage, store):
+    shop = new_shop(storage)
+    store.create_item(sku := new_sku(), 5)
+    lamp = shop.product(5, sku)
+    order = shop.order({lamp: 1})
+    prepare(shop)
+    with shop.gate.outage():
+        shop.wp("pygmy", "adopt", check=False)
+        shop.set_status(order, "completed")
+        shop.order({lamp: 2}, "completed")
+    shop.tick()
+    expect(shop, lamp, shown=2, on_hand=2)

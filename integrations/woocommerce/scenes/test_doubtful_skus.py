@@ -6,6 +6,7 @@ import pytest
 from audit import expect
 from customer import WAYS, Customer, buy
 from shop import new_sku, properties
+from store import await_next_second
 
 
 def rename(store, sku):
@@ -99,32 +100,36 @@ def test_orders_of_blocked_product_are_booked_later(new_shop, storage, store):
     lamp = shop.product(11, sku)
     shop.set_status(buy(shop, {lamp: 1}).order, "completed")
     order, at_bank = buy(shop, {lamp: 2}).order, buy(shop, {lamp: 4}, gateway="bank")
+    await_next_second()
     shop.join()
     at_bank.return_from_bank()
     shop.set_status(order, "completed")
+    shop.order({lamp: 1}, "completed")
+    shop.edit(lamp, status="draft")
+    shop.tick()
     assert store.books(present) == (10, 0, 0)
-    shop.edit(lamp, sku=present)
-    expect(shop, lamp, shown=4, on_hand=8, committed=4)
+    shop.edit(lamp, sku=present, status="publish")
+    expect(shop, lamp, shown=3, on_hand=7, committed=4)
 
 
-def test_hold_decides_as_soon_as_item_is_counted(north, store):
+def test_product_waits_until_its_item_is_counted(north, store):
     store.create_item(sku := new_sku(), 0)
     store.ask("PATCH", f"/v1/skus/{sku}", {"track_stock": False})
-    lamp = north.product(4, sku)
-    north.set_status(buy(north, {lamp: 1}).order, "completed")
-    assert north.stock(lamp) == 3
+    lamp = north.product(5, sku)
+    north.order({lamp: 3})
+    assert not Customer(north, {}).add(lamp)
     store.ask("PATCH", f"/v1/skus/{sku}", {"track_stock": True})
-    store.count(sku, 3)
-    assert store.sell_at_till(sku, 3)
-    assert not Customer(north, {lamp: 1}).pay().is_accepted
-    expect(north, lamp, shown=0, on_hand=0)
+    store.count(sku, 5)
+    north.tick()
+    expect(north, lamp, shown=2, on_hand=5, committed=3)
 
 
 def test_product_of_an_outage_is_not_sold_before_its_link(shop, store):
     """Without WP-Cron, the first attempt after the outage links it."""
-    store.create_item(sku := new_sku(), 1)
+    store.create_item(sku := new_sku(), 3)
     with shop.gate.outage():
         lamp = shop.product(5, sku)
+        shop.order({lamp: 2}, "completed")
         customer = Customer(shop, {lamp: 1})
         assert not customer.pay().is_accepted
     assert not customer.pay().is_accepted

@@ -4,7 +4,8 @@ import pytest
 from audit import expect
 from clerk import Clerk
 from customer import Customer, buy
-from shop import SLUG, new_sku
+from shop import SLUG, new_sku, properties
+from store import await_next_second
 from test_copies import copy_of
 
 WAYS_TO_LEAVE = ("disconnect", "forget", "delete", "delete_in_outage")
@@ -79,6 +80,67 @@ def test_customer_at_bank_gets_last_unit(new_shop, way):
     customer.return_from_bank()
     assert shop.order_status(customer.order) == "processing"
     expect(shop, lamp, shown=0, on_hand=1, committed=1)
+
+
+@pytest.mark.parametrize("is_deactivated", [False, True])
+def test_checkout_brings_back_no_unit_of_the_meantime(new_shop, is_deactivated):
+    shop = new_shop().join()
+    lamp = shop.product(10)
+    shop.wp(*(("plugin", "deactivate", SLUG) if is_deactivated else ("pygmy", "disconnect")))
+    shop.set_status(buy(shop, {lamp: 8}).order, "completed")
+    if is_deactivated:
+        shop.wp("plugin", "activate", SLUG)
+    else:
+        shop.connect()
+        shop.wp("pygmy", "adopt", death="before-call:1")
+    buy(shop, {lamp: 1})
+    assert shop.stock(lamp) == 1
+    shop.tick()
+    expect(shop, lamp, shown=1, on_hand=2, committed=1)
+
+
+def test_sales_of_new_and_removed_records_are_booked(new_shop, storage, store):
+    shop = new_shop(storage).join()
+    store.create_item(sku := new_sku(), 10)
+    lamp = shop.product(10)
+    _, small = shop.variable_product(properties(new_sku(), None), properties(new_sku(), 10))
+    leave(shop, "disconnect")
+    new = shop.product(10, sku)
+    shop.set_status(buy(shop, {new: 4, small: 3}).order, "completed")
+    shop.php("wc_get_product($id)->delete(true);", id=small.id)
+    shop.set_status(trashed := buy(shop, {lamp: 2}).order, "completed")
+    shop.on_order(trashed, "$order->delete();")
+    rejoin(shop)
+    assert [store.books(one.sku).on_hand for one in (new, small, lamp)] == [6, 7, 8]
+
+
+def test_refunds_keep_their_times(new_shop, storage, store):
+    """The counts have seen the parcel of the one order, and the return of the other."""
+    shop = new_shop(storage).join()
+    lamp, mug = shop.product(10), shop.product(10)
+    written_off, returned = buy(shop, {lamp: 3}).order, buy(shop, {mug: 3}).order
+    shop.set_status(returned, "completed")
+    leave(shop, "disconnect")
+    shop.set_status(written_off, "completed")
+    await_next_second()
+    shop.refund(returned, 1, restock=True)
+    store.count(lamp.sku, 7)
+    store.count(mug.sku, 8)
+    shop.refund(written_off, 3, restock=False)
+    shop.on_order(returned, "$order->set_billing_phone('1'); $order->save();")
+    rejoin(shop)
+    expect(shop, lamp, shown=7, on_hand=7)
+    expect(shop, mug, shown=8, on_hand=8)
+
+
+def test_other_name_would_lose_sales_of_the_meantime(new_shop, store):
+    shop = new_shop().join()
+    lamp = shop.product(10)
+    leave(shop, "delete")
+    shop.set_status(buy(shop, {lamp: 5}).order, "completed")
+    token = store.create_token(f"{shop.name}-2", "shop", "--location", "any")
+    assert f"--channel {shop.name}”" in shop.connect(token_file=token, check=False).stderr
+    assert f"--channel {shop.name}”" in Clerk(shop).page("admin.php?page=pygmy")
 
 
 def test_old_order_is_cancelled_and_opened_again(new_shop):

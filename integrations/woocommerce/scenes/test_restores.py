@@ -81,6 +81,26 @@ def test_lost_item_is_asked_for_before_restore_is_noticed(own_store, new_shop):
     assert own_store.item(deleted.sku) is None
 
 
+@pytest.mark.parametrize("is_asked_first", [False, True])
+def test_lost_code_creates_no_second_item(own_store, new_shop, is_asked_first):
+    shop = new_shop().join()
+    lamp = shop.product(10)
+    shop.set_status(buy(shop, {lamp: 6}).order, "completed")
+    own_store.back_up()
+    shop.edit(lamp, sku="CORRECTED")
+    order = buy(shop, {lamp: 1}).order
+    shop.forget_marks()
+    own_store.restore()
+    if is_asked_first:
+        shop.set_status(order, "completed")
+    shop.wp("pygmy", "run")
+    own_store.await_waiting_sales()
+    shop.set_status(order, "completed")
+    shop.tick()
+    assert own_store.item("CORRECTED")["sku"] == lamp.sku
+    expect(shop, lamp, shown=3, on_hand=3)
+
+
 @pytest.mark.parametrize(
     ("storage", "verdict", "left"), [("hpos", "shipped", 7), ("posts", "cancelled", 10)]
 )

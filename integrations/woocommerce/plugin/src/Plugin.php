@@ -53,7 +53,7 @@ final class Plugin
     private static function activate(): void
     {
         if (Data\Settings::load()->isConnected) {
-            Sync\Comparison::start();
+            Sync\Comparison::catchUp();
         }
     }
 

@@ -9,6 +9,7 @@ use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Hooks\Relay;
 use Pygmy\Woo\Plugin;
 use Pygmy\Woo\Sync\Comparison;
+use Pygmy\Woo\Sync\Reconnection;
 
 /** The page WooCommerce → Pygmy: first the form, then the preview, and then the status. */
 final class Page
@@ -140,12 +141,7 @@ final class Page
             'token',
             __('Token', 'pygmy-for-woocommerce'),
             '<input %s type="password" autocomplete="new-password">',
-            $settings->token === ''
-                ? __(
-                    'The output of “pygmy token create NAME --scope shop --location any”. Each shop needs a name of its own.',
-                    'pygmy-for-woocommerce',
-                )
-                : __('Leave it empty to keep the saved token.', 'pygmy-for-woocommerce'),
+            self::tokenHelp($settings),
         );
         self::field(
             'ca',
@@ -190,6 +186,25 @@ final class Page
                 question: $settings->isConnected ? $question : '',
             ));
         }
+    }
+
+    private static function tokenHelp(Settings $settings): string
+    {
+        if ($settings->token !== '') {
+            return __('Leave it empty to keep the saved token.', 'pygmy-for-woocommerce');
+        }
+        $former = Reconnection::formerName();
+        $text = $former === null
+            ? __(
+                'The output of “pygmy token create NAME --scope shop --location any”. Each shop needs a name of its own.',
+                'pygmy-for-woocommerce',
+            )
+            /* translators: %s: name of the shop */
+            : __(
+                'To return to the same store: the output of “pygmy token create NAME --scope shop --location any --channel %s”.',
+                'pygmy-for-woocommerce',
+            );
+        return sprintf($text, $former);
     }
 
     /** @param string $control HTML whose first `%s` stands for its name */

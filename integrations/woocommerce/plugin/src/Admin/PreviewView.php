@@ -88,7 +88,7 @@ final class PreviewView
     public static function returning(): string
     {
         return __(
-            'This shop has been connected to this store before, and goes on where it has stopped. Pygmy books all that has happened to its orders in between, and no order twice. The products then get Pygmy’s numbers, and the status lists those that have differed.',
+            'This shop has been connected to this store before, and goes on where it has stopped. Pygmy books its sales, parcels and cancellations of the meantime, but not its stock edits. The products then get Pygmy’s numbers, and the status lists those that have differed.',
             'pygmy-for-woocommerce',
         );
     }

@@ -45,10 +45,12 @@ final class Status
     }
 
     /** @return list<\stdClass> with `order_id` and `error` */
-    public static function unsentOrders(int $limit): array
+    public static function unsentOrders(int $limit, bool $isRefused): array
     {
         return Db::rows(
-            'SELECT order_id, error FROM {pygmy_orders} WHERE is_unsent = 1 LIMIT ?',
+            'SELECT order_id, error FROM {pygmy_orders}
+            WHERE is_unsent = 1 AND (error IS NOT NULL OR NOT ?) LIMIT ?',
+            $isRefused,
             $limit,
         );
     }
@@ -165,7 +167,7 @@ final class Status
                 $blocked,
             /* translators: %d: number of products */
             __(
-                'Products that cannot be shared: %d.',
+                'Products whose SKU or item needs a correction: %d.',
                 'pygmy-for-woocommerce',
             ) =>
                 count(self::unsharedProducts(PHP_INT_MAX)) - $blocked,

@@ -76,16 +76,18 @@ final class StatusView
             ),
         );
         $waits = __(
-            'It is sent by the background work, as soon as that reaches Pygmy.',
+            'It is sent as soon as Pygmy answers.',
             'pygmy-for-woocommerce',
         );
+        // While Pygmy answers, only a refused report needs a person.
+        $unsent = Status::unsentOrders(Page::ROWS, isRefused: Status::fault() === null);
         self::section(
             __('Waiting reports', 'pygmy-for-woocommerce'),
             array_map(static fn ($row): array => [
                 Html::order($row->order_id),
                 esc_html($row->error ?? $waits),
-            ], Status::unsentOrders(Page::ROWS)),
-            Status::waitingReports(),
+            ], $unsent),
+            count($unsent) < Page::ROWS ? 0 : Status::waitingReports(),
         );
     }
 
@@ -143,12 +145,12 @@ final class StatusView
             $unshared['blocked'],
             count(Products::states(['blocked'])),
             __(
-                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause. Do that soon, because only then does Pygmy subtract their open orders.',
+                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause. Do that soon, because only then does Pygmy book their orders.',
                 'pygmy-for-woocommerce',
             ),
         );
         self::section(
-            __('Products that cannot be shared', 'pygmy-for-woocommerce'),
+            __('Products whose SKU or item needs a correction', 'pygmy-for-woocommerce'),
             $unshared['other'],
         );
         $product = static fn ($row): array => [Html::product($row->subject), esc_html($row->text)];

@@ -12,10 +12,11 @@ namespace Pygmy\Woo\Data;
  * may sell its goods, and otherwise `refused`. In a connected shop, `new` and `known` become
  * `booking` while their open orders are reported, and then `shared`.
  *
- * `sku` is `own_sku` in Pygmy's capitals. `own_stock` and `open_units` are the shop's numbers at
- * the link, and `last_old_line` is the newest line of any order. `is_absent` says that the item
- * must be created, at first or after a restore. `number` is Pygmy's, as of `log_index` in
- * `cluster_id`.
+ * `sku` is `own_sku` in Pygmy's capitals, and `first_sku` is that of the link. An existing item
+ * lacks the product's orders that were completed from `sold_since` on, when it should have been
+ * linked. `own_stock` and `open_units` are the shop's numbers at the link, and `last_old_line` is
+ * the newest line of any order. `is_absent` says that the item must be created, at first or after a
+ * restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
  */
 final class Products
 {
@@ -24,9 +25,13 @@ final class Products
     /** Values of `due`: the product has changed, or is being examined. */
     public const CHANGED = 1;
     public const EXAMINED = 2;
-    /** Values of `stale`: its number must be read, and perhaps listed if the shop's differs. */
+    /**
+     * Values of `stale`: its number must be read; also listed if the shop's differs; or not shown
+     * yet, because Pygmy may lack sales of this shop.
+     */
     public const STALE = 1;
     public const COMPARED = 2;
+    public const BEHIND = 3;
 
     public static function linked(int $id): ?\stdClass
     {
@@ -52,8 +57,8 @@ final class Products
             WHERE post_id IN (?) AND meta_key = '_sku' AND TRIM(meta_value) <> ''",
             $isConnected ? $ids : [],
         );
-        self::markEach($withSku, 'pending');
-        self::markEach(array_values(array_diff($ids, $withSku)));
+        self::markEach($withSku, time(), 'pending');
+        self::markEach(array_values(array_diff($ids, $withSku)), time());
         return $ids;
     }
 
@@ -65,7 +70,10 @@ final class Products
             "SELECT post_id FROM {postmeta} LEFT JOIN {pygmy_products} ON product_id = post_id
             WHERE meta_key = '_manage_stock' AND meta_value = 'yes' AND product_id IS NULL",
         );
-        array_map(self::markEach(...), array_chunk($unseen, 1000));
+        // No hook has told of them, so they may be as old as the last comparison.
+        foreach (array_chunk($unseen, 1000) as $ids) {
+            self::markEach($ids, (int) Progress::ComparedAt->get());
+        }
     }
 
     /**
@@ -82,7 +90,8 @@ final class Products
     {
         $ids = array_keys(self::states(['blocked']));
         shuffle($ids);
-        self::markEach(array_slice($ids, 0, $limit));
+        $statement = 'UPDATE {pygmy_products} SET due = ? WHERE product_id IN (?)';
+        Db::run($statement, self::CHANGED, array_slice($ids, 0, $limit));
     }
 
     /** @param list<int> $ids */
@@ -95,9 +104,11 @@ final class Products
         );
     }
 
-    public static function markCompared(): void
+    /** @param self::COMPARED|self::BEHIND $stale */
+    public static function markAllStale(int $stale): void
     {
-        Db::run("UPDATE {pygmy_products} SET stale = ? WHERE state = 'shared'", self::COMPARED);
+        $statement = "UPDATE {pygmy_products} SET stale = GREATEST(stale, ?) WHERE state = 'shared'";
+        Db::run($statement, $stale);
     }
 
     /** The shop's present number. */
@@ -125,21 +136,27 @@ final class Products
     {
         return (int) Db::value(
             "SELECT COUNT(*) FROM {pygmy_products}
-            WHERE due > 0 OR state = 'booking' OR (state = 'shared' AND stale = ?)",
+            WHERE due > 0 OR state = 'booking' OR (state = 'shared' AND stale >= ?)",
             self::COMPARED,
         );
     }
 
     /** @param list<int> $ids */
-    private static function markEach(array $ids, string $state = 'unseen'): void
+    private static function markEach(array $ids, int $since, string $state = 'unseen'): void
     {
         if ($ids !== []) {
             $values = implode(',', array_fill(0, count($ids), '(?)'));
             Db::run(
-                "INSERT INTO {pygmy_products} (product_id, due, state) VALUES {$values}
+                "INSERT INTO {pygmy_products} (product_id, due, sold_since, state) VALUES {$values}
                 ON DUPLICATE KEY UPDATE due = VALUES(due),
+                    sold_since = IF(state IN ('no_sku', 'refused'), VALUES(sold_since), sold_since),
                     state = IF(state IN ('unseen', 'no_sku', 'refused'), VALUES(state), state)",
-                ...array_map(static fn (int $id): array => [$id, self::CHANGED, $state], $ids),
+                ...array_map(static fn (int $id): array => [
+                    $id,
+                    self::CHANGED,
+                    $since,
+                    $state,
+                ], $ids),
             );
         }
     }

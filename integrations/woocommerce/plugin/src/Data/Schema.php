@@ -19,6 +19,8 @@ final class Schema
             state varchar(16) NOT NULL DEFAULT 'unseen',
             sku varchar(191) NOT NULL DEFAULT '',
             own_sku varchar(191) NOT NULL DEFAULT '',
+            first_sku varchar(191) NOT NULL DEFAULT '',
+            sold_since bigint NOT NULL DEFAULT 0,
             item_title text NULL,
             reason text NULL,
             item bigint unsigned NOT NULL DEFAULT 0,
@@ -33,8 +35,7 @@ final class Schema
             due tinyint NOT NULL DEFAULT 0,
             stale tinyint NOT NULL DEFAULT 0,
             KEY (state), KEY (sku), KEY (item), KEY (is_absent), KEY (due), KEY (stale)",
-        // The lines that reports have, so that a renamed or deleted product keeps its sale. The
-        // lines of a blocked product have no SKU yet.
+        // The lines that reports have, so that a renamed or deleted product keeps its sale.
         'lines' => '
             line_id bigint unsigned NOT NULL PRIMARY KEY,
             order_id bigint unsigned NOT NULL,

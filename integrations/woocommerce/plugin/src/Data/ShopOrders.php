@@ -29,11 +29,11 @@ final class ShopOrders
     private const LINE = "item.order_item_id AS line_id, item.order_id,
         CAST(IF(variation.meta_value > 0, variation.meta_value, product.meta_value) AS UNSIGNED)
             AS sold_id,
-        CAST(IF(managed.meta_value = 'yes', variation.meta_value, product.meta_value) AS UNSIGNED)
-            AS product_id,
+        CAST(IF(managed.meta_value = 'yes' OR deleted.product_id IS NOT NULL,
+            variation.meta_value, product.meta_value) AS UNSIGNED) AS product_id,
         reduced.meta_value AS reduced";
 
-    /** With `status`, the `phase` that it means, and `completedAt` if it has that status. */
+    /** With `status`, the `phase` that it means, and `completedAt` if it is shipped. */
     public static function state(int $id): \stdClass
     {
         $row = Db::row(
@@ -53,7 +53,7 @@ final class ShopOrders
         $isReduced = !empty($row->reduced);
         $phase = Phase::of($status, $isReduced, !empty($row->completed));
         $phase = Phase::from(apply_filters('pygmy_order_phase', $phase->value, $status, $id));
-        $completed = $status === 'completed' && !empty($row->completed) ? $row->completed : null;
+        $completed = $phase === Phase::Shipped && !empty($row->completed) ? $row->completed : null;
         return (object) [
             'status' => $status,
             'phase' => $phase,
@@ -102,7 +102,9 @@ final class ShopOrders
             if ($row->sku === null || $hasOtherProduct) {
                 // An imported order of the past is completed without a change of the stock.
                 $isHistory =
-                    $state->phase === Phase::Shipped && $state->isReduced && !$row->reduced;
+                    in_array($state->phase, [Phase::Shipped, Phase::Removed], true)
+                    && $state->isReduced
+                    && !$row->reduced;
                 $isNew = (int) $row->line_id > (int) $row->last_old_line && !$isHistory;
                 if ($row->linked_sku === null || !($isNew || $isPaidNow || $hasOtherProduct)) {
                     continue;
@@ -112,9 +114,6 @@ final class ShopOrders
                 if ($isSold || $isPaidNow) {
                     self::note($row, $row->sku);
                 }
-            }
-            if ($row->sku === '') {
-                continue;
             }
             $lines[] = new Line(
                 $row->sku,
@@ -141,27 +140,39 @@ final class ShopOrders
             ? "SELECT id, status FROM {wc_orders} WHERE type = 'shop_order' AND status IN (?)"
             : "SELECT ID AS id, post_status AS status FROM {posts}
                 WHERE post_type = 'shop_order' AND post_status IN (?)";
-        // No index leads from a product to its lines, so one join sorts out the other lines first.
-        $columns = self::LINE;
-        $joins = self::lineJoins();
-        $lines = Db::rows(
-            "SELECT STRAIGHT_JOIN orders.status, noted.product_id AS noted_id, {$columns}
-            FROM ({$orders}) orders
-            JOIN {woocommerce_order_items} item ON item.order_id = orders.id
-            JOIN {woocommerce_order_itemmeta} sold ON sold.order_item_id = item.order_item_id
-                AND sold.meta_key IN ('_product_id', '_variation_id') AND sold.meta_value IN (?)
-            {$joins} LEFT JOIN {pygmy_lines} noted ON noted.line_id = item.order_item_id
-            WHERE reduced.meta_value > 0
-            HAVING product_id IN (?) AND (noted_id IS NULL OR noted_id = product_id)",
-            $statuses,
-            array_map(strval(...), $productIds),
-            $productIds,
-        );
         $isOpen = static fn (\stdClass $line): bool => (
             in_array($line->status, ['wc-processing', 'wc-on-hold'], true)
             || self::state((int) $line->order_id)->phase === Phase::Open
         );
-        return array_values(array_filter(array_column($lines, null, 'line_id'), $isOpen));
+        return array_values(array_filter(
+            self::reducedLines($productIds, $orders, $statuses),
+            $isOpen,
+        ));
+    }
+
+    /**
+     * The lines of completed orders that no report has.
+     *
+     * @param non-empty-array<int, int> $since the earliest completion for each product
+     * @return list<\stdClass>
+     */
+    public static function completedLines(array $since): array
+    {
+        $orders = self::hasOwnTables()
+            ? "SELECT id, status FROM {wc_orders} WHERE type = 'shop_order'
+                AND status IN ('wc-completed', 'wc-refunded') AND date_updated_gmt >= ?"
+            : "SELECT ID AS id, post_status AS status FROM {posts} WHERE post_type = 'shop_order'
+                AND post_status IN ('wc-completed', 'wc-refunded') AND post_modified_gmt >= ?";
+        $lines = self::reducedLines(
+            array_keys($since),
+            $orders,
+            gmdate('Y-m-d H:i:s', min($since)),
+        );
+        $isMissed = static fn (\stdClass $line): bool => (
+            $line->noted_id === null
+            && (self::state((int) $line->order_id)->completedAt ?? -1) >= $since[$line->product_id]
+        );
+        return array_values(array_filter($lines, $isMissed));
     }
 
     /** Puts a line with `line_id`, `order_id`, `sold_id` and `product_id` into the reports. */
@@ -179,14 +190,25 @@ final class ShopOrders
     }
 
     /** @param list<int> $ids */
-    public static function isAnyOpen(array $ids): bool
+    public static function hasAnyPhase(array $ids, Phase ...$phases): bool
     {
         foreach ($ids as $id) {
-            if (self::state($id)->phase === Phase::Open) {
+            if (in_array(self::state($id)->phase, $phases, true)) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** The time of an order's newest refund, or 0. */
+    public static function refundedAt(int $id): int
+    {
+        $statement = self::hasOwnTables()
+            ? "SELECT MAX(date_created_gmt) FROM {wc_orders}
+                WHERE parent_order_id = ? AND type = 'shop_order_refund'"
+            : "SELECT MAX(post_date_gmt) FROM {posts}
+                WHERE post_parent = ? AND post_type = 'shop_order_refund'";
+        return (int) strtotime(Db::value($statement, $id) ?? '');
     }
 
     public static function isNoted(int $lineId): bool
@@ -228,6 +250,32 @@ final class ShopOrders
                     AND ID > ? ORDER BY ID LIMIT ?";
         $rows = Db::rows($statement, gmdate('Y-m-d H:i:s', $time), $afterId, $limit);
         return array_map(strtotime(...), array_column($rows, 'changed_at', 'id'));
+    }
+
+    /**
+     * @param list<int> $productIds
+     * @param string $orders selects `id` and `status`, with this one value
+     * @return array<int, \stdClass> the lines whose units WooCommerce has subtracted
+     */
+    private static function reducedLines(array $productIds, string $orders, mixed $value): array
+    {
+        // No index leads from a product to its lines, so one join sorts out the other lines first.
+        $columns = self::LINE;
+        $joins = self::lineJoins();
+        $lines = Db::rows(
+            "SELECT STRAIGHT_JOIN orders.status, noted.product_id AS noted_id, {$columns}
+            FROM ({$orders}) orders
+            JOIN {woocommerce_order_items} item ON item.order_id = orders.id
+            JOIN {woocommerce_order_itemmeta} sold ON sold.order_item_id = item.order_item_id
+                AND sold.meta_key IN ('_product_id', '_variation_id') AND sold.meta_value IN (?)
+            {$joins} LEFT JOIN {pygmy_lines} noted ON noted.line_id = item.order_item_id
+            WHERE reduced.meta_value > 0
+            HAVING product_id IN (?) AND (noted_id IS NULL OR noted_id = product_id)",
+            $value,
+            array_map(strval(...), $productIds),
+            $productIds,
+        );
+        return array_column($lines, null, 'line_id');
     }
 
     /** Other plugins let a line stand for several units. */
@@ -274,7 +322,9 @@ final class ShopOrders
             . self::meta('reduced', '_reduced_stock')
             . "
             LEFT JOIN {postmeta} managed ON managed.post_id = CAST(variation.meta_value AS UNSIGNED)
-                AND managed.meta_key = '_manage_stock'"
+                AND managed.meta_key = '_manage_stock'
+            LEFT JOIN {pygmy_products} deleted ON managed.post_id IS NULL
+                AND deleted.product_id = CAST(variation.meta_value AS UNSIGNED)"
         );
     }
 

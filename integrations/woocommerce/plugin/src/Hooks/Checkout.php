@@ -63,7 +63,7 @@ final class Checkout
             if ($product = UnlinkedProducts::find($order)) {
                 /* translators: %s: name of a product */
                 $text = __(
-                    'Sorry, “%s” cannot be ordered right now. You have not been charged.',
+                    'Sorry, “%s” cannot be ordered right now, and you have not been charged. Please try again later.',
                     'pygmy-for-woocommerce',
                 );
                 return esc_html(sprintf($text, wp_strip_all_tags($product->get_name())));

@@ -25,6 +25,20 @@ final class Comparison
         Progress::Comparison->set(['started_at' => time(), 'since' => null]);
     }
 
+    /** Pygmy may lack sales of this shop, so the shop keeps its numbers until these are booked. */
+    public static function catchUp(): void
+    {
+        self::start();
+        Products::markAllStale(Products::BEHIND);
+    }
+
+    /** Follows the last report of a comparison. Returns whether any product has waited for it. */
+    public static function endCatchUp(): bool
+    {
+        $statement = 'UPDATE {pygmy_products} SET stale = ? WHERE stale = ?';
+        return !self::isRunning() && Db::run($statement, Products::COMPARED, Products::BEHIND) > 0;
+    }
+
     public static function isRunning(): bool
     {
         return Progress::Comparison->get() !== null;
@@ -115,7 +129,7 @@ final class Comparison
         Findings::Edit->removeBefore(time() - WEEK_IN_SECONDS);
         self::markUnnoticed((int) Progress::ComparedAt->get() - self::OVERLAP_S);
         Products::markAll();
-        Products::markCompared();
+        Products::markAllStale(Products::COMPARED);
         Progress::ComparedAt->set($startedAt);
         Progress::Comparison->clear();
     }

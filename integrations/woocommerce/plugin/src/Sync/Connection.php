@@ -8,6 +8,7 @@ use Pygmy\Woo\Core\Client;
 use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Core\Signature;
+use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
 use Pygmy\Woo\Data\Settings;
@@ -71,8 +72,8 @@ final class Connection
         Worker::whileIdle(static function (): void {
             $settings = Settings::reload();
             if (!$settings->isConnected) {
+                $settings->isReturning ? Reconnection::resume() : self::begin();
                 Progress::TickedAt->set(time());
-                $settings->isReturning ? Reconnection::resume() : Progress::ComparedAt->set(time());
             }
             Products::markAll();
             $settings->isConnected = true;
@@ -88,8 +89,14 @@ final class Connection
         if ($settings->isCopy()) {
             $settings->site = Settings::thisSite();
             $settings->save();
-            Comparison::start();
+            Comparison::catchUp();
         }
+    }
+
+    private static function begin(): void
+    {
+        Progress::ComparedAt->set(time());
+        Db::run('UPDATE {pygmy_products} SET sold_since = ?', time());
     }
 
     /** @return non-empty-list<string> */
@@ -229,14 +236,13 @@ final class Connection
             $clusterId,
             self::TEST_S,
         );
-        $former = $settings->isReturning ? null : Reconnection::nameOfOpenOrders($clusterId);
-        if ($former !== null) {
+        if (!$settings->isReturning && Reconnection::isNeeded($clusterId)) {
             /* translators: 1: name of a shop, 2: former name of this shop */
             $text = __(
-                'This token is for the shop %1$s, but Pygmy has this shop’s open orders under the name %2$s, and would subtract them twice. Create a token with “--channel %2$s”. If this site is a second shop that has begun as a copy, delete the copied orders instead.',
+                'This token is for the shop %1$s, but Pygmy knows this shop as %2$s, and would book some of its orders twice or never. Create a token with “--channel %2$s”. If this site is a second shop that has begun as a copy, delete the copied orders instead.',
                 'pygmy-for-woocommerce',
             );
-            throw new \DomainException(sprintf($text, $settings->shop, $former));
+            throw new \DomainException(sprintf($text, $settings->shop, Reconnection::formerName()));
         }
     }
 }

@@ -40,9 +40,15 @@ final class Feed
     /** Pygmy books none of these twice, so all are sent that it may have lost. */
     private static function bookAgain(): void
     {
+        // A later SKU may be a lost code. It is added again when the product is examined.
+        Db::run(
+            "UPDATE {pygmy_products} SET sku = first_sku, own_sku = ''
+            WHERE state IN (?) AND sku <> first_sku",
+            Products::LINKED,
+        );
         Db::run('UPDATE {pygmy_products} SET is_absent = 1 WHERE is_creator = 1');
         Db::run('UPDATE {pygmy_edits} SET due_at = made_at, attempts = 0');
         Db::run('UPDATE {pygmy_orders} SET held_until = 0 WHERE held_until > ?', time());
-        Comparison::start();
+        Comparison::catchUp();
     }
 }

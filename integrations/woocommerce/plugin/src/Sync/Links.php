@@ -80,7 +80,8 @@ final class Links
         $undecided = [];
         foreach (self::describe($ids) as $product) {
             $isLinked = in_array($product->state, Products::LINKED, true);
-            if (!$product->is_counted || !($isLinked || $product->is_published)) {
+            $isWatched = $isLinked || $product->state === 'blocked' || $product->is_published;
+            if (!$product->is_counted || !$isWatched) {
                 $gone[] = $product->product_id;
             } elseif (!$isLinked || !in_array($product->shop_sku, ['', $product->own_sku], true)) {
                 $undecided[(int) $product->product_id] = $product;
@@ -88,7 +89,6 @@ final class Links
         }
         $remove = 'DELETE FROM {pygmy_products} WHERE product_id IN (?) AND due = ?';
         Db::run($remove, $gone, Products::EXAMINED);
-        Db::run("DELETE FROM {pygmy_lines} WHERE product_id IN (?) AND sku = ''", $gone);
         $busy = $undecided === [] ? [] : self::decide($undecided);
         $done = array_values(array_diff($ids, $busy));
         Db::run($setDue, 0, $done, Products::EXAMINED);
@@ -145,10 +145,21 @@ final class Links
             foreach (ShopOrders::openLines($locked) as $line) {
                 $openLines[$line->product_id][] = $line;
             }
-            Db::atomically(static function () use ($locked, $products, $openLines): void {
+            $shippedLines = self::shippedLines(array_intersect_key($products, array_flip($locked)));
+            Db::atomically(static function () use (
+                $locked,
+                $products,
+                $openLines,
+                $shippedLines,
+            ): void {
                 $lastLine = ShopOrders::lastLine();
                 foreach ($locked as $id) {
-                    self::record($products[$id], $openLines[$id] ?? [], $lastLine);
+                    self::record(
+                        $products[$id],
+                        $openLines[$id] ?? [],
+                        $shippedLines[$id] ?? [],
+                        $lastLine,
+                    );
                 }
             });
         } finally {
@@ -191,9 +202,39 @@ final class Links
         return true;
     }
 
-    /** @param list<\stdClass> $openLines */
-    private static function record(\stdClass $product, array $openLines, int $lastLine): void
+    /**
+     * The lines that have left the shelf while their products were waiting for an existing item.
+     *
+     * @param array<int, \stdClass> $products
+     * @return array<int, list<\stdClass>>
+     */
+    private static function shippedLines(array $products): array
     {
+        $isJoining = static fn (\stdClass $product): bool => (
+            $product->line !== null
+            && $product->objection === null
+            && !in_array($product->state, Products::LINKED, true)
+        );
+        $since = array_column(array_filter($products, $isJoining), 'sold_since', 'product_id');
+        $lines = [];
+        if ($since !== [] && Settings::load()->isConnected) {
+            foreach (ShopOrders::completedLines(array_map(intval(...), $since)) as $line) {
+                $lines[$line->product_id][] = $line;
+            }
+        }
+        return $lines;
+    }
+
+    /**
+     * @param list<\stdClass> $openLines
+     * @param list<\stdClass> $shippedLines
+     */
+    private static function record(
+        \stdClass $product,
+        array $openLines,
+        array $shippedLines,
+        int $lastLine,
+    ): void {
         $settings = Settings::load();
         $stock = Products::stock((int) $product->product_id);
         if ($stock !== floor($stock)) {
@@ -207,9 +248,10 @@ final class Links
         };
         $isCreated = $state === 'booking' && $product->line === null;
         Db::run(
-            'UPDATE {pygmy_products} SET state = ?, sku = ?, own_sku = ?, reason = ?, item = ?,
-                item_title = ?, number = ?, own_stock = ?, open_units = ?, last_old_line = ?,
-                is_creator = ?, is_absent = ? WHERE product_id = ?',
+            'UPDATE {pygmy_products} SET state = ?, sku = ?, first_sku = sku, own_sku = ?,
+                reason = ?, item = ?, item_title = ?, number = ?, own_stock = ?, open_units = ?,
+                last_old_line = ?, is_creator = ?, is_absent = ?, sold_since = ?
+            WHERE product_id = ?',
             $state,
             mb_substr($product->new_sku, 0, 191),
             mb_substr($product->shop_sku, 0, 191),
@@ -222,42 +264,14 @@ final class Links
             $lastLine,
             $isCreated,
             $isCreated,
+            $state === 'blocked' ? $product->sold_since : time(),
             $product->product_id,
         );
-        if ($product->state === 'blocked' && $state !== 'blocked') {
-            self::unblock($product, $state === 'booking');
+        $orders = [];
+        foreach ($state === 'booking' ? [...$openLines, ...$shippedLines] : [] as $line) {
+            ShopOrders::note($line, $product->new_sku);
+            $orders[$line->order_id] = time();
         }
-        if ($settings->isConnected && in_array($state, ['blocked', 'booking'], true)) {
-            foreach ($openLines as $line) {
-                ShopOrders::note($line, $state === 'blocked' ? '' : $product->new_sku);
-            }
-        }
-        if ($state === 'booking') {
-            self::markOrders(array_column($openLines, 'order_id'));
-        }
-    }
-
-    /**
-     * If the product turns out to be the item that was in doubt, that item's number lacks even the
-     * orders that were shipped meanwhile.
-     */
-    private static function unblock(\stdClass $product, bool $isLinked): void
-    {
-        $id = $product->product_id;
-        $lines = "FROM {pygmy_lines} WHERE product_id = ? AND sku = ''";
-        $item = $product->line['item'] ?? null;
-        if (!$isLinked || $item === null || !in_array((int) $product->item, [0, $item], true)) {
-            Db::run("DELETE {$lines}", $id);
-            return;
-        }
-        self::markOrders(Db::ids("SELECT order_id {$lines}", $id));
-        $statement = "UPDATE {pygmy_lines} SET sku = ? WHERE product_id = ? AND sku = ''";
-        Db::run($statement, $product->new_sku, $id);
-    }
-
-    /** @param list<int|string> $ids */
-    private static function markOrders(array $ids): void
-    {
-        Orders::mark(array_fill_keys($ids, time()), Settings::load()->shop);
+        Orders::mark($orders, $settings->shop);
     }
 }

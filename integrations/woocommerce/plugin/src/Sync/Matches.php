@@ -112,6 +112,12 @@ final class Matches
             );
             return sprintf($text, implode(', ', $this->otherCapitals[$sku]));
         }
+        if (!($this->line($sku)['tracked'] ?? true)) {
+            return __(
+                'Pygmy does not count this item, so others sell it without a limit. Switch on its track_stock there and count it, or switch off “Track stock quantity” here.',
+                'pygmy-for-woocommerce',
+            );
+        }
         $item = $this->item($sku);
         $isFormer =
             in_array($sku, $item['former_skus'] ?? [], true)

@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Sync;
 
+use Pygmy\Woo\Core\Client;
 use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Products;
 
@@ -41,7 +42,7 @@ final class NewItems
      */
     private static function separateStock(\stdClass $row): \stdClass
     {
-        $row->is_late = $row->state === 'shared' && !$row->item;
+        $row->is_late = $row->state === 'shared' && !$row->item && self::isMissing($row->sku);
         if ($row->is_late) {
             Db::atomically(static function () use ($row): void {
                 Edits::book($row, self::firstStock($row), 'received');
@@ -50,6 +51,12 @@ final class NewItems
             });
         }
         return $row;
+    }
+
+    private static function isMissing(string $sku): bool
+    {
+        $query = 'skus=' . Client::skuQueries([$sku])[0];
+        return !isset(Store::read('/v1/stock', $query)['items'][0]['item']);
     }
 
     private static function firstStock(\stdClass $row): int

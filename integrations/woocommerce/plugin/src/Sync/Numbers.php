@@ -15,20 +15,17 @@ final class Numbers
 {
     private const BATCH = 100;
     private const LOCK_WAIT_S = 2;
+    private const READABLE = [Products::STALE, Products::COMPARED];
 
     /** Tells the hooks that a change of the stock is no edit. */
     public static bool $isWriting = false;
 
-    /**
-     * Takes the `stock` of any reply. A product that has a newer number keeps it.
-     *
-     * @param bool $isOfReport then a product that is being compared waits for its other reports
-     */
-    public static function accept(?array $stock, bool $isOfReport = false): void
+    /** Takes the `stock` of any reply. A product that has a newer number keeps it. */
+    public static function accept(?array $stock): void
     {
         $lines = array_column($stock['items'] ?? [], null, 'sku');
         $rows = Db::rows(
-            "SELECT product_id, sku, stale FROM {pygmy_products}
+            "SELECT product_id, sku FROM {pygmy_products}
             WHERE sku IN (?) AND state = 'shared' AND is_absent = 0",
             array_column($lines, 'sku'),
         );
@@ -53,12 +50,7 @@ final class Numbers
             $stock['cluster_id'],
             ...[...$items, ...$numbers, ...$items, ...$version, $ids, ...$version],
         );
-        $isShown = static fn (\stdClass $row): bool => (
-            !$isOfReport
-            || (int) $row->stale !== Products::COMPARED
-        );
-        $shown = array_column(array_filter($rows, $isShown), 'product_id');
-        array_map(self::show(...), self::differing($shown));
+        array_map(self::show(...), self::differing($ids));
     }
 
     /**
@@ -70,8 +62,9 @@ final class Numbers
     {
         $rows = Db::rows(
             "SELECT product_id, sku FROM {pygmy_products}
-            WHERE stale > 0 AND state = 'shared' AND is_absent = 0 AND (? OR product_id IN (?))
+            WHERE stale IN (?) AND state = 'shared' AND is_absent = 0 AND (? OR product_id IN (?))
             LIMIT ?",
+            self::READABLE,
             $ids === null,
             $ids,
             self::BATCH,
@@ -80,7 +73,8 @@ final class Numbers
             self::accept(Store::read('/v1/stock', "skus={$skus}"));
         }
         $done = array_column($rows, 'product_id');
-        Db::run('UPDATE {pygmy_products} SET stale = 0 WHERE product_id IN (?)', $done);
+        $statement = 'UPDATE {pygmy_products} SET stale = 0 WHERE product_id IN (?) AND stale IN (?)';
+        Db::run($statement, $done, self::READABLE);
         return $rows !== [];
     }
 
@@ -110,7 +104,7 @@ final class Numbers
         try {
             $row = Products::linked($id);
             $shown = Products::stock($id);
-            if ($row?->number === null) {
+            if ($row?->number === null || (int) $row->stale === Products::BEHIND) {
                 return;
             }
             if ((int) $row->stale === Products::COMPARED) {

@@ -46,13 +46,16 @@ final class Outbox
                 continue;
             }
             $sold = ShopOrders::lines($id, $state);
+            $previous = Orders::plannedLines($row);
             $phase = match (true) {
                 $isLate => Phase::Unpaid,
+                // It was sold and trashed while no hook was listening.
+                $state->phase === Phase::Removed && $state->isReduced && $row->planned === null
+                    => Phase::Shipped,
                 // WooCommerce deletes the lines before the order.
                 $row->is_removed && $sold === [] => Phase::Removed,
                 default => $state->phase,
             };
-            $previous = Orders::plannedLines($row);
             $at = self::changedAt($row, $state, $previous);
             $lines = Report::lines($phase, $sold, $previous, Store::time($at));
             $keepsHold =
@@ -120,9 +123,15 @@ final class Outbox
     /** The time of what has moved since the last report. After a kill, the mark is the best guess. */
     private static function changedAt(\stdClass $row, \stdClass $state, array $previous): int
     {
-        $isFirstParcel = array_sum(array_column($previous, 'shipped')) === 0;
-        if ($state->completedAt !== null && $isFirstParcel) {
+        $times = array_map(strtotime(...), array_column($previous, 'happened_at'));
+        if ($state->completedAt !== null && $times === []) {
             return min($state->completedAt, time());
+        }
+        $refundedAt = $state->phase === Phase::Shipped
+            ? ShopOrders::refundedAt((int) $row->order_id)
+            : 0;
+        if ($refundedAt > max([0, $state->completedAt, ...$times])) {
+            return min($refundedAt, time());
         }
         return time() > ($row->marked_at + self::SETTLE_S) ? (int) $row->marked_at : time();
     }
@@ -161,7 +170,7 @@ final class Outbox
             (int) $row->order_id,
             (int) $row->planned_revision,
         );
-        Numbers::accept($reply['stock'] ?? null, isOfReport: true);
+        Numbers::accept($reply['stock'] ?? null);
         if ($isFirst > 0) {
             self::noteMissingUnits($row, $reply);
         }

@@ -6,10 +6,10 @@ namespace Pygmy\Woo\Sync;
 
 use Pygmy\Woo\Core\Client;
 use Pygmy\Woo\Core\Fault;
+use Pygmy\Woo\Core\Phase;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Data\Db;
 use Pygmy\Woo\Data\Orders;
-use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Progress;
 use Pygmy\Woo\Data\Schema;
 use Pygmy\Woo\Data\ShopOrders;
@@ -21,7 +21,9 @@ use Pygmy\Woo\Data\ShopOrders;
 final class Reconnection
 {
     private const OPTION = 'pygmy_kept';
-    private const KEPT_PROGRESS = [Progress::StockSince, Progress::ComparedAt];
+    private const KEPT_PROGRESS = [Progress::StockSince, Progress::ComparedAt, Progress::TickedAt];
+    /** The orders of the meantime among which one looks for a sale. */
+    private const SAMPLE = 500;
 
     public static function keep(string $shop): void
     {
@@ -66,15 +68,32 @@ final class Reconnection
         }
     }
 
-    /** The name under which a store has orders that are still open in the shop. */
-    public static function nameOfOpenOrders(string $clusterId): ?string
+    public static function formerName(): ?string
+    {
+        return get_option(self::OPTION)['shop'] ?? null;
+    }
+
+    /** Whether a store would book an order twice, or never, if the shop joined it as a new one. */
+    public static function isNeeded(string $clusterId): bool
     {
         $kept = get_option(self::OPTION);
         if (!$kept || $kept['cluster_id'] !== $clusterId || !Schema::hasKept()) {
-            return null;
+            return false;
         }
-        $statement = 'SELECT order_id FROM {pygmy_kept_orders} WHERE planned LIKE ?';
-        return ShopOrders::isAnyOpen(Db::ids($statement, Orders::UNSHIPPED)) ? $kept['shop'] : null;
+        $open = Db::ids(
+            'SELECT order_id FROM {pygmy_kept_orders} WHERE planned LIKE ?',
+            Orders::UNSHIPPED,
+        );
+        $changed = ShopOrders::changedSince(
+            (int) $kept[Progress::TickedAt->value],
+            0,
+            self::SAMPLE,
+        );
+        return ShopOrders::hasAnyPhase(
+            [...$open, ...array_keys($changed)],
+            Phase::Open,
+            Phase::Shipped,
+        );
     }
 
     /** The comparison then finds what has happened in between, as after a deactivation. */
@@ -93,8 +112,7 @@ final class Reconnection
             Orders::UNSHIPPED,
             Orders::LATER_STATE,
         );
-        Products::markCompared();
-        Comparison::start();
+        Comparison::catchUp();
     }
 
     public static function discard(): void

@@ -99,6 +99,7 @@ final class Worker
             || Outbox::sendDue(self::ORDERS_PER_STEP)
             || Comparison::step()
             || $follow()
+            || Comparison::endCatchUp()
             || Numbers::refresh()
             || Links::step()
             || $followOrders()
