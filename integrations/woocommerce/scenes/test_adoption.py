@@ -6,8 +6,9 @@ import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from audit import expect
-from customer import buy
+from customer import WAYS, Customer, buy
 from shop import new_sku, properties
 
 
@@ -142,3 +143,66 @@ def test_order_that_is_shipped_before_its_link_is_booked(new_shop, storage, stor
         shop.order({lamp: 2}, "completed")
     shop.tick()
     expect(shop, lamp, shown=2, on_hand=2)
+
+
+def begin_adoption(shop):
+    """Presses the button, after which no background work runs."""
+    shop.php("Pygmy\\Woo\\Sync\\Connection::adopt();")
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_checkout_links_its_products_first(new_shop, store, way):
+    """The preview is out of date: another shop has created the item since, and has sold from it."""
+    shop = new_shop()
+    known, new = shop.product(5), shop.product(5)
+    shop.order({known: 2, new: 1})
+    prepare(shop)
+    shop.wp("pygmy", "preview")
+    store.create_item(known.sku, 3)
+    greedy, modest = Customer(shop, {known: 2}, way), Customer(shop, {known: 1, new: 1}, way)
+    begin_adoption(shop)
+    assert "not have enough" in greedy.pay().message
+    assert modest.pay().is_accepted
+    expect(shop, known, shown=0, on_hand=3, committed=3)
+    expect(shop, new, shown=3, on_hand=5, committed=2)
+
+
+def test_checkout_that_finds_a_doubt_is_refused(new_shop, store):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 3)
+    store.ask("PATCH", f"/v1/skus/{sku}", {"sku": new_sku()})
+    customer = Customer(shop, {shop.product(5, sku): 1})
+    prepare(shop)
+    begin_adoption(shop)
+    assert "cannot be ordered" in customer.pay().message
+
+
+@pytest.mark.parametrize("kind", ["closed", "hanging"])
+def test_outage_during_adoption_sells_nothing_unlinked(new_shop, store, kind):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 3)
+    lamp, poster = shop.product(5, sku), shop.product(5, sku="")
+    at_bank = buy(shop, {lamp: 1}, gateway="bank")
+    prepare(shop)
+    begin_adoption(shop)
+    with shop.gate.outage(kind):
+        assert "cannot check our stock" in Customer(shop, {lamp: 1}).pay().message
+        buy(shop, {poster: 1})
+        at_bank.return_from_bank()
+        assert shop.order_status(at_bank.order) == "on-hold"
+    shop.tick()
+    assert shop.order_status(at_bank.order) == "processing"
+    expect(shop, lamp, shown=2, on_hand=3, committed=1)
+
+
+def test_shop_that_sells_on_needs_no_link(new_shop, store):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 3)
+    lamp = shop.product(5, sku)
+    shop.install_plugin()
+    shop.connect("--sell-on")
+    begin_adoption(shop)
+    with shop.gate.outage():
+        buy(shop, {lamp: 1})
+    shop.tick()
+    expect(shop, lamp, shown=2, on_hand=3, committed=1)

@@ -33,9 +33,12 @@ def test_sku_of_several_items_is_blocked(north, store):
     store.ask("POST", "/v1/items?take=true", other)
     lamp = north.product(3, f"{stem}-Ab")
     assert not Customer(north, {}).add(lamp)
+    north.order({lamp: 2})
+    assert [store.books(f"{stem}-{end}").committed for end in ("ab", "AB")] == [2, 2]
     north.edit(lamp, sku=other["sku"])
     buy(north, {lamp: 1})
-    assert (north.stock(lamp), store.books(other["sku"])) == (4, (5, 1, 0))
+    assert (north.stock(lamp), store.books(other["sku"])) == (2, (5, 3, 0))
+    assert store.books(f"{stem}-ab") == (7, 0, 0)
 
 
 @pytest.mark.parametrize("way", WAYS)
@@ -93,23 +96,77 @@ def test_code_in_other_capitals_is_no_link(north, store):
     assert (north.link(lamp), north.stock(lamp)) == ("blocked", 2)
 
 
-def test_orders_of_blocked_product_are_booked_later(new_shop, storage, store):
-    shop = new_shop(storage)
+def blocked_lamp(shop, store):
+    """A shop joins with an open order of 2. Returns its lamp, that order, and the item's SKU."""
     store.create_item(sku := new_sku(), 10)
     present = rename(store, sku)
     lamp = shop.product(11, sku)
     shop.set_status(buy(shop, {lamp: 1}).order, "completed")
-    order, at_bank = buy(shop, {lamp: 2}).order, buy(shop, {lamp: 4}, gateway="bank")
+    order = buy(shop, {lamp: 2}).order
     await_next_second()
+    return lamp, order, present
+
+
+def test_orders_of_blocked_product_keep_their_units(new_shop, storage, store):
+    shop = new_shop(storage)
+    lamp, order, present = blocked_lamp(shop, store)
+    at_bank = buy(shop, {lamp: 4}, gateway="bank")
     shop.join()
+    assert store.books(present) == (10, 2, 0)
     at_bank.return_from_bank()
     shop.set_status(order, "completed")
     shop.order({lamp: 1}, "completed")
+    shop.set_status(shop.order({lamp: 1}), "cancelled")
     shop.edit(lamp, status="draft")
     shop.tick()
-    assert store.books(present) == (10, 0, 0)
+    assert store.books(present) == (10, 7, 0)
     shop.edit(lamp, sku=present, status="publish")
     expect(shop, lamp, shown=3, on_hand=7, committed=4)
+
+
+@pytest.mark.parametrize("has_item", [True, False])
+def test_wrong_candidate_gets_its_units_back(new_shop, store, has_item):
+    """The count in between shows that the parcel has never left the wrong item's shelf."""
+    shop = new_shop()
+    lamp, order, wrong = blocked_lamp(shop, store)
+    shop.join()
+    shop.order({lamp: 1})
+    shop.set_status(order, "completed")
+    assert store.books(wrong) == (10, 3, 0)
+    store.count(wrong, 10)
+    lamp = lamp._replace(sku=new_sku())
+    if has_item:
+        store.create_item(lamp.sku, 10)
+    shop.edit(lamp, sku=lamp.sku)
+    shop.tick()
+    expect(shop, lamp, shown=7, on_hand=8, committed=1)
+    assert store.books(wrong) == (10, 0, 0)
+
+
+@pytest.mark.parametrize("end", [{"status": "trash"}, {"manage_stock": False}])
+def test_orders_outlast_their_blocked_product(new_shop, store, end):
+    shop = new_shop()
+    store.create_item(sku := new_sku(), 10)
+    present = rename(store, sku)
+    _, lamp = shop.variable_product(properties("", None), properties(sku, 10))
+    shipped, paid = shop.order({lamp: 1}), shop.order({lamp: 2})
+    shop.join()
+    shop.set_status(shipped, "completed")
+    shop.edit(lamp, **end)
+    shop.tick()
+    assert store.books(present) == (9, 2, 0)
+    shop.set_status(paid, "completed")
+    assert store.books(present) == (7, 0, 0)
+
+
+def test_late_payment_of_blocked_product_needs_units(new_shop, store):
+    shop = new_shop()
+    lamp, _, present = blocked_lamp(shop, store)
+    at_bank = buy(shop, {lamp: 4}, gateway="bank")
+    shop.join()
+    store.count(present, 5)
+    at_bank.return_from_bank()
+    assert (shop.order_status(at_bank.order), store.books(present)) == ("on-hold", (5, 2, 0))
 
 
 def test_product_waits_until_its_item_is_counted(north, store):
@@ -132,6 +189,5 @@ def test_product_of_an_outage_is_not_sold_before_its_link(shop, store):
         shop.order({lamp: 2}, "completed")
         customer = Customer(shop, {lamp: 1})
         assert not customer.pay().is_accepted
-    assert not customer.pay().is_accepted
     assert customer.pay().is_accepted
     expect(shop, lamp, shown=0, on_hand=1, committed=1)

@@ -49,6 +49,15 @@ final class ReportTest extends TestCase
         ]);
     }
 
+    public function testLineInDoubtMovesNoShelf()
+    {
+        $sku = Cluster::newItem(10);
+        $line = new Line($sku, 4, 2, 1, isInDoubt: true);
+        $lines = Report::lines(Phase::Shipped, [$line], [], self::ago(0));
+        Cluster::call('PUT', Cluster::newOrder(), ['revision' => 1, 'lines' => $lines]);
+        $this->assertSame([7, 10], [Cluster::line($sku)['available'], Cluster::onHand($sku)]);
+    }
+
     /** A parcel leaves, the shelf is counted, and a unit returns. Only the last report arrives. */
     public function testLateReportKeepsTheCount()
     {

@@ -71,7 +71,7 @@ final class Plugin
         }
         add_action(Sync\Worker::HOOK, [Sync\Worker::class, 'tick']);
         Hooks\Checkout::register();
-        Hooks\UnlinkedProducts::register();
+        Hooks\BlockedProducts::register();
         Hooks\Payments::register();
         Hooks\OrderChanges::register();
         Hooks\ProductChanges::register();

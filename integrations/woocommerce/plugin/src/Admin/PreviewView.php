@@ -37,7 +37,7 @@ final class PreviewView
             'blocked' => [
                 __('Cannot be sold', 'pygmy-for-woocommerce'),
                 __(
-                    'Others may sell the same goods through Pygmy. So these products will be out of stock until you remove the cause.',
+                    'Others may sell the same goods through Pygmy. So these products will be out of stock until you remove the cause, and Pygmy will keep the units of their orders from others.',
                     'pygmy-for-woocommerce',
                 ),
             ],

@@ -148,7 +148,7 @@ final class Status
             WHERE is_unsent = 1 AND (error IS NOT NULL OR due_at < ?)',
             time() - self::LASTING_S,
         );
-        $blocked = count(Products::states(['blocked']));
+        $blocked = count(Products::blocked());
         $counts = [
             /* translators: %d: number of orders */
             __('Orders that Pygmy has not booked: %d.', 'pygmy-for-woocommerce') => (int) $stuck,

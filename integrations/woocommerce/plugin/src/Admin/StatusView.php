@@ -143,9 +143,9 @@ final class StatusView
         self::section(
             __('Products that cannot be sold', 'pygmy-for-woocommerce'),
             $unshared['blocked'],
-            count(Products::states(['blocked'])),
+            count(Products::blocked()),
             __(
-                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause. Do that soon, because only then does Pygmy book their orders.',
+                'Others may sell the same goods through Pygmy. So these products are out of stock until you remove the cause. Until then, the units of their orders are committed on each item that they may be.',
                 'pygmy-for-woocommerce',
             ),
         );

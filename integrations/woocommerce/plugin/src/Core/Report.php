@@ -119,6 +119,9 @@ final class Report
             ],
             default => self::NO_UNITS,
         };
+        if ($line->isInDoubt) {
+            $units = [...self::NO_UNITS, 'quantity' => $units['quantity'] - $units['restocked']];
+        }
         return ['sku' => $line->sku, ...$units];
     }
 

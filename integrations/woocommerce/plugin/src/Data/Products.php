@@ -7,10 +7,11 @@ namespace Pygmy\Woo\Data;
 /**
  * The table of the products and variations that manage their own stock.
  *
- * A product is `unseen` at first, or `pending` if a connected shop has saved it with a SKU. It then
- * becomes `no_sku`, `new` or `known`. With a `reason` against its link, it is `blocked` if others
- * may sell its goods, and otherwise `refused`. In a connected shop, `new` and `known` become
- * `booking` while their open orders are reported, and then `shared`.
+ * A product is `unseen` at first, and then becomes `no_sku`, `new` or `known`. With a `reason`
+ * against its link, it is `blocked` if others may sell its goods, and otherwise `refused`. The
+ * `candidates` of a blocked product are the SKUs of the items that may be its goods, in JSON. In a
+ * connected shop, `new` and `known` become `booking` while their open orders are reported, and then
+ * `shared`.
  *
  * `sku` is `own_sku` in Pygmy's capitals, and `first_sku` is that of the link. An existing item
  * lacks the product's orders that were completed from `sold_since` on, when it should have been
@@ -40,7 +41,7 @@ final class Products
     }
 
     /** Marks a product with its variations, and returns those that manage stock or once did. */
-    public static function mark(int $id, bool $isConnected): array
+    public static function mark(int $id): array
     {
         $variations = "SELECT ID FROM {posts} WHERE post_parent = ?
             AND post_type = 'product_variation'";
@@ -52,13 +53,7 @@ final class Products
             $family,
             $family,
         );
-        $withSku = Db::ids(
-            "SELECT post_id FROM {postmeta}
-            WHERE post_id IN (?) AND meta_key = '_sku' AND TRIM(meta_value) <> ''",
-            $isConnected ? $ids : [],
-        );
-        self::markEach($withSku, time(), 'pending');
-        self::markEach(array_values(array_diff($ids, $withSku)), time());
+        self::markEach($ids, time());
         return $ids;
     }
 
@@ -76,22 +71,38 @@ final class Products
         }
     }
 
-    /**
-     * @param list<string> $states
-     * @return array<int, string> the state of each product that has one of these
-     */
-    public static function states(array $states): array
+    /** @return list<int> */
+    public static function blocked(): array
     {
-        $statement = 'SELECT product_id, state FROM {pygmy_products} WHERE state IN (?)';
-        return array_column(Db::rows($statement, $states), 'state', 'product_id');
+        return Db::ids("SELECT product_id FROM {pygmy_products} WHERE state = 'blocked'");
+    }
+
+    /**
+     * @param list<int> $ids
+     * @return list<int> those that have a SKU, and whose link is not made or not finished
+     */
+    public static function unfinished(array $ids): array
+    {
+        return Db::ids(
+            "SELECT product_id FROM {pygmy_products} WHERE product_id IN (?) AND state IN (?)
+                AND EXISTS (SELECT 1 FROM {postmeta}
+                    WHERE post_id = product_id AND meta_key = '_sku' AND TRIM(meta_value) <> '')",
+            $ids,
+            ['unseen', ...self::PREVIEWED, 'booking'],
+        );
     }
 
     public static function markBlocked(int $limit): void
     {
-        $ids = array_keys(self::states(['blocked']));
+        $ids = self::blocked();
         shuffle($ids);
-        $statement = 'UPDATE {pygmy_products} SET due = ? WHERE product_id IN (?)';
-        Db::run($statement, self::CHANGED, array_slice($ids, 0, $limit));
+        self::markChanged(array_slice($ids, 0, $limit));
+    }
+
+    /** @param list<int> $ids */
+    public static function markChanged(array $ids): void
+    {
+        Db::run('UPDATE {pygmy_products} SET due = ? WHERE product_id IN (?)', self::CHANGED, $ids);
     }
 
     /** @param list<int> $ids */
@@ -142,20 +153,19 @@ final class Products
     }
 
     /** @param list<int> $ids */
-    private static function markEach(array $ids, int $since, string $state = 'unseen'): void
+    private static function markEach(array $ids, int $since): void
     {
         if ($ids !== []) {
             $values = implode(',', array_fill(0, count($ids), '(?)'));
             Db::run(
-                "INSERT INTO {pygmy_products} (product_id, due, sold_since, state) VALUES {$values}
+                "INSERT INTO {pygmy_products} (product_id, due, sold_since) VALUES {$values}
                 ON DUPLICATE KEY UPDATE due = VALUES(due),
                     sold_since = IF(state IN ('no_sku', 'refused'), VALUES(sold_since), sold_since),
-                    state = IF(state IN ('unseen', 'no_sku', 'refused'), VALUES(state), state)",
+                    state = IF(state IN ('no_sku', 'refused'), 'unseen', state)",
                 ...array_map(static fn (int $id): array => [
                     $id,
                     self::CHANGED,
                     $since,
-                    $state,
                 ], $ids),
             );
         }

@@ -23,6 +23,7 @@ final class Schema
             sold_since bigint NOT NULL DEFAULT 0,
             item_title text NULL,
             reason text NULL,
+            candidates text NULL,
             item bigint unsigned NOT NULL DEFAULT 0,
             own_stock bigint NOT NULL DEFAULT 0,
             open_units bigint NOT NULL DEFAULT 0,
@@ -63,7 +64,7 @@ final class Schema
             marked_at bigint NOT NULL DEFAULT 0,
             due_at bigint NULL,
             seen_at bigint NOT NULL DEFAULT 0,
-            UNIQUE KEY (reference), KEY (due_at), KEY (is_unsent), KEY (pause)",
+            UNIQUE KEY (reference), KEY (due_at), KEY (is_unsent), KEY (pause), KEY (marked_at)",
         // Booked edits stay, because a restored store needs them again.
         'edits' => '
             id bigint unsigned NOT NULL AUTO_INCREMENT PRIMARY KEY,

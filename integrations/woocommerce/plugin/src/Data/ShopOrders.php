@@ -66,7 +66,8 @@ final class ShopOrders
 
     /**
      * The lines that Pygmy books. A line that is older than its product's link is left out, unless
-     * its units were on the shelf at that time or have been sold since, or it `$isPaidNow`.
+     * its units were on the shelf at that time or have been sold since, or it `$isPaidNow`. The line
+     * of a blocked product counts once for each of its candidates.
      *
      * @return list<Line>
      */
@@ -74,6 +75,7 @@ final class ShopOrders
     {
         $rows = Db::rows(
             'SELECT line.*, link.sku AS linked_sku, link.last_old_line,
+                blocked.candidates, blocked.sold_since,
                 noted.sku, noted.sold_id AS noted_sold_id, noted.product_id AS noted_product_id
             FROM (SELECT '
             . self::LINE
@@ -87,6 +89,8 @@ final class ShopOrders
                 WHERE item.order_id = ? AND item.order_item_type = 'line_item') line
             LEFT JOIN {pygmy_products} link ON link.product_id = line.product_id
                 AND link.state IN (?)
+            LEFT JOIN {pygmy_products} blocked ON blocked.product_id = line.product_id
+                AND blocked.candidates IS NOT NULL
             LEFT JOIN {pygmy_lines} noted ON noted.line_id = line.line_id",
             $id,
             Products::LINKED,
@@ -95,6 +99,10 @@ final class ShopOrders
         $refunded = $state->phase === Phase::Open ? self::refunded($id) : [];
         $lines = [];
         foreach (array_column($rows, null, 'line_id') as $row) {
+            if ($row->sku === null && $row->candidates !== null) {
+                array_push($lines, ...self::linesInDoubt($row, $state, $isPaidNow));
+                continue;
+            }
             $hasOtherProduct =
                 $row->sku !== null
                 && $row->sold_id !== $row->noted_sold_id
@@ -158,16 +166,14 @@ final class ShopOrders
      */
     public static function completedLines(array $since): array
     {
+        // Each of them has been marked, and WooCommerce's posts have no index of their changes.
+        $marked = 'FROM {pygmy_orders} JOIN';
+        $completed = "IN ('wc-completed', 'wc-refunded') WHERE marked_at >= ?";
         $orders = self::hasOwnTables()
-            ? "SELECT id, status FROM {wc_orders} WHERE type = 'shop_order'
-                AND status IN ('wc-completed', 'wc-refunded') AND date_updated_gmt >= ?"
-            : "SELECT ID AS id, post_status AS status FROM {posts} WHERE post_type = 'shop_order'
-                AND post_status IN ('wc-completed', 'wc-refunded') AND post_modified_gmt >= ?";
-        $lines = self::reducedLines(
-            array_keys($since),
-            $orders,
-            gmdate('Y-m-d H:i:s', min($since)),
-        );
+            ? "SELECT id, status {$marked} {wc_orders} ON id = order_id AND status {$completed}"
+            : "SELECT ID AS id, post_status AS status {$marked} {posts}
+                ON ID = order_id AND post_status {$completed}";
+        $lines = self::reducedLines(array_keys($since), $orders, min($since) - MINUTE_IN_SECONDS);
         $isMissed = static fn (\stdClass $line): bool => (
             $line->noted_id === null
             && (self::state((int) $line->order_id)->completedAt ?? -1) >= $since[$line->product_id]
@@ -270,12 +276,37 @@ final class ShopOrders
                 AND sold.meta_key IN ('_product_id', '_variation_id') AND sold.meta_value IN (?)
             {$joins} LEFT JOIN {pygmy_lines} noted ON noted.line_id = item.order_item_id
             WHERE reduced.meta_value > 0
-            HAVING product_id IN (?) AND (noted_id IS NULL OR noted_id = product_id)",
+            HAVING (product_id IN (?) AND (noted_id IS NULL OR noted_id = product_id))
+                OR (sold_id IN (?) AND noted_id IS NULL)",
             $value,
             array_map(strval(...), $productIds),
             $productIds,
+            $productIds,
         );
+        foreach ($lines as $line) {
+            // A variation that has just stopped managing its stock still asks for its lines.
+            $isAsked = in_array((int) $line->sold_id, $productIds, true);
+            $line->product_id = $isAsked ? $line->sold_id : $line->product_id;
+        }
         return array_column($lines, null, 'line_id');
+    }
+
+    /** @return list<Line> */
+    private static function linesInDoubt(\stdClass $row, \stdClass $state, bool $isPaidNow): array
+    {
+        $hasLeftSince = $row->reduced > 0 && ($state->completedAt ?? -1) >= $row->sold_since;
+        $line = static fn (string $sku): Line => new Line(
+            $sku,
+            self::units($row),
+            restocked: (int) $row->restocked,
+            productId: (int) $row->product_id,
+            isInDoubt: true,
+        );
+        return (
+            $isPaidNow || $state->phase === Phase::Open || $hasLeftSince
+                ? array_map($line, json_decode($row->candidates))
+                : []
+        );
     }
 
     /** Other plugins let a line stand for several units. */

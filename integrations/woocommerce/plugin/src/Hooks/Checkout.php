@@ -10,6 +10,7 @@ use Pygmy\Woo\Core\Line;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Sync\Holds;
+use Pygmy\Woo\Sync\Links;
 
 // phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- `refusal` escapes them.
 
@@ -54,13 +55,19 @@ final class Checkout
     /** Takes the hold, or returns the message for the customer as HTML. */
     private static function refusal(\WC_Order $order): ?string
     {
+        if (!Settings::load()->isConnected) {
+            return null;
+        }
         $unavailable = esc_html__(
             'We cannot check our stock right now, and you have not been charged. Please try again in a few minutes.',
             'pygmy-for-woocommerce',
         );
         $lines = [];
         try {
-            if ($product = UnlinkedProducts::find($order)) {
+            if (!BlockedProducts::find($order) && Links::finish($order)) {
+                BlockedProducts::forget();
+            }
+            if ($product = BlockedProducts::find($order)) {
                 /* translators: %s: name of a product */
                 $text = __(
                     'Sorry, “%s” cannot be ordered right now, and you have not been charged. Please try again later.',

@@ -55,7 +55,7 @@ final class Request
 
     public static function markProduct(int $id): void
     {
-        $ids = Products::mark($id, Settings::load()->isConnected);
+        $ids = Products::mark($id);
         self::$changedProducts += array_combine($ids, $ids);
     }
 

@@ -27,16 +27,7 @@ final class Holds
     {
         $id = $order->get_id();
         $lines = ShopOrders::lines($id, ShopOrders::state($id), isPaidNow: true);
-        // The item of such a product is being created, so no other system sells it yet.
-        $unborn = Db::ids(
-            "SELECT product_id FROM {pygmy_products}
-            WHERE product_id IN (?) AND state = 'booking' AND is_absent = 1",
-            array_column($lines, 'productId'),
-        );
-        $isNeeded = static fn (Line $line): bool => (
-            $line->ordered > 0
-            && !in_array($line->productId, $unborn, true)
-        );
+        $isNeeded = static fn (Line $line): bool => $line->ordered > 0;
         return array_values(array_filter($lines, $isNeeded));
     }
 

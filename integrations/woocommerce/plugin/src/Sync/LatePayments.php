@@ -35,8 +35,9 @@ final class LatePayments
         if (!$isPaused && ($hasUnits || !$isOfCheckout)) {
             return true;
         }
-        $lines = Holds::lines($order);
         try {
+            Links::finish($order);
+            $lines = Holds::lines($order);
             if ($lines !== [] && !Holds::isLive($order, $lines)) {
                 Holds::take($order, $lines);
             }
@@ -84,6 +85,7 @@ final class LatePayments
 
     private static function pause(\WC_Order $order, string $pause, string $note): void
     {
+        Orders::mark([$order->get_id() => time()], Settings::load()->shop);
         $before = Orders::find($order->get_id())->pause;
         if ($before !== $pause && $before !== Orders::LATER_STATE) {
             Orders::pause($order->get_id(), $pause);

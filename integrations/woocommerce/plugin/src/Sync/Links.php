@@ -4,10 +4,11 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Sync;
 
+use Pygmy\Woo\Core\Cause;
+use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Core\Stock;
 use Pygmy\Woo\Data\Db;
-use Pygmy\Woo\Data\Orders;
 use Pygmy\Woo\Data\Products;
 use Pygmy\Woo\Data\Settings;
 use Pygmy\Woo\Data\ShopOrders;
@@ -19,11 +20,42 @@ final class Links
     private const REPORTS_PER_STEP = 20;
     private const LOCK = 'links';
     private const LOCK_WAIT_S = 5;
+    /** How long a customer waits for links while Pygmy answers. */
+    private const FINISH_S = 8;
+
+    /**
+     * Links the products of an order that the background work has not reached, so that they get a
+     * hold which knows the shop's open orders. Returns whether there were any.
+     *
+     * @throws Fault
+     */
+    public static function finish(\WC_Order $order): bool
+    {
+        $ids = [];
+        foreach ($order->get_items() as $item) {
+            $ids[] = ($item->get_product() ?: null)?->get_stock_managed_by_id();
+        }
+        $ids = Products::unfinished($ids);
+        if ($ids === []) {
+            return false;
+        }
+        // The calls of a step would let the customer wait too long for the news of an outage.
+        Store::call('GET', '/v1/stock?consistency=linearizable&limit=1', isAwaited: true);
+        Products::markChanged($ids);
+        $deadline = microtime(true) + self::FINISH_S;
+        while ($ids = Products::unfinished($ids)) {
+            if (microtime(true) > $deadline) {
+                throw new Fault(Cause::Unavailable, 'the products are still being linked');
+            }
+            self::step($ids);
+        }
+        return true;
+    }
 
     /**
      * Takes the next step, and returns whether it has got further.
      *
-     * @param list<int>|null $ids examines only these products
+     * @param list<int>|null $ids only for these products
      */
     public static function step(?array $ids = null): bool
     {
@@ -31,16 +63,25 @@ final class Links
             return false;
         }
         try {
-            return NewItems::create() || self::bookOpenOrders() || self::examine($ids);
+            return NewItems::create($ids) || self::bookOpenOrders($ids) || self::examine($ids);
         } finally {
             Db::unlock(self::LOCK);
         }
     }
 
-    /** A product shows Pygmy's number only when that number lacks the product's open orders. */
-    private static function bookOpenOrders(): bool
+    /**
+     * A product shows Pygmy's number only when that number lacks the product's open orders.
+     *
+     * @param list<int>|null $only
+     */
+    private static function bookOpenOrders(?array $only): bool
     {
-        $ids = Db::ids("SELECT product_id FROM {pygmy_products} WHERE state = 'booking'");
+        $ids = Db::ids(
+            "SELECT product_id FROM {pygmy_products}
+            WHERE state = 'booking' AND (? OR product_id IN (?))",
+            $only === null,
+            $only,
+        );
         if ($ids === []) {
             return false;
         }
@@ -82,17 +123,35 @@ final class Links
             $isLinked = in_array($product->state, Products::LINKED, true);
             $isWatched = $isLinked || $product->state === 'blocked' || $product->is_published;
             if (!$product->is_counted || !$isWatched) {
-                $gone[] = $product->product_id;
+                $gone[(int) $product->product_id] = $product;
             } elseif (!$isLinked || !in_array($product->shop_sku, ['', $product->own_sku], true)) {
                 $undecided[(int) $product->product_id] = $product;
             }
         }
-        $remove = 'DELETE FROM {pygmy_products} WHERE product_id IN (?) AND due = ?';
-        Db::run($remove, $gone, Products::EXAMINED);
+        self::remove($gone);
         $busy = $undecided === [] ? [] : self::decide($undecided);
         $done = array_values(array_diff($ids, $busy));
         Db::run($setDue, 0, $done, Products::EXAMINED);
         return $done !== [];
+    }
+
+    /**
+     * No correction will come for a blocked product that is gone, so its orders stay with the item
+     * that it probably was.
+     *
+     * @param array<int, \stdClass> $products
+     */
+    private static function remove(array $products): void
+    {
+        foreach ($products as $id => $product) {
+            if ($product->candidates !== null) {
+                $product->has_waited = true;
+                $orders = new EarlierOrders([$id => $product]);
+                $orders->book($id, json_decode($product->candidates)[0]);
+            }
+        }
+        $statement = 'DELETE FROM {pygmy_products} WHERE product_id IN (?) AND due = ?';
+        Db::run($statement, array_keys($products), Products::EXAMINED);
     }
 
     /**
@@ -129,7 +188,13 @@ final class Links
             $product->item_title = $matches->title($sku);
             $product->objection = $sku === '' ? null : $matches->objection($id, $sku);
             $product->is_contested = $matches->isContested($id, $sku);
-            if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
+            $product->new_candidates = $matches->candidates($sku);
+            $isLinked = in_array($product->state, Products::LINKED, true);
+            $product->has_waited =
+                Settings::load()->isConnected
+                && !$isLinked
+                && ($product->new_candidates !== [] || $product->candidates !== null);
+            if ($isLinked && self::rename($product)) {
                 unset($products[$id]);
             }
         }
@@ -141,25 +206,12 @@ final class Links
             $locked = Db::lock(Products::lockName($first), self::LOCK_WAIT_S) ? [$first] : [];
         }
         try {
-            $openLines = [];
-            foreach (ShopOrders::openLines($locked) as $line) {
-                $openLines[$line->product_id][] = $line;
-            }
-            $shippedLines = self::shippedLines(array_intersect_key($products, array_flip($locked)));
-            Db::atomically(static function () use (
-                $locked,
-                $products,
-                $openLines,
-                $shippedLines,
-            ): void {
+            $ready = array_intersect_key($products, array_flip($locked));
+            $orders = new EarlierOrders($ready);
+            Db::atomically(static function () use ($ready, $orders): void {
                 $lastLine = ShopOrders::lastLine();
-                foreach ($locked as $id) {
-                    self::record(
-                        $products[$id],
-                        $openLines[$id] ?? [],
-                        $shippedLines[$id] ?? [],
-                        $lastLine,
-                    );
+                foreach ($ready as $product) {
+                    self::record($product, $orders, $lastLine);
                 }
             });
         } finally {
@@ -202,41 +254,11 @@ final class Links
         return true;
     }
 
-    /**
-     * The lines that have left the shelf while their products were waiting for an existing item.
-     *
-     * @param array<int, \stdClass> $products
-     * @return array<int, list<\stdClass>>
-     */
-    private static function shippedLines(array $products): array
+    private static function record(\stdClass $product, EarlierOrders $orders, int $lastLine): void
     {
-        $isJoining = static fn (\stdClass $product): bool => (
-            $product->line !== null
-            && $product->objection === null
-            && !in_array($product->state, Products::LINKED, true)
-        );
-        $since = array_column(array_filter($products, $isJoining), 'sold_since', 'product_id');
-        $lines = [];
-        if ($since !== [] && Settings::load()->isConnected) {
-            foreach (ShopOrders::completedLines(array_map(intval(...), $since)) as $line) {
-                $lines[$line->product_id][] = $line;
-            }
-        }
-        return $lines;
-    }
-
-    /**
-     * @param list<\stdClass> $openLines
-     * @param list<\stdClass> $shippedLines
-     */
-    private static function record(
-        \stdClass $product,
-        array $openLines,
-        array $shippedLines,
-        int $lastLine,
-    ): void {
         $settings = Settings::load();
-        $stock = Products::stock((int) $product->product_id);
+        $id = (int) $product->product_id;
+        $stock = Products::stock($id);
         if ($stock !== floor($stock)) {
             $product->objection ??= __('Pygmy counts only whole units.', 'pygmy-for-woocommerce');
         }
@@ -247,10 +269,12 @@ final class Links
             default => $product->line === null ? 'new' : 'known',
         };
         $isCreated = $state === 'booking' && $product->line === null;
+        $isInDoubt = $state === 'blocked' && $settings->isConnected && $product->new_candidates;
+        $candidates = $isInDoubt ? wp_json_encode($product->new_candidates) : null;
         Db::run(
             'UPDATE {pygmy_products} SET state = ?, sku = ?, first_sku = sku, own_sku = ?,
                 reason = ?, item = ?, item_title = ?, number = ?, own_stock = ?, open_units = ?,
-                last_old_line = ?, is_creator = ?, is_absent = ?, sold_since = ?
+                last_old_line = ?, is_creator = ?, is_absent = ?, sold_since = ?, candidates = ?
             WHERE product_id = ?',
             $state,
             mb_substr($product->new_sku, 0, 191),
@@ -260,18 +284,18 @@ final class Links
             $product->item_title,
             $product->line === null ? null : Stock::number($product->line),
             (int) $stock,
-            (int) ceil(array_sum(array_column($openLines, 'reduced'))),
+            $orders->openUnits($id),
             $lastLine,
             $isCreated,
             $isCreated,
             $state === 'blocked' ? $product->sold_since : time(),
-            $product->product_id,
+            $candidates,
+            $id,
         );
-        $orders = [];
-        foreach ($state === 'booking' ? [...$openLines, ...$shippedLines] : [] as $line) {
-            ShopOrders::note($line, $product->new_sku);
-            $orders[$line->order_id] = time();
+        if ($state === 'booking') {
+            $orders->book($id, $product->new_sku, $isCreated);
+        } elseif ($candidates !== $product->candidates) {
+            $orders->reportAgain($id);
         }
-        Orders::mark($orders, $settings->shop);
     }
 }

@@ -77,6 +77,19 @@ final class Matches
         return isset($this->lines[$sku]) || isset($this->otherCapitals[$sku]) || $hasTwin;
     }
 
+    /** @return list<string> a SKU for each counted item that a doubtful SKU may mean */
+    public function candidates(string $sku): array
+    {
+        $candidates = [];
+        foreach ($this->otherCapitals[$sku] ?? [$sku] as $text) {
+            $line = $this->line($text);
+            if ($line !== null && $line['tracked']) {
+                $candidates[$line['item']] = $this->item($text)['sku'] ?? $text;
+            }
+        }
+        return array_values($candidates);
+    }
+
     /** @param list<string> $skus */
     private function read(array $skus): void
     {

@@ -16,10 +16,19 @@ final class NewItems
     private const TITLE_CHARACTERS = 250;
     private const TOPIC_CHARACTERS = 50;
 
-    /** Returns whether any item was missing. An item that exists is not changed. */
-    public static function create(): bool
+    /**
+     * Returns whether any item was missing. An item that exists is not changed.
+     *
+     * @param list<int>|null $ids only for these products
+     */
+    public static function create(?array $ids = null): bool
     {
-        $rows = Db::rows('SELECT * FROM {pygmy_products} WHERE is_absent = 1 LIMIT ?', self::BATCH);
+        $rows = Db::rows(
+            'SELECT * FROM {pygmy_products} WHERE is_absent = 1 AND (? OR product_id IN (?)) LIMIT ?',
+            $ids === null,
+            $ids,
+            self::BATCH,
+        );
         if ($rows === []) {
             return false;
         }
