@@ -11,6 +11,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 readonly PLUGIN=integrations/woocommerce
 readonly MAGO_VERSION=1.59.0
+readonly WRONG_USES='non-existent-(method|property|class.*)|too-.*-arguments|invalid-.*argument'
 
 # shellcheck source=scripts/lib/common.sh
 source scripts/lib/common.sh
@@ -33,6 +34,10 @@ tools=$(realpath -m "$TARGET/mago-$MAGO_VERSION")
     export MAGO_LOG=warn
     "$tools/bin/mago" format --check || die "run \`$tools/bin/mago format\` in $PLUGIN"
     "$tools/bin/mago" analyze --minimum-fail-level warning plugin/src/Core
+    # The other files need WordPress, so only their uses of the plugin's own classes are checked.
+    findings=$("$tools/bin/mago" analyze --reporting-format short plugin) || true
+    grep -q 'non-existent-function' <<<"$findings" || die "mago has not analyzed the plugin"
+    ! grep -E "\[($WRONG_USES)\].*.Pygmy.Woo." <<<"$findings" || die "mend these calls"
     phpcs -q
 )
 venv woocommerce
