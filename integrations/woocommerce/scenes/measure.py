@@ -10,6 +10,7 @@ import itertools
 import json
 import shutil
 import statistics
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import large_shop
@@ -25,6 +26,7 @@ from store import Store
 CHECKOUTS = ("classic", "block")
 PAIRS, WARM_UP_PAIRS = 40, 3
 MAX_TICKS = 100
+JOINING_CUSTOMERS = 15
 # The smallest table that grows with the shop has a row for each of the 1,000 open orders.
 MAX_ROWS_EXAMINED = 200
 SKUS_PER_CALL = 100
@@ -50,12 +52,30 @@ def metered(shop, what):
     )
 
 
-def press(clerk, button, **form):
-    """Sends a form of the plugin's page, works until nothing is left, and loads the page again."""
+def submit(clerk, button, **form):
+    """Sends a form of the plugin's page, and returns the request for the next page."""
     query = {"action": "pygmy", "do": button, "_wpnonce": clerk.nonce(f"pygmy_{button}")}
-    page = clerk.send("POST", "/wp-admin/admin-post.php", params=query, data=form).next_request
+    return clerk.send("POST", "/wp-admin/admin-post.php", params=query, data=form).next_request
+
+
+def finish(clerk, page):
     assert any(not clerk.shop.php(TICK) for _ in range(MAX_TICKS)), "the work does not end"
     assert clerk.send("GET", page.url).is_success
+
+
+def press(clerk, button, **form):
+    finish(clerk, submit(clerk, button, **form))
+
+
+def preview(shop):
+    """Makes a new shop a large one, saves its connection, and returns its clerk."""
+    large_shop.fill(shop, shop.storage)
+    shutil.copy(SITE_FILES / "scene-meter.php", shop.content / "mu-plugins")
+    shop.install_plugin()
+    clerk, token, store = Clerk(shop), shop.token_file.read_text(), shop.store
+    with metered(shop, "preview"):
+        press(clerk, "save", addresses=store.url, token=token, ca=store.ca_file.read_text())
+    return clerk
 
 
 def check_numbers(shop):
@@ -82,12 +102,7 @@ def large(request, hosting, template, tmp_path_factory):
     """A large shop that has been adopted through web requests alone."""
     with Store(tmp_path_factory.mktemp("store")) as store:
         shop = Shop(hosting, store.open(), request.param).open(template, request.param)
-        large_shop.fill(shop, request.param)
-        shutil.copy(SITE_FILES / "scene-meter.php", shop.content / "mu-plugins")
-        shop.install_plugin()
-        clerk, token = Clerk(shop), shop.token_file.read_text()
-        with metered(shop, "preview"):
-            press(clerk, "save", addresses=store.url, token=token, ca=store.ca_file.read_text())
+        clerk = preview(shop)
         assert shop.link(variation(VARIATIONS - 1)) == "new"
         with metered(shop, "adoption"):
             press(clerk, "adopt")
@@ -174,3 +189,23 @@ def test_checkout_time(large, way):
         f"without; median ratio of {PAIRS} pairs {median:.2f} (quartiles {low:.2f}, {high:.2f});",
         f"the call for the hold takes {hold:.0f} ms",
     )
+
+
+def test_second_shop_sells_while_it_joins(large, hosting, template):
+    """Pygmy has all of its items. This scene changes their numbers, so it is the last one."""
+    shop = Shop(hosting, large.store, f"second-{large.storage}").open(template, large.storage)
+    clerk = preview(shop)
+    unlinked = map(variation, range(VARIATIONS - 1, 0, -large_shop.SIZES))
+    customers = [Customer(shop, {next(unlinked): 1}) for _ in range(JOINING_CUSTOMERS)]
+    with metered(shop, "adoption of known items"), hosting.crowd(), ThreadPoolExecutor() as pool:
+        page = submit(clerk, "adopt")
+        work = pool.submit(finish, clerk, page)
+        outcomes = [customer.pay() for customer in customers]
+        work.result()
+    assert all(outcome.is_accepted for outcome in outcomes), outcomes
+    seconds = [outcome.seconds for outcome in outcomes]
+    print(
+        f"{shop.name}, checkouts that link their product: median {statistics.median(seconds):.1f}",
+        f"s, the longest {max(seconds):.1f} s",
+    )
+    assert shop.status()["products"] == {"shared": VARIATIONS}
