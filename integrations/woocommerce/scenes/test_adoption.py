@@ -10,6 +10,7 @@ import pytest
 from audit import expect
 from customer import WAYS, Customer, buy
 from shop import new_sku, properties
+from store import await_next_second
 
 
 def prepare(shop):
@@ -206,3 +207,19 @@ def test_shop_that_sells_on_needs_no_link(new_shop, store):
         buy(shop, {lamp: 1})
     shop.tick()
     expect(shop, lamp, shown=2, on_hand=3, committed=1)
+
+
+@pytest.mark.parametrize("status", ["completed", "refunded"])
+def test_units_that_leave_after_the_preview_are_booked(new_shop, storage, store, status):
+    shop = new_shop(storage)
+    store.create_item(sku := new_sku(), 10)
+    lamp = shop.product(11, sku)
+    before, after = shop.order({lamp: 1}), shop.order({lamp: 2})
+    prepare(shop)
+    shop.set_status(before, status)
+    await_next_second()
+    shop.wp("pygmy", "preview")
+    shop.set_status(after, status)
+    await_next_second()
+    shop.wp("pygmy", "adopt")
+    expect(shop, lamp, shown=8, on_hand=8)

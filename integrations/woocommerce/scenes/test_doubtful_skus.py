@@ -159,6 +159,24 @@ def test_orders_outlast_their_blocked_product(new_shop, store, end):
     assert store.books(present) == (7, 0, 0)
 
 
+@pytest.mark.parametrize("detour", ["none", "empty", "typo"])
+@pytest.mark.parametrize("status", ["completed", "refunded"])
+def test_correction_books_the_units_that_have_left(new_shop, store, status, detour):
+    shop = new_shop()
+    lamp, order, present = blocked_lamp(shop, store)
+    shop.join()
+    shop.set_status(order, status)
+    await_next_second()
+    sku = {"none": lamp.sku, "empty": "", "typo": f"{present}Y"}[detour]
+    shop.edit(lamp, sku=sku)
+    shop.tick()
+    if detour != "typo":
+        assert (shop.link(lamp), store.books(present)) == ("blocked", (10, 2, 0))
+    shop.edit(lamp, sku=present)
+    shop.tick()
+    assert (shop.stock(lamp), store.books(present)) == (8, (8, 0, 0))
+
+
 def test_late_payment_of_blocked_product_needs_units(new_shop, store):
     shop = new_shop()
     lamp, _, present = blocked_lamp(shop, store)

@@ -23,6 +23,7 @@ final class Orders
     public const LATE = [self::NO_UNITS, self::NO_ANSWER];
     /** Matches `planned` with unshipped units. Each other line is a parcel or a return. */
     public const UNSHIPPED = '%"shipped":0,"restocked":0%';
+    private const IN_FLIGHT_S = 5;
 
     public static function find(int $id): ?\stdClass
     {
@@ -71,6 +72,29 @@ final class Orders
         return Db::ids(
             'SELECT order_id FROM {pygmy_orders} WHERE due_at <= ? ORDER BY due_at LIMIT ?',
             time(),
+            $limit,
+        );
+    }
+
+    /**
+     * The other orders of these products whose reports have not arrived. A new one is left to its
+     * own request if its hold covers it.
+     *
+     * @param list<int|null> $productIds
+     * @return list<int>
+     */
+    public static function overdue(array $productIds, int $except, int $limit): array
+    {
+        return Db::ids(
+            'SELECT STRAIGHT_JOIN DISTINCT order_id FROM {pygmy_orders} FORCE INDEX (is_unsent)
+            JOIN {pygmy_lines} USING (order_id)
+            WHERE is_unsent = 1 AND due_at <= ? AND (held_until <= ? OR marked_at < ?)
+                AND product_id IN (?) AND order_id <> ? LIMIT ?',
+            time(),
+            time(),
+            time() - self::IN_FLIGHT_S,
+            $productIds,
+            $except,
             $limit,
         );
     }

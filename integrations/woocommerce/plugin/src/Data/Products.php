@@ -14,8 +14,8 @@ namespace Pygmy\Woo\Data;
  * `shared`.
  *
  * `sku` is `own_sku` in Pygmy's capitals, and `first_sku` is that of the link. An existing item
- * lacks the product's orders that were completed from `sold_since` on, when it should have been
- * linked. `own_stock` and `open_units` are the shop's numbers at the link, and `last_old_line` is
+ * lacks the product's orders that were completed from `sold_since` on, when it was previewed or
+ * should have been linked. `own_stock` and `open_units` are the shop's numbers at the link, and `last_old_line` is
  * the newest line of any order. `is_absent` says that the item must be created, at first or after a
  * restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
  */
@@ -67,7 +67,7 @@ final class Products
         );
         // No hook has told of them, so they may be as old as the last comparison.
         foreach (array_chunk($unseen, 1000) as $ids) {
-            self::markEach($ids, (int) Progress::ComparedAt->get());
+            self::markEach($ids, Progress::ComparedAt->get() ?? time());
         }
     }
 
@@ -78,18 +78,34 @@ final class Products
     }
 
     /**
-     * @param list<int> $ids
+     * @param list<int|null> $ids
+     * @return list<int> those that manage their stock and have a SKU
+     */
+    public static function withSku(array $ids): array
+    {
+        return (
+            $ids === []
+                ? []
+                : Db::ids(
+                    "SELECT post_id FROM {postmeta} sku JOIN {postmeta} managed USING (post_id)
+            WHERE post_id IN (?) AND sku.meta_key = '_sku' AND TRIM(sku.meta_value) <> ''
+                AND managed.meta_key = '_manage_stock' AND managed.meta_value = 'yes'",
+                    $ids,
+                )
+        );
+    }
+
+    /**
+     * @param list<int|null> $ids
      * @return list<int> those that have a SKU, and whose link is not made or not finished
      */
     public static function unfinished(array $ids): array
     {
-        return Db::ids(
-            "SELECT product_id FROM {pygmy_products} WHERE product_id IN (?) AND state IN (?)
-                AND EXISTS (SELECT 1 FROM {postmeta}
-                    WHERE post_id = product_id AND meta_key = '_sku' AND TRIM(meta_value) <> '')",
+        return self::withSku(Db::ids(
+            'SELECT product_id FROM {pygmy_products} WHERE product_id IN (?) AND state IN (?)',
             $ids,
-            ['unseen', ...self::PREVIEWED, 'booking'],
-        );
+            ['unseen', 'no_sku', ...self::PREVIEWED, 'booking'],
+        ));
     }
 
     public static function markBlocked(int $limit): void

@@ -13,6 +13,8 @@ enum Progress: string
     case OrdersSince = 'pygmy_orders_since';
     /** The start and the position of the present comparison of orders. */
     case Comparison = 'pygmy_comparison';
+    /** Whether Pygmy may lack sales that only that comparison will find. */
+    case IsBehind = 'pygmy_is_behind';
     case ComparedAt = 'pygmy_compared_at';
     case TickedAt = 'pygmy_ticked_at';
     /** The address that has answered last. */

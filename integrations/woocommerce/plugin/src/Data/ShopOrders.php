@@ -176,7 +176,8 @@ final class ShopOrders
         $lines = self::reducedLines(array_keys($since), $orders, min($since) - MINUTE_IN_SECONDS);
         $isMissed = static fn (\stdClass $line): bool => (
             $line->noted_id === null
-            && (self::state((int) $line->order_id)->completedAt ?? -1) >= $since[$line->product_id]
+            && self::leftAt((int) $line->order_id, self::state((int) $line->order_id))
+            >= $since[$line->product_id]
         );
         return array_values(array_filter($lines, $isMissed));
     }
@@ -291,10 +292,17 @@ final class ShopOrders
         return array_column($lines, null, 'line_id');
     }
 
+    /** When the units of an order were shipped, or refunded without a restock. Otherwise -1. */
+    private static function leftAt(int $id, \stdClass $state): int
+    {
+        return $state->phase === Phase::Shipped ? $state->completedAt ?? self::refundedAt($id) : -1;
+    }
+
     /** @return list<Line> */
     private static function linesInDoubt(\stdClass $row, \stdClass $state, bool $isPaidNow): array
     {
-        $hasLeftSince = $row->reduced > 0 && ($state->completedAt ?? -1) >= $row->sold_since;
+        $hasLeftSince =
+            $row->reduced > 0 && self::leftAt((int) $row->order_id, $state) >= $row->sold_since;
         $line = static fn (string $sku): Line => new Line(
             $sku,
             self::units($row),

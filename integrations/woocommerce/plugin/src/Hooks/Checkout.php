@@ -9,8 +9,8 @@ use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Line;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Data\Settings;
+use Pygmy\Woo\Sync\Backlog;
 use Pygmy\Woo\Sync\Holds;
-use Pygmy\Woo\Sync\Links;
 
 // phpcs:disable WordPress.Security.EscapeOutput.ExceptionNotEscaped -- `refusal` escapes them.
 
@@ -64,7 +64,7 @@ final class Checkout
         );
         $lines = [];
         try {
-            if (!BlockedProducts::find($order) && Links::finish($order)) {
+            if (!BlockedProducts::find($order) && Backlog::clear($order)) {
                 BlockedProducts::forget();
             }
             if ($product = BlockedProducts::find($order)) {

@@ -29,14 +29,20 @@ final class Comparison
     public static function catchUp(): void
     {
         self::start();
+        Progress::IsBehind->set(true);
         Products::markAllStale(Products::BEHIND);
     }
 
-    /** Follows the last report of a comparison. Returns whether any product has waited for it. */
+    /** Follows the last report of a comparison. Returns whether the shop has waited for it. */
     public static function endCatchUp(): bool
     {
+        if (!Progress::IsBehind->get() || self::isRunning()) {
+            return false;
+        }
         $statement = 'UPDATE {pygmy_products} SET stale = ? WHERE stale = ?';
-        return !self::isRunning() && Db::run($statement, Products::COMPARED, Products::BEHIND) > 0;
+        Db::run($statement, Products::COMPARED, Products::BEHIND);
+        Progress::IsBehind->clear();
+        return true;
     }
 
     public static function isRunning(): bool
@@ -135,7 +141,7 @@ final class Comparison
     }
 
     /** Orders that have changed without a hook, for example while the plugin was not active. */
-    private static function markUnnoticed(int $since): void
+    public static function markUnnoticed(int $since): void
     {
         $shop = Settings::load()->shop;
         $after = 0;

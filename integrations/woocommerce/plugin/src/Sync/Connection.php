@@ -96,7 +96,9 @@ final class Connection
     private static function begin(): void
     {
         Progress::ComparedAt->set(time());
-        Db::run('UPDATE {pygmy_products} SET sold_since = ?', time());
+        // The numbers of the preview lack the parcels that have left since.
+        $previewedAt = Db::value('SELECT MIN(sold_since) FROM {pygmy_products}');
+        Comparison::markUnnoticed((int) ($previewedAt ?? time()));
     }
 
     /** @return non-empty-list<string> */

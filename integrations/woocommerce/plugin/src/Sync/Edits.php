@@ -61,6 +61,13 @@ final class Edits
         return null;
     }
 
+    /** @param list<int|null> $productIds */
+    public static function isAnyDue(array $productIds): bool
+    {
+        $statement = 'SELECT 1 FROM {pygmy_edits} WHERE due_at <= ? AND product_id IN (?) LIMIT 1';
+        return Db::row($statement, time(), $productIds) !== null;
+    }
+
     /** Returns whether any edit was due. */
     public static function sendDue(): bool
     {

@@ -36,7 +36,7 @@ final class LatePayments
             return true;
         }
         try {
-            Links::finish($order);
+            Backlog::clear($order);
             $lines = Holds::lines($order);
             if ($lines !== [] && !Holds::isLive($order, $lines)) {
                 Holds::take($order, $lines);

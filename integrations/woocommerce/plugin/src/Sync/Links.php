@@ -4,8 +4,6 @@ declare(strict_types=1);
 
 namespace Pygmy\Woo\Sync;
 
-use Pygmy\Woo\Core\Cause;
-use Pygmy\Woo\Core\Fault;
 use Pygmy\Woo\Core\Refused;
 use Pygmy\Woo\Core\Stock;
 use Pygmy\Woo\Data\Db;
@@ -20,37 +18,6 @@ final class Links
     private const REPORTS_PER_STEP = 20;
     private const LOCK = 'links';
     private const LOCK_WAIT_S = 5;
-    /** How long a customer waits for links while Pygmy answers. */
-    private const FINISH_S = 8;
-
-    /**
-     * Links the products of an order that the background work has not reached, so that they get a
-     * hold which knows the shop's open orders. Returns whether there were any.
-     *
-     * @throws Fault
-     */
-    public static function finish(\WC_Order $order): bool
-    {
-        $ids = [];
-        foreach ($order->get_items() as $item) {
-            $ids[] = ($item->get_product() ?: null)?->get_stock_managed_by_id();
-        }
-        $ids = Products::unfinished($ids);
-        if ($ids === []) {
-            return false;
-        }
-        // The calls of a step would let the customer wait too long for the news of an outage.
-        Store::call('GET', '/v1/stock?consistency=linearizable&limit=1', isAwaited: true);
-        Products::markChanged($ids);
-        $deadline = microtime(true) + self::FINISH_S;
-        while ($ids = Products::unfinished($ids)) {
-            if (microtime(true) > $deadline) {
-                throw new Fault(Cause::Unavailable, 'the products are still being linked');
-            }
-            self::step($ids);
-        }
-        return true;
-    }
 
     /**
      * Takes the next step, and returns whether it has got further.
@@ -92,8 +59,7 @@ final class Links
             time(),
             self::REPORTS_PER_STEP,
         );
-        array_map(Outbox::plan(...), $orders);
-        array_map(Outbox::send(...), $orders);
+        Outbox::sendEach($orders);
         if (count($orders) < self::REPORTS_PER_STEP) {
             $statement = "UPDATE {pygmy_products} SET state = 'shared', stale = ?
                 WHERE product_id IN (?)";
@@ -189,12 +155,10 @@ final class Links
             $product->objection = $sku === '' ? null : $matches->objection($id, $sku);
             $product->is_contested = $matches->isContested($id, $sku);
             $product->new_candidates = $matches->candidates($sku);
-            $isLinked = in_array($product->state, Products::LINKED, true);
             $product->has_waited =
                 Settings::load()->isConnected
-                && !$isLinked
                 && ($product->new_candidates !== [] || $product->candidates !== null);
-            if ($isLinked && self::rename($product)) {
+            if (in_array($product->state, Products::LINKED, true) && self::rename($product)) {
                 unset($products[$id]);
             }
         }
@@ -268,9 +232,21 @@ final class Links
             $settings->isConnected => 'booking',
             default => $product->line === null ? 'new' : 'known',
         };
-        $isCreated = $state === 'booking' && $product->line === null;
         $isInDoubt = $state === 'blocked' && $settings->isConnected && $product->new_candidates;
         $candidates = $isInDoubt ? wp_json_encode($product->new_candidates) : null;
+        // An empty or unusable SKU does not say that the goods are others.
+        if ($product->candidates !== null && in_array($state, ['no_sku', 'refused'], true)) {
+            [$state, $candidates] = ['blocked', $product->candidates];
+            /* translators: %s: list of SKUs */
+            $text = __(
+                'This product may be %s in Pygmy. Enter that SKU if it is, and otherwise a new one.',
+                'pygmy-for-woocommerce',
+            );
+            $product->objection ??= sprintf($text, implode(', ', json_decode($candidates)));
+        }
+        $isCreated = $state === 'booking' && $product->line === null;
+        // A new item may be a typo, so the item of a later SKU still gets the unbooked parcels.
+        $hasUnbooked = $settings->isConnected && ($state === 'blocked' || $isCreated);
         Db::run(
             'UPDATE {pygmy_products} SET state = ?, sku = ?, first_sku = sku, own_sku = ?,
                 reason = ?, item = ?, item_title = ?, number = ?, own_stock = ?, open_units = ?,
@@ -288,7 +264,7 @@ final class Links
             $lastLine,
             $isCreated,
             $isCreated,
-            $state === 'blocked' ? $product->sold_since : time(),
+            $hasUnbooked ? $product->sold_since : time(),
             $candidates,
             $id,
         );

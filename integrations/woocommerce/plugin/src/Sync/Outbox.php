@@ -29,9 +29,15 @@ final class Outbox
     public static function sendDue(int $limit): bool
     {
         $ids = Orders::due($limit);
+        self::sendEach($ids);
+        return $ids !== [];
+    }
+
+    /** @param list<int> $ids */
+    public static function sendEach(array $ids): void
+    {
         array_map(self::plan(...), $ids);
         array_map(self::send(...), $ids);
-        return $ids !== [];
     }
 
     /** Gives the order's present state a revision, if it differs from the last report. */

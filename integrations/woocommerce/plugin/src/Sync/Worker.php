@@ -67,6 +67,22 @@ final class Worker
         }
     }
 
+    /**
+     * Takes one step of a catch-up for a customer who waits, or gives another worker time for it.
+     *
+     * @throws Fault
+     */
+    public static function catchUp(): void
+    {
+        if (Db::lock(self::LOCK, 1)) {
+            try {
+                self::bookOwnChanges() || Comparison::endCatchUp();
+            } finally {
+                Db::unlock(self::LOCK);
+            }
+        }
+    }
+
     /** Runs an action while no worker does. */
     public static function whileIdle(callable $action): void
     {
@@ -91,24 +107,30 @@ final class Worker
         if (Progress::StockSince->get() === null) {
             $follow();
         }
-        // Each step runs only when those before it have nothing to do. So lost items come before
-        // their edits and orders, and no number is shown that lacks a sale of this shop.
-        $step = static fn (): bool => (
-            NewItems::create()
-            || Edits::sendDue()
-            || Outbox::sendDue(self::ORDERS_PER_STEP)
-            || Comparison::step()
-            || $follow()
-            || Comparison::endCatchUp()
-            || Numbers::refresh()
-            || Links::step()
-            || $followOrders()
-        );
+        // Each step runs only when those before it have nothing to do. So no number is shown that
+        // lacks a sale of this shop.
+        $step = static fn (): bool => self::bookOwnChanges()
+        || $follow()
+        || Comparison::endCatchUp()
+        || Numbers::refresh()
+        || Links::step()
+        || $followOrders();
         if (self::repeat($step, $deadline)) {
             return true;
         }
         LatePayments::retry();
         return false;
+    }
+
+    /** Lost items come before their edits and orders. Returns whether there was work. */
+    private static function bookOwnChanges(): bool
+    {
+        return (
+            NewItems::create()
+            || Edits::sendDue()
+            || Outbox::sendDue(self::ORDERS_PER_STEP)
+            || Comparison::step()
+        );
     }
 
     /** Makes a step that reads the pages of a list until it has reached the end once. */
