@@ -215,11 +215,29 @@ def test_units_that_leave_after_the_preview_are_booked(new_shop, storage, store,
     store.create_item(sku := new_sku(), 10)
     lamp = shop.product(11, sku)
     before, after = shop.order({lamp: 1}), shop.order({lamp: 2})
-    prepare(shop)
     shop.set_status(before, status)
     await_next_second()
+    prepare(shop)
     shop.wp("pygmy", "preview")
     shop.set_status(after, status)
     await_next_second()
     shop.wp("pygmy", "adopt")
     expect(shop, lamp, shown=8, on_hand=8)
+
+
+def test_new_preview_forgets_no_parcel(new_shop, store):
+    """The mug is counted after its parcel has left."""
+    shop = new_shop()
+    lamp, mug = shop.product(10), shop.product(10)
+    for product in (lamp, mug):
+        store.create_item(product.sku, 10)
+    order = shop.order({lamp: 2, mug: 2})
+    prepare(shop)
+    shop.wp("pygmy", "preview")
+    shop.set_status(order, "completed")
+    await_next_second()
+    store.count(mug.sku, 8)
+    shop.wp("pygmy", "preview")
+    shop.wp("pygmy", "adopt")
+    for product in (lamp, mug):
+        expect(shop, product, shown=8, on_hand=8)

@@ -155,3 +155,10 @@ def test_token_books_at_its_location(own_store, new_shop):
         shelf["location"]: shelf["on_hand"] for shelf in own_store.item(lamp.sku)["locations"]
     }
     assert (shelves["town"], sum(shelves.values())) == (7, 7)
+
+
+def test_product_with_a_long_sku_sells_its_own_stock(north):
+    lamp = north.product(5, new_sku() + "L" * 200)
+    buy(north, {lamp: 1})
+    assert (north.link(lamp), north.stock(lamp)) == ("refused", 4)
+    north.edit(lamp, sku="")

@@ -14,7 +14,7 @@ namespace Pygmy\Woo\Data;
  * `shared`.
  *
  * `sku` is `own_sku` in Pygmy's capitals, and `first_sku` is that of the link. An existing item
- * lacks the product's orders that were completed from `sold_since` on, when it was previewed or
+ * lacks the product's orders that were completed from `sold_since` on, when it was first seen or
  * should have been linked. `own_stock` and `open_units` are the shop's numbers at the link, and `last_old_line` is
  * the newest line of any order. `is_absent` says that the item must be created, at first or after a
  * restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
@@ -23,6 +23,7 @@ final class Products
 {
     public const PREVIEWED = ['new', 'known'];
     public const LINKED = ['booking', 'shared'];
+    public const SKU_CHARACTERS = 191;
     /** Values of `due`: the product has changed, or is being examined. */
     public const CHANGED = 1;
     public const EXAMINED = 2;

@@ -9,11 +9,13 @@ enum Progress: string
 {
     /** `next_since` of the stock. */
     case StockSince = 'pygmy_stock_since';
+    /** The cluster of that position. A restored store has another one. */
+    case Cluster = 'pygmy_cluster';
     /** `next_since` of the orders. */
     case OrdersSince = 'pygmy_orders_since';
     /** The start and the position of the present comparison of orders. */
     case Comparison = 'pygmy_comparison';
-    /** Whether Pygmy may lack sales that only that comparison will find. */
+    /** Whether Pygmy may lack sales that only a comparison will find. */
     case IsBehind = 'pygmy_is_behind';
     case ComparedAt = 'pygmy_compared_at';
     case TickedAt = 'pygmy_ticked_at';

@@ -84,7 +84,7 @@ final class Checkout
                 $order->update_status('pending');
             }
             Request::noteHold($order->get_id());
-            Holds::take($order, $lines);
+            Backlog::hold($order, $lines);
             Payments::noteGranted($order->get_id());
             return null;
         } catch (Fault) {

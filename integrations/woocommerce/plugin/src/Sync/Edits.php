@@ -68,11 +68,21 @@ final class Edits
         return Db::row($statement, time(), $productIds) !== null;
     }
 
-    /** Returns whether any edit was due. */
-    public static function sendDue(): bool
+    /**
+     * Returns whether any edit was due.
+     *
+     * @param list<int|null>|null $productIds only of these products
+     */
+    public static function sendDue(?array $productIds = null): bool
     {
-        $statement = 'SELECT * FROM {pygmy_edits} WHERE due_at <= ? ORDER BY id LIMIT ?';
-        $edits = Db::rows($statement, time(), self::BATCH);
+        $edits = Db::rows(
+            'SELECT * FROM {pygmy_edits} WHERE due_at <= ? AND (? OR product_id IN (?))
+            ORDER BY id LIMIT ?',
+            time(),
+            $productIds === null,
+            $productIds,
+            self::BATCH,
+        );
         foreach ($edits as $edit) {
             try {
                 self::post($edit, isDated: true, isAwaited: false);

@@ -19,10 +19,15 @@ final class Feed
         $since = Progress::StockSince->get();
         $query = http_build_query(['limit' => self::PAGE, 'since' => $since], '', '&');
         $page = Store::read('/v1/stock', $query);
-        if ($page['restored'] ?? false) {
+        $isRestored = $page['restored'] ?? false;
+        if ($isRestored) {
             // Its numbers lack the lost sales. The comparison reads them when these are booked.
             self::bookAgain();
-        } else {
+        }
+        if ($page['cluster_id'] !== Progress::Cluster->get()) {
+            Progress::Cluster->set($page['cluster_id']);
+        }
+        if (!$isRestored) {
             Numbers::accept($page);
             // The feed has only the usual forms of a barcode.
             Products::markStale(Db::ids(
@@ -34,7 +39,7 @@ final class Feed
         if ($page['next_since'] !== $since) {
             Progress::StockSince->set($page['next_since']);
         }
-        return ($page['has_more'] ?? false) && !($page['restored'] ?? false);
+        return ($page['has_more'] ?? false) && !$isRestored;
     }
 
     /** Pygmy books none of these twice, so all are sent that it may have lost. */

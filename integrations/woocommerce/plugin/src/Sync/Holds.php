@@ -43,22 +43,24 @@ final class Holds
     }
 
     /**
+     * Returns false if the hold is worthless, because the store has lost sales in a restore.
+     *
      * @param list<Line> $lines
      * @throws Fault|Refused
      */
-    public static function take(\WC_Order $order, array $lines): void
+    public static function take(\WC_Order $order, array $lines): bool
     {
         $id = $order->get_id();
         $wasLive = self::isLive($order, $lines);
         Orders::mark([$id => time()], Settings::load()->shop);
         try {
             try {
-                self::ask($order, $lines, $wasLive);
+                return self::ask($order, $lines, $wasLive);
             } catch (Refused $refusal) {
                 if ($refusal->reason !== 'revision_conflict' || !Conflicts::resolve($id)) {
                     throw $refusal;
                 }
-                self::ask($order, $lines, $wasLive);
+                return self::ask($order, $lines, $wasLive);
             }
         } catch (Refused $refusal) {
             Products::markStale(array_column($lines, 'productId'));
@@ -69,6 +71,7 @@ final class Holds
                 self::release($id);
                 throw $fault;
             }
+            return true;
         }
     }
 
@@ -84,7 +87,7 @@ final class Holds
     }
 
     /** @param list<Line> $lines */
-    private static function ask(\WC_Order $order, array $lines, bool $wasLive): void
+    private static function ask(\WC_Order $order, array $lines, bool $wasLive): bool
     {
         $id = $order->get_id();
         $wanted = self::wanted($lines);
@@ -110,15 +113,21 @@ final class Holds
         $settle = 'UPDATE {pygmy_orders} SET hold = ?, held_until = ?
             WHERE order_id = ? AND revision = ?';
         try {
-            Store::call('PUT', Orders::path($before->reference) . '/hold', $body, isAwaited: true);
+            $path = Orders::path($before->reference) . '/hold';
+            $reply = Store::call('PUT', $path, $body, isAwaited: true);
         } catch (Refused $refusal) {
             Db::run($settle, $before->hold === 'none' ? 'none' : 'void', 0, $id, $revision);
             throw $refusal;
+        }
+        if (Store::noticeRestore($reply['stock'] ?? null)) {
+            self::release($id);
+            return false;
         }
         Db::run($settle, 'granted', $until, $id, $revision);
         if (in_array($before->pause, Orders::LATE, true)) {
             Orders::pause($id, '');
         }
+        return true;
     }
 
     /** @param list<Line> $lines */

@@ -39,7 +39,7 @@ final class LatePayments
             Backlog::clear($order);
             $lines = Holds::lines($order);
             if ($lines !== [] && !Holds::isLive($order, $lines)) {
-                Holds::take($order, $lines);
+                Backlog::hold($order, $lines);
             }
         } catch (Refused $refusal) {
             /* translators: %s: reason */

@@ -246,15 +246,15 @@ final class Links
         }
         $isCreated = $state === 'booking' && $product->line === null;
         // A new item may be a typo, so the item of a later SKU still gets the unbooked parcels.
-        $hasUnbooked = $settings->isConnected && ($state === 'blocked' || $isCreated);
+        $hasUnbooked = !$settings->isConnected || $state === 'blocked' || $isCreated;
         Db::run(
             'UPDATE {pygmy_products} SET state = ?, sku = ?, first_sku = sku, own_sku = ?,
                 reason = ?, item = ?, item_title = ?, number = ?, own_stock = ?, open_units = ?,
                 last_old_line = ?, is_creator = ?, is_absent = ?, sold_since = ?, candidates = ?
             WHERE product_id = ?',
             $state,
-            mb_substr($product->new_sku, 0, 191),
-            mb_substr($product->shop_sku, 0, 191),
+            mb_substr($product->new_sku, 0, Products::SKU_CHARACTERS),
+            mb_substr($product->shop_sku, 0, Products::SKU_CHARACTERS),
             $product->objection,
             $product->line['item'] ?? 0,
             $product->item_title,

@@ -117,6 +117,11 @@ final class Matches
 
     private function doubt(string $sku): ?string
     {
+        if (mb_strlen($sku) > Products::SKU_CHARACTERS) {
+            /* translators: %d: number */
+            $text = __('This SKU has more than %d characters.', 'pygmy-for-woocommerce');
+            return sprintf($text, Products::SKU_CHARACTERS);
+        }
         if (isset($this->otherCapitals[$sku])) {
             /* translators: %s: list of SKUs */
             $text = __(

@@ -50,7 +50,9 @@ final class Numbers
             $stock['cluster_id'],
             ...[...$items, ...$numbers, ...$items, ...$version, $ids, ...$version],
         );
-        array_map(self::show(...), self::differing($ids));
+        if (!Store::noticeRestore($stock)) {
+            array_map(self::show(...), self::differing($ids));
+        }
     }
 
     /**

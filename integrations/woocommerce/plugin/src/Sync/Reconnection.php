@@ -21,7 +21,12 @@ use Pygmy\Woo\Data\ShopOrders;
 final class Reconnection
 {
     private const OPTION = 'pygmy_kept';
-    private const KEPT_PROGRESS = [Progress::StockSince, Progress::ComparedAt, Progress::TickedAt];
+    private const KEPT_PROGRESS = [
+        Progress::StockSince,
+        Progress::Cluster,
+        Progress::ComparedAt,
+        Progress::TickedAt,
+    ];
     /** The orders of the meantime among which one looks for a sale. */
     private const SAMPLE = 500;
 

@@ -24,6 +24,7 @@ final class Store
 
     private static ?Fault $fault = null;
     private static int $failedAt = 0;
+    private static float $deadline = INF;
 
     /**
      * @param array<string, mixed>|null $body
@@ -42,6 +43,9 @@ final class Store
         }
         if (self::$fault !== null && time() < (self::$failedAt + self::REST_S)) {
             throw self::$fault;
+        }
+        if (microtime(true) > self::$deadline) {
+            throw new Fault(Cause::Unavailable, 'the time for these calls is up');
         }
         $good = Progress::Address->get();
         $first = array_intersect($settings->addresses, [$good]);
@@ -75,6 +79,28 @@ final class Store
     public static function read(string $path, string $query = ''): array
     {
         return self::call('GET', rtrim("{$path}?consistency=linearizable&{$query}", '&'));
+    }
+
+    /** Runs work whose calls fail from a time on. */
+    public static function until(float $deadline, callable $work): void
+    {
+        self::$deadline = $deadline;
+        try {
+            $work();
+        } finally {
+            self::$deadline = INF;
+        }
+    }
+
+    /** Returns whether the `stock` of a reply is from a restore that the feed has not met yet. */
+    public static function noticeRestore(?array $stock): bool
+    {
+        $known = Progress::Cluster->get();
+        $isRestored = $known !== null && $stock !== null && $stock['cluster_id'] !== $known;
+        if ($isRestored) {
+            Progress::IsBehind->set(true);
+        }
+        return $isRestored;
     }
 
     /** Lets the next call try again, although the last one has failed. */

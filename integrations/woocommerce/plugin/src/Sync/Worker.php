@@ -76,7 +76,7 @@ final class Worker
     {
         if (Db::lock(self::LOCK, 1)) {
             try {
-                self::bookOwnChanges() || Comparison::endCatchUp();
+                self::bookOwnChanges() || Feed::follow() || Comparison::endCatchUp();
             } finally {
                 Db::unlock(self::LOCK);
             }
