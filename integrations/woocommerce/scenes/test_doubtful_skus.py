@@ -136,7 +136,8 @@ def test_wrong_candidate_gets_its_units_back(new_shop, store, has_item):
     store.count(wrong, 10)
     lamp = lamp._replace(sku=new_sku())
     if has_item:
-        store.create_item(lamp.sku, 10)
+        await_next_second()
+        store.create_item(lamp.sku, 8)
     shop.edit(lamp, sku=lamp.sku)
     shop.tick()
     expect(shop, lamp, shown=7, on_hand=8, committed=1)

@@ -159,7 +159,7 @@ final class ShopOrders
     }
 
     /**
-     * The lines of completed orders that no report has.
+     * The lines of completed orders that no report has, each with the time `left_at`.
      *
      * @param non-empty-array<int, int> $since the earliest completion for each product
      * @return list<\stdClass>
@@ -174,10 +174,18 @@ final class ShopOrders
             : "SELECT ID AS id, post_status AS status {$marked} {posts}
                 ON ID = order_id AND post_status {$completed}";
         $lines = self::reducedLines(array_keys($since), $orders, min($since) - MINUTE_IN_SECONDS);
+        $lines = array_filter(
+            $lines,
+            static fn (\stdClass $line): bool => $line->noted_id === null,
+        );
+        foreach ($lines as $line) {
+            $line->left_at = self::leftAt(
+                (int) $line->order_id,
+                self::state((int) $line->order_id),
+            );
+        }
         $isMissed = static fn (\stdClass $line): bool => (
-            $line->noted_id === null
-            && self::leftAt((int) $line->order_id, self::state((int) $line->order_id))
-            >= $since[$line->product_id]
+            $line->left_at >= $since[$line->product_id]
         );
         return array_values(array_filter($lines, $isMissed));
     }

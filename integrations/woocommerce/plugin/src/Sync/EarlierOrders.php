@@ -37,11 +37,13 @@ final class EarlierOrders
     /**
      * Puts the lines of a product into the reports.
      *
-     * @param bool $isCreated whether the item gets the shop's shelf, which lacks the shipped units
+     * @param int $createdAt when the item has got its first stock, which lacks the earlier parcels
      */
-    public function book(int $id, string $sku, bool $isCreated = false): void
+    public function book(int $id, string $sku, int $createdAt = 0): void
     {
-        foreach ($isCreated ? $this->open[$id] ?? [] : $this->lines($id) as $line) {
+        $isLater = static fn (\stdClass $line): bool => $line->left_at >= $createdAt;
+        $shipped = array_filter($this->shipped[$id] ?? [], $isLater);
+        foreach ([...($this->open[$id] ?? []), ...$shipped] as $line) {
             ShopOrders::note($line, $sku);
         }
         $this->reportAgain($id);

@@ -152,6 +152,7 @@ final class Links
             $product->new_sku = $sku;
             $product->line = $matches->line($sku);
             $product->item_title = $matches->title($sku);
+            $product->item_created_at = $matches->createdAt($sku);
             $product->objection = $sku === '' ? null : $matches->objection($id, $sku);
             $product->is_contested = $matches->isContested($id, $sku);
             $product->new_candidates = $matches->candidates($sku);
@@ -269,7 +270,7 @@ final class Links
             $id,
         );
         if ($state === 'booking') {
-            $orders->book($id, $product->new_sku, $isCreated);
+            $orders->book($id, $product->new_sku, $product->item_created_at);
         } elseif ($candidates !== $product->candidates) {
             $orders->reportAgain($id);
         }

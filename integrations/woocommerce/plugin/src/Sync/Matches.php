@@ -59,6 +59,12 @@ final class Matches
         return $this->item($sku)['title'] ?? null;
     }
 
+    /** When the item of a SKU was created, or a time after all others if it does not exist. */
+    public function createdAt(string $sku): int
+    {
+        return strtotime($this->item($sku)['created_at'] ?? '') ?: PHP_INT_MAX;
+    }
+
     public function line(string $sku): ?array
     {
         return $this->lines[$sku] ?? null;
