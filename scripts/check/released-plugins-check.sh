@@ -33,6 +33,10 @@ correct_scenes() {
     local take="store.request(\"POST\", \"/v1/items\", $call)"
     in_release sed -i "s|eventually(() => business.item(\"red\"))|$take|" \
         integrations/medusa/scenes/month.ts
+    # A clerk replaces a former SKU, for which a later connection would get no second item.
+    local rename='await west.post(`inventory-items/${west.items.get("tpyo")}`, { sku: "type" });'
+    in_release sed -i "s|^  assert.doesNotMatch(await west.run(\"adopt\"), [^;]*;\$|& $rename|" \
+        integrations/medusa/scenes/month.ts
     # The released plugin for Medusa sells a new product only after its outbox has created the item.
     in_release sed -i 's/^  await west.offer([^;]*);$/& await west.idle();/' \
         integrations/medusa/scenes/{branches,levels,month}.ts
