@@ -23,6 +23,7 @@ final class Orders
     public const LATE = [self::NO_UNITS, self::NO_ANSWER];
     /** Matches `planned` with unshipped units. Each other line is a parcel or a return. */
     public const UNSHIPPED = '%"shipped":0,"restocked":0%';
+    /** How long the request that has marked an order may take for its report. */
     private const IN_FLIGHT_S = 5;
 
     public static function find(int $id): ?\stdClass

@@ -15,9 +15,9 @@ namespace Pygmy\Woo\Data;
  *
  * `sku` is `own_sku` in Pygmy's capitals, and `first_sku` is that of the link. An existing item
  * lacks the product's orders that were completed from `sold_since` on, when it was first seen or
- * should have been linked. `own_stock` and `open_units` are the shop's numbers at the link, and `last_old_line` is
- * the newest line of any order. `is_absent` says that the item must be created, at first or after a
- * restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
+ * should have been linked. `own_stock` and `open_units` are the shop's numbers at the link, and
+ * `last_old_line` is the newest line of any order. `is_absent` says that the item must be created,
+ * at first or after a restore. `number` is Pygmy's, as of `log_index` in `cluster_id`.
  */
 final class Products
 {
@@ -84,15 +84,14 @@ final class Products
      */
     public static function withSku(array $ids): array
     {
-        return (
-            $ids === []
-                ? []
-                : Db::ids(
-                    "SELECT post_id FROM {postmeta} sku JOIN {postmeta} managed USING (post_id)
+        if ($ids === []) {
+            return [];
+        }
+        return Db::ids(
+            "SELECT post_id FROM {postmeta} sku JOIN {postmeta} managed USING (post_id)
             WHERE post_id IN (?) AND sku.meta_key = '_sku' AND TRIM(sku.meta_value) <> ''
                 AND managed.meta_key = '_manage_stock' AND managed.meta_value = 'yes'",
-                    $ids,
-                )
+            $ids,
         );
     }
 

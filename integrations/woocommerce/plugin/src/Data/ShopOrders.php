@@ -66,8 +66,8 @@ final class ShopOrders
 
     /**
      * The lines that Pygmy books. A line that is older than its product's link is left out, unless
-     * its units were on the shelf at that time or have been sold since, or it `$isPaidNow`. The line
-     * of a blocked product counts once for each of its candidates.
+     * its units were on the shelf at that time or have been sold since, or it `$isPaidNow`. The
+     * line of a blocked product counts once for each of its candidates.
      *
      * @return list<Line>
      */

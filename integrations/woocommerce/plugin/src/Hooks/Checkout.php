@@ -64,6 +64,7 @@ final class Checkout
         );
         $lines = [];
         try {
+            // A blocked product is refused also during an outage, and a link can block another one.
             if (!BlockedProducts::find($order) && Backlog::clear($order)) {
                 BlockedProducts::forget();
             }
