@@ -1,16 +1,23 @@
-"""Tills that share receipt numbers, lose their files or report late. tills-check.sh runs this.
+"""Tills that share receipt numbers, lose their files or their line. tills-check.sh runs this.
 
 Each test has its own two items, with 10 units each, and its own number for the receipt 1001.
 """
 
+import fcntl
+import http.client
 import json
 import os
 import shutil
 import socket
 import subprocess
 import sys
+import threading
+import time
 import uuid
+from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -19,7 +26,85 @@ from pygmy_client.types import ChannelReportLine
 
 RECIPES = Path(__file__).resolve().parents[2] / "examples/recipes"
 URL = os.environ["PYGMY_URL"]
+WAIT_S = 30
 store = Client(URL)
+host_numbers = count(1)
+
+
+def until(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + WAIT_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+
+
+def ip(command: str) -> bytes:
+    return subprocess.check_output(["ip", *command.split()])
+
+
+class Proxy(ThreadingHTTPServer):
+    """A public address of the store, with a line that can be cut."""
+
+    def __init__(self) -> None:
+        number = next(host_numbers)
+        self.host, self.link = f"192.0.2.{number}", f"void{number}"
+        # While loopback lacks the address, its packets take this link, whose other end drops them.
+        ip(f"link add {self.link} type veth peer name {self.link}-end")
+        for link in (self.link, f"{self.link}-end"):
+            ip(f"link set {link} addrgenmode none")
+            ip(f"link set {link} up")
+        ip(f"address add 198.51.100.{number} dev {self.link}")
+        ip(f"route add {self.host} dev {self.link}")
+        ip(f"neighbour add {self.host} lladdr 02:00:00:00:00:01 dev {self.link}")
+        self.connect()
+        super().__init__((self.host, 0), Forwarder)
+        self.url = f"http://{self.host}:{self.server_address[1]}"
+        self.paths: list[str] = []
+        # The next requests get these statuses and bodies in place of the store's replies.
+        self.failures: list[tuple[int, bytes]] = []
+        # The reports of receipts named "old-..." wait for this event, or for the timeout.
+        self.backlog_may_pass = threading.Event()
+        self.backlog_timeout_s: float | None = None
+        self.backlog_may_pass.set()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def server_bind(self) -> None:
+        """Binds without looking up the name of the address."""
+        self.socket.bind(self.server_address)
+        self.server_address = self.socket.getsockname()
+
+    def connect(self) -> None:
+        ip(f"address add {self.host} dev lo")
+
+    def cut(self) -> None:
+        ip(f"address del {self.host}/32 dev lo")
+
+    def dropped_packets(self) -> int:
+        [link] = json.loads(ip(f"-json -stats link show {self.link}"))
+        return int(link["stats64"]["tx"]["packets"])
+
+
+class Forwarder(BaseHTTPRequestHandler):
+    server: Proxy
+
+    def do_PUT(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.paths.append(self.path)
+        if "old-" in self.path:
+            self.server.backlog_may_pass.wait(self.server.backlog_timeout_s)
+        status, reply = self.server.failures.pop() if self.server.failures else self.forward(body)
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(reply)
+
+    do_GET = do_PUT
+
+    def forward(self, body: bytes) -> tuple[int, bytes]:
+        connection = http.client.HTTPConnection(URL.removeprefix("http://"))
+        headers = {name: value for name, value in self.headers.items() if name != "Host"}
+        connection.request(self.command, self.path, body, headers)
+        with connection.getresponse() as reply:
+            return reply.status, reply.read()
 
 
 def days_ago(days: int) -> str:
@@ -56,7 +141,9 @@ class Till:
 
     def execute(self, words: list[str | Path], exit_code: int, url: str = URL) -> str:
         env = {**os.environ, "PYGMY_URL": url, "PYGMY_TOKEN_FILE": str(self.token)}
-        ran = subprocess.run(words, cwd=self.directory, env=env, capture_output=True, text=True)
+        ran = subprocess.run(
+            words, cwd=self.directory, env=env, capture_output=True, text=True, timeout=WAIT_S
+        )
         assert ran.returncode == exit_code, ran
         return ran.stdout + ran.stderr
 
@@ -71,6 +158,28 @@ class Till:
         with socket.socket() as deaf:
             deaf.bind(("127.0.0.1", 0))
             self.run(command, 3, f"http://127.0.0.1:{deaf.getsockname()[1]}")
+
+    def is_offline(self) -> bool:
+        return (self.directory / "till.offline").exists()
+
+    def is_idle(self) -> bool:
+        """Whether no process sends in the background."""
+        with (self.directory / "till.lock").open() as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return False
+        return True
+
+    def sell_through_outage(self, proxy: Proxy, receipts: int) -> None:
+        """Sells a lamp on each receipt. The line then returns, but the backlog gets stuck."""
+        proxy.cut()
+        proxy.backlog_may_pass.clear()
+        self.run("sell first-1001 SHADE=1", 3, proxy.url)
+        for number in range(receipts):
+            self.run(f"sell old-{number} LAMP=1", 3, proxy.url)
+        proxy.connect()
+        until(lambda: any("old-" in path for path in proxy.paths))
 
     def upload(self, *rows: str, exit_code: int = 0) -> str:
         header = "receipt,time,kind,sku,quantity,unit_price_cents,sale"
@@ -102,8 +211,16 @@ class Till:
 
 
 @pytest.fixture
-def shop(tmp_path: Path) -> Shop:
-    return Shop(tmp_path)
+def shop(tmp_path: Path) -> Iterator[Shop]:
+    yield Shop(tmp_path)
+    # A till stops sending once its book is gone.
+    for book in tmp_path.glob("*/till.jsonl"):
+        book.unlink()
+
+
+@pytest.fixture
+def proxy() -> Proxy:
+    return Proxy()
 
 
 @pytest.mark.parametrize("channel", ["town", "port"])
@@ -194,8 +311,9 @@ def test_refused_report_holds_up_nothing(shop: Shop) -> None:
     till = Till(shop)
     till.run_offline("sell 7 LAMP=2")
     till.edit_book('"at":"20', '"at":"21')
-    assert "Receipt 7 is NOT booked" in till.run("hold 8 SHADE=1")
-    till.run("sell 8 SHADE=1")
+    till.run("hold 8 SHADE=1")
+    until((till.directory / "till.refused").exists)
+    assert "Receipt 7 is NOT booked" in till.run("sell 8 SHADE=1")
     for _ in range(2):
         assert "Receipt 7 is NOT booked" in till.run("sync", 1)
     assert shop.available() == [10, 9]
@@ -258,3 +376,122 @@ def test_upload_names_a_reused_number(shop: Shop, kind: str, left: int) -> None:
         assert ":1: NOT booked" in till.upload(other, f"2,{now},sale,SHADE,3,100,", exit_code=1)
     assert ":1: was booked before" in till.upload(first)
     assert shop.available() == [left, 7]
+
+
+def test_outage_costs_one_wait(shop: Shop, proxy: Proxy) -> None:
+    till, receipts = Till(shop), 8
+    proxy.cut()
+    assert "Sell what the customer has in hand" in till.run("hold 0 LAMP=1", 3, proxy.url)
+    before = proxy.dropped_packets()
+    assert before > 0
+    for number in range(receipts):
+        assert "Take no payment" not in till.run(f"hold {number} LAMP=1", 3, proxy.url)
+        assert "All is saved" in till.run(f"sell {number} LAMP=1", 3, proxy.url)
+    # Only the background process tries the line, and none of the 16 commands.
+    assert proxy.dropped_packets() - before < receipts
+    proxy.connect()
+    until(lambda: shop.available() == [10 - receipts, 10])
+    until(till.is_idle)
+    till.run("hold 1001 LAMP=1", 0, proxy.url)
+
+
+def test_till_without_backlog_notices_the_line(shop: Shop, proxy: Proxy) -> None:
+    till = Till(shop)
+    proxy.cut()
+    till.run("hold 1001 LAMP=1", 3, proxy.url)
+    assert till.is_offline()
+    proxy.connect()
+    until(lambda: not till.is_offline())
+    till.run("hold 1001 LAMP=1", 0, proxy.url)
+
+
+def test_old_outage_is_forgotten(shop: Shop) -> None:
+    """The till was switched off during an outage."""
+    till = Till(shop)
+    (till.directory / "till.offline").write_text(URL)
+    os.utime(till.directory / "till.offline", (0, 0))
+    till.run("hold 1001 LAMP=1")
+
+
+def test_customer_passes_the_backlog(shop: Shop, proxy: Proxy) -> None:
+    till = Till(shop)
+    till.sell_through_outage(proxy, receipts=5)
+    till.run("hold 1001 LAMP=2", 0, proxy.url)
+    assert shop.available() == [8, 9]
+    till.run("sell 1001 LAMP=2", 0, proxy.url)
+    assert shop.available() == [8, 9]
+    proxy.backlog_may_pass.set()
+    until(till.is_idle)
+    assert shop.available() == [3, 9]
+
+
+def test_return_passes_its_own_report(shop: Shop, proxy: Proxy) -> None:
+    """The background process gets a reply with a revision that it has not read yet."""
+    till = Till(shop)
+    till.sell_through_outage(proxy, receipts=1)
+    stuck, proxy.backlog_may_pass = proxy.backlog_may_pass, threading.Event()
+    proxy.backlog_may_pass.set()
+    till.run("return old-0 LAMP=1", 0, proxy.url)
+    stuck.set()
+    until(till.is_idle)
+    assert till.run("sell 1001 SHADE=1", 0, proxy.url) == ""
+    assert shop.available() == [10, 8]
+
+
+@pytest.mark.parametrize(("units", "exit_code"), [(1, 0), (2, 1)])
+def test_hold_counts_unsent_sales(shop: Shop, units: int, exit_code: int) -> None:
+    """Of 10 lamps, a web shop has sold 6 and the till 3, so one is free."""
+    till = Till(shop)
+    lines = [ChannelReportLine(sku=shop.own("LAMP"), quantity=6)]
+    store.report_channel_order(shop.own("web:1001"), revision=1, lines=lines)
+    till.run_offline("sell 7 LAMP=3")
+    till.run(f"hold 1001 LAMP={units}", exit_code)
+    until(lambda: shop.available() == [exit_code, 10])
+
+
+def test_doubtful_hold_leaves_a_long_backlog(shop: Shop, proxy: Proxy) -> None:
+    till = Till(shop)
+    lines = [ChannelReportLine(sku=shop.own("LAMP"), quantity=4)]
+    store.report_channel_order(shop.own("web:1001"), revision=1, lines=lines)
+    till.sell_through_outage(proxy, receipts=6)
+    proxy.backlog_timeout_s = 0.6
+    refusal = till.run("hold 1001 LAMP=1", 1, proxy.url)
+    assert "ask again in a moment.\nTake no payment" in refusal
+    assert not any("old-5" in path for path in proxy.paths)
+    proxy.backlog_may_pass.set()
+    until(till.is_idle)
+    assert shop.own("LAMP: 1 requested") in till.run("hold 1001 LAMP=1", 1, proxy.url)
+
+
+def test_lost_reply_refuses_no_hold(shop: Shop) -> None:
+    """The store has the sale that the till takes for unsent."""
+    till = Till(shop)
+    lines = [ChannelReportLine(sku=shop.own("LAMP"), quantity=6)]
+    store.report_channel_order(shop.own("web:1001"), revision=1, lines=lines)
+    till.run("sell 7 LAMP=3")
+    (till.directory / "till.sent").write_text("0")
+    till.run("hold 1001 LAMP=1")
+    assert shop.available() == [0, 10]
+
+
+def test_till_outlasts_an_election(shop: Shop, proxy: Proxy) -> None:
+    problem = {"code": "leadership_lost", "detail": "The leader changed.", "retryable": True}
+    proxy.failures = [(503, json.dumps(problem).encode())] * 3
+    Till(shop).run("hold 1001 LAMP=1", 0, proxy.url)
+    assert shop.available() == [9, 10]
+
+
+@pytest.mark.parametrize("dead", ["machine", "node"])
+def test_till_moves_to_the_next_address(shop: Shop, proxy: Proxy, dead: str) -> None:
+    till, urls = Till(shop), f"{proxy.url}/, {URL}"
+    if dead == "machine":
+        proxy.cut()
+    else:
+        proxy.failures = [(502, b"")]
+    till.run("hold 1001 LAMP=1", 0, urls)
+    if dead == "machine":
+        proxy.connect()
+    proxy.paths.clear()
+    till.run("sell 1001 LAMP=1", 0, urls)
+    assert proxy.paths == []
+    assert shop.available() == [9, 10]
