@@ -61,7 +61,8 @@ groups:
       - alert: PygmyRequestsFail
         # Without health checks and polls, which fail during a drain, and without maintenance.
         # The last minute must have failures, too, or the alert would follow an outage that is over.
-        # `irate` serves scrapes that are too rare for that minute.
+        # `irate` serves scrapes that are too rare for that minute. It would repeat the last rate of
+        # a dead process, so it counts only while the series exists.
         expr: >-
           sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
             route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m]))
@@ -70,7 +71,8 @@ groups:
           and sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
               route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[1m])
             or irate(pygmy_http_requests_total{status=~"5..",
-              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0
+              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])
+              and pygmy_http_requests_total) > 0
           unless on () max_over_time(pygmy_maintenance[5m]) == 1
         for: 5m
         labels: {severity: critical}

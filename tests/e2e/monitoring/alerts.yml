@@ -130,6 +130,14 @@ tests:
       - expr: count_over_time(ALERTS{alertname="PygmyRequestsFail",alertstate="firing"}[15m])
         eval_time: 15m
         exp_samples: []
+  # A node fails requests for three minutes and then dies, which is a matter for other alerts.
+  - interval: 15s
+    input_series:
+      - {series: 'pygmy_http_requests_total{instance="a",status="503"}', values: 0+100x12 stale}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="PygmyRequestsFail",alertstate="firing"}[15m])
+        eval_time: 15m
+        exp_samples: []
   - interval: 1m
     input_series:
       - {series: 'pygmy_last_backup_timestamp_seconds{instance="bad"}', values: -20000+0x30}
