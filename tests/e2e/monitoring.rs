@@ -12,6 +12,8 @@ use serde_json::json;
 use super::tls::{https, secure};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+/// Where the Debian package puts the page with the remedies.
+const INSTALLED_GUIDE: &str = "file:///usr/share/doc/pygmy/docs/operating/monitoring.md";
 
 /// The names of the metrics in a text.
 fn names(text: &str) -> BTreeSet<&str> {
@@ -143,10 +145,15 @@ fn each_alert_is_documented_and_fires_for_its_cause_only() {
     let (cases, guide) =
         (read("tests/e2e/monitoring/alerts.yml"), read("docs/operating/monitoring.md"));
     let rules = read("config/monitoring/alerts.yml");
-    let alerts: Vec<_> = rules.lines().filter_map(|l| l.trim().strip_prefix("- alert: ")).collect();
+    let alerts: Vec<_> = rules.split("- alert: ").skip(1).collect();
     assert!(alerts.len() > 10);
-    for alert in alerts {
-        assert!(cases.contains(alert) && guide.contains(alert), "{alert}");
+    for rule in alerts {
+        let alert = rule.lines().next().unwrap();
+        assert!(cases.contains(alert), "{alert} has no test");
+        assert!(guide.contains(&format!("\n#### {alert}\n")), "{alert} has no remedy");
+        let link = format!("{INSTALLED_GUIDE}#{}", alert.to_lowercase());
+        let mut words = rule.split_whitespace().skip_while(|word| *word != "runbook_url:");
+        assert_eq!(words.nth(1), Some(link.as_str()), "{alert}");
     }
     promtool(&["test", "rules", "tests/e2e/monitoring/alerts.yml"], "");
 }
