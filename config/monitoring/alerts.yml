@@ -185,6 +185,14 @@ groups:
           summary: "The cluster tolerates no failure of a voter"
           runbook_url:
             file:///usr/share/doc/pygmy/docs/operating/monitoring.md#pygmyfewvoters
+      - alert: PygmyBackupMissing
+        expr: max(pygmy_backup_missing) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store has neither an archive nor scheduled backups"
+          runbook_url:
+            file:///usr/share/doc/pygmy/docs/operating/monitoring.md#pygmybackupmissing
       - alert: PygmyBackupOld
         expr: >
           time() - pygmy_last_backup_timestamp_seconds > 3 * 3600

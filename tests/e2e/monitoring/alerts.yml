@@ -149,6 +149,19 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
         eval_time: 30m
         exp_samples: [{labels: '{alertname="PygmyBackupOld",instance="bad"}', value: 1}]
+  # Three nodes raise one alert, which ends when the store gets a backup.
+  - interval: 1m
+    input_series:
+      - {series: 'pygmy_backup_missing{instance="a"}', values: 1+0x20 0+0x9}
+      - {series: 'pygmy_backup_missing{instance="b"}', values: 1+0x20 0+0x9}
+      - {series: 'pygmy_backup_missing{instance="c"}', values: 1+0x20 0+0x9}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing",alertname="PygmyBackupMissing"})
+        eval_time: 20m
+        exp_samples: [{labels: "{}", value: 1}]
+      - expr: count(ALERTS{alertname="PygmyBackupMissing"})
+        eval_time: 25m
+        exp_samples: []
   # An idle store has an old restorable time, and a first base can take minutes.
   - interval: 1m
     input_series:
