@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Debian package in target/package, and checks its configuration files and units.
+# It adds the tarball of the static program, to which the variables of static.sh apply.
 # With Python 3.11 and npm, it adds the clients for Python and TypeScript and the plugins for shops.
 # With a file as its argument, it builds only the Debian package, under that name.
 # PYGMY_BIN names another binary and skips the build; DEBFULLNAME and DEBEMAIL name the maintainer.
@@ -71,6 +72,7 @@ mkdir -p "$TARGET/package"
 dpkg-deb --root-owner-group --build "$root" "${1:-$TARGET/package}"
 [[ $# == 0 ]] || exit 0
 
+scripts/build/tarball.sh
 if command -v npm >/dev/null &&
     python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
     scripts/build/client-libraries.sh packages
