@@ -1,4 +1,5 @@
-# Three nodes, and a facade on 127.0.0.1:8080. See docs/operating/containers.md.
+# Three nodes, and a facade on 127.0.0.1:8080, without TLS and tokens.
+# See docs/operating/containers.md.
 
 name: pygmy
 
@@ -14,38 +15,40 @@ x-common: &common
 x-node: &node
   <<: *common
   command: [serve, --config, /etc/pygmy/node.toml]
-  configs: [{ source: node, target: /etc/pygmy/node.toml }]
   networks: [cluster]
 
-x-secret: &secret
+x-variables: &variables
   PYGMY_CLUSTER_SECRET: ${PYGMY_CLUSTER_SECRET:?set it in .env, see docs/operating/containers.md}
+  PYGMY_CLUSTER_JOIN: ${PYGMY_CLUSTER_JOIN:-false}
+
+# A mount, because podman-compose ignores `configs`.
+x-config: &config ./node.toml:/etc/pygmy/node.toml:ro
+# Without a directory, the archive fails with a warning. In a volume, it would go with the data.
+x-archive: &archive ${PYGMY_ARCHIVE:-/dev/null}:/mnt/archive
 
 services:
   node1:
     <<: *node
-    environment: { <<: *secret, PYGMY_NODE_NAME: node1 }
-    volumes: ["node1:/var/lib/pygmy"]
+    environment: { <<: *variables, PYGMY_NODE_NAME: node1 }
+    volumes: ["node1:/var/lib/pygmy", *config, *archive]
   node2:
     <<: *node
-    environment: { <<: *secret, PYGMY_NODE_NAME: node2 }
-    volumes: ["node2:/var/lib/pygmy"]
+    environment: { <<: *variables, PYGMY_NODE_NAME: node2 }
+    volumes: ["node2:/var/lib/pygmy", *config, *archive]
   node3:
     <<: *node
-    environment: { <<: *secret, PYGMY_NODE_NAME: node3 }
-    volumes: ["node3:/var/lib/pygmy"]
+    environment: { <<: *variables, PYGMY_NODE_NAME: node3 }
+    volumes: ["node3:/var/lib/pygmy", *config, *archive]
   facade:
     <<: *common
     command: [facade, --config, /etc/pygmy/facade.toml]
-    configs: [{ source: facade, target: /etc/pygmy/facade.toml }]
+    volumes: ["./facade.toml:/etc/pygmy/facade.toml:ro"]
     networks: [cluster, default]
     ports: ["127.0.0.1:8080:8080"]
 
-configs:
-  node: { file: ./node.toml }
-  facade: { file: ./facade.toml }
-
 networks:
   cluster: { internal: true }
+  default: {}
 
 volumes:
   node1:
