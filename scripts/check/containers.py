@@ -1,4 +1,4 @@
-"""Runs the containers of the compose file and of the Kubernetes manifests, for image-check.sh.
+"""Runs the containers of the Kubernetes manifests without an engine, for image-check.sh.
 
 Each container has a network namespace, a read-only copy of the image's root, and the image's user.
 Arguments, variables, files and probes are those of its definition. Host names resolve by DNS.
@@ -124,22 +124,6 @@ def stop(containers):
         del ADDRESSES[container.host]
 
 
-def compose():
-    directory = Path("config/container")
-    project = yaml.safe_load((directory / "compose.yaml").read_text())
-    for name, service in project["services"].items():
-        env = {
-            key: SECRET if value.startswith("${PYGMY_CLUSTER_SECRET") else value
-            for key, value in service.get("environment", {}).items()
-        }
-        files = {
-            each["target"]: (directory / project["configs"][each["source"]]["file"]).read_text()
-            for each in service["configs"]
-        }
-        volumes = [volume.split(":")[1] for volume in service.get("volumes", [])]
-        yield Container(name, service["command"], env, files, volumes)
-
-
 def pods(file, kind):
     manifests = yaml.safe_load_all(Path("config/kubernetes", file).read_text())
     objects = {each["kind"]: each for each in manifests}
@@ -203,7 +187,6 @@ def main():
     server.bind((f"{SUBNET}.1", 53))
     threading.Thread(target=serve_dns, args=[server], daemon=True).start()
     try:
-        check_cluster(list(compose()))
         check_cluster([*pods("nodes.yaml", "StatefulSet"), *pods("facade.yaml", "Deployment")])
         check_local_cluster()
     except Exception:

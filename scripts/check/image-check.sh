@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Checks the compose file and the Kubernetes manifests against their schemas. As root, also builds
-# the image with buildah and runs the containers of both without an engine: see containers.py.
-# The variables of image.sh apply.
+# Checks the compose files and the Kubernetes manifests against their schemas. As root, also runs
+# the image: as the manifests' pods (containers.py), and with Compose under podman
+# (documents/compose.py). Needs buildah, podman-compose, age, openssl and the programs of podman.sh.
+# The variables of static.sh apply.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -14,7 +15,8 @@ source scripts/lib/common.sh
 # shellcheck source=scripts/lib/venv.sh
 source scripts/lib/venv.sh
 venv image
-"$VENV/bin/check-jsonschema" --builtin-schema vendor.compose-spec config/container/compose.yaml
+"$VENV/bin/check-jsonschema" --builtin-schema vendor.compose-spec \
+    config/container/{,secured/}compose.yaml
 "$VENV/bin/kubernetes-validate" --strict config/kubernetes/{nodes,facade,network,restore}.yaml
 
 if ! unshare --mount --net --pid --fork true 2>/dev/null; then
@@ -23,6 +25,10 @@ if ! unshare --mount --net --pid --fork true 2>/dev/null; then
 fi
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
+# The check builds several images of one program.
+scripts/build/static.sh "$scratch/static"
+export PYGMY_STATIC_BIN=$scratch/static/pygmy
+
 # A separate store, so that the images of this machine stay as they are.
 export CONTAINERS_STORAGE_CONF=$scratch/storage.conf BUILDAH_ISOLATION=chroot
 cat >"$CONTAINERS_STORAGE_CONF" <<END
@@ -38,3 +44,5 @@ root=$(buildah mount "$container")
 # All processes, mounts and addresses end with these namespaces.
 unshare --mount --net --pid --kill-child --mount-proc \
     "$VENV/bin/python" -u scripts/check/containers.py "$root" "$scratch"
+
+scripts/check/podman.sh python3 -Bu scripts/check/documents/compose.py
