@@ -27,6 +27,7 @@ cp config/catalog.csv "$root/root"
 echo 'nameserver 127.0.0.1' >"$root/etc/resolv.conf"
 cat >"$root/root/check" <<'END'
 set -euo pipefail
+trap 'echo "failed: $BASH_COMMAND" >&2' ERR
 cd
 sha256sum --check pygmy-*.tar.gz.sha256
 tar -xf pygmy-*.tar.gz
