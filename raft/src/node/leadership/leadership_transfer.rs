@@ -50,9 +50,16 @@ struct Handicap {
     disk_is_low: bool,
     clock_is_off: bool,
     has_archive_fault: bool,
+    /// See [`preference`](super::preference).
+    is_not_preferred: bool,
 }
 
 impl Handicap {
+    /// Whether a better suited member is only preferred, so that nothing is wrong with this one.
+    fn differs_only_in_preference(self, better: Self) -> bool {
+        Self { is_not_preferred: better.is_not_preferred, ..self } == better
+    }
+
     /// The weightiest reason that a better suited member does not share.
     fn reason(self, better: Self) -> &'static str {
         let reasons = [
@@ -63,9 +70,10 @@ impl Handicap {
             (self.is_drained, better.is_drained, "it is drained"),
             (self.disk_is_low, better.disk_is_low, "its disk is nearly full"),
             (self.clock_is_off, better.clock_is_off, "its clock is off"),
+            (self.has_archive_fault, better.has_archive_fault, "it cannot write the archive"),
         ];
         let differing = reasons.into_iter().find(|(own, other, _)| own != other);
-        differing.map_or("it cannot write the archive", |(.., reason)| reason)
+        differing.map_or("another member is preferred", |(.., reason)| reason)
     }
 }
 
@@ -87,7 +95,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     ) -> bool {
         let mut candidates = self.candidates();
         candidates.retain(|id, handicap| is_wanted(*id) && !handicap.is_drained);
-        let has_begun = self.start_transfer(&candidates).await;
+        let has_begun = self.start_transfer(&candidates).await.is_some();
         if has_begun {
             self.await_successor().await;
         }
@@ -131,6 +139,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 disk_is_low: health.disk == DiskState::Low,
                 clock_is_off: health.clock_offset_ms.is_none_or(is_off),
                 has_archive_fault: reports(id, |hello| hello.has_archive_fault),
+                is_not_preferred: !self.deserves_leadership(id),
                 ..Handicap::default()
             },
             // It has missed the last survey. Assume the worst that still lets it commit.
@@ -138,6 +147,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 disk_is_low: true,
                 clock_is_off: true,
                 has_archive_fault: true,
+                is_not_preferred: true,
                 ..Handicap::default()
             },
         };
@@ -155,6 +165,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             disk_is_low: self.disk_state() == DiskState::Low,
             clock_is_off: offset_ms.is_some_and(is_off),
             has_archive_fault: self.has_archive_fault(),
+            is_not_preferred: self.stands_in_for_preferred(),
         }
     }
 
@@ -183,9 +194,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         best(&able).map(|(id, _)| id).or_else(last_resort).copied()
     }
 
-    /// Makes the best candidate start an election. Returns whether there is one.
-    async fn start_transfer(&self, candidates: &Candidates) -> bool {
-        let Some(to) = self.choose_successor(candidates).await else { return false };
+    /// Makes the best candidate start an election. Returns it, if there is one.
+    async fn start_transfer(&self, candidates: &Candidates) -> Option<NodeId> {
+        let to = self.choose_successor(candidates).await?;
         if self.health.disk().hangs() {
             // After the transfer the Raft core waits for the disk, to save its vote for the new
             // leader. It reports no outcomes meanwhile.
@@ -194,19 +205,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         // The voters may have changed meanwhile.
         if self.voters().pop().is_none_or(|voters| !voters.contains(&to)) {
-            return false;
+            return None;
         }
         if self.vote().is_none_or(|vote| vote.leader_id.node_id != self.id()) {
-            return false;
+            return None;
         }
         self.record_leader_exit(self.id(), LeaderExit::Transferred);
         if let Err(error) = self.raft.trigger().transfer_leader(to).await {
             tracing::warn!(%error, "the Raft core stopped before the leadership transfer");
-            return false;
+            return None;
         }
         self.health.disk().record_transfer();
         tracing::info!(to, "transferring leadership");
-        true
+        Some(to)
     }
 
     /// Waits until another node leads. A node whose disk hangs learns that only when the disk works
@@ -236,15 +247,17 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut backoff = Backoff::<E>::new(PAUSE_MIN, PAUSE_MAX);
     let mut has_failed = false;
     while let Some(node) = after(&node, CHECK_INTERVAL).await {
+        node.observe_preferred();
         let own = node.own_handicap();
         let is_needless = own == Handicap::default() || node.health.disk().has_transferred();
         let mut better = if is_needless { Candidates::new() } else { node.candidates() };
         better.retain(|_, handicap| *handicap < own);
-        let Some(reason) = better.values().min().map(|least| own.reason(*least)) else {
+        let Some(&least) = better.values().min() else {
             has_failed = false;
             continue;
         };
-        if has_failed {
+        let (reason, is_fault) = (own.reason(least), !own.differs_only_in_preference(least));
+        if has_failed && is_fault {
             node.warnings.note(format!(
                 "{} should transfer leadership because {reason}, but no better suited voter has \
                  taken it. It tries again when one has caught up",
@@ -252,9 +265,15 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             ));
         }
         if backoff.is_due() || sabotage::active(sabotage::TRANSFER_TO_LAGGARD) {
-            if node.start_transfer(&better).await {
-                tracing::warn!("giving up leadership: {reason}");
+            if let Some(successor) = node.start_transfer(&better).await {
+                match is_fault {
+                    true => tracing::warn!("giving up leadership: {reason}"),
+                    false => tracing::info!("giving up leadership: {reason}"),
+                }
                 node.await_successor().await;
+                if node.leader_id() != Some(successor) {
+                    node.note_failed_successor(successor);
+                }
             }
             has_failed = node.is_leader();
             backoff.pause();

@@ -7,6 +7,7 @@ mod fast_failover;
 mod heartbeat;
 mod leader_search;
 mod leadership_transfer;
+mod preference;
 mod staleness;
 
 use std::sync::Arc;
@@ -29,12 +30,13 @@ pub(super) struct Leadership<E: Environment> {
     leader_exit: Mutex<Option<(NodeId, cluster_events::LeaderExit)>>,
     /// Held during a fast fail-over.
     failover_running: tokio::sync::Mutex<()>,
+    preference: Mutex<preference::Preference>,
 }
 
 impl<E: Environment> Leadership<E> {
     pub(super) fn new(quorum: Arc<QuorumContact<E>>) -> Self {
-        let (contact, leader_exit, failover_running) = Default::default();
-        Self { contact, quorum, leader_exit, failover_running }
+        let (contact, leader_exit, failover_running, preference) = Default::default();
+        Self { contact, quorum, leader_exit, failover_running, preference }
     }
 }
 

@@ -7,6 +7,7 @@ mod elections;
 mod forwarding;
 mod late_replies;
 mod moves;
+mod preferred;
 mod replicas;
 mod twins;
 
