@@ -112,7 +112,12 @@ final class Connection {
     private function attempt(string $method, string $url, string $body): ?array {
         $header = ['Content-Type: application/json'];
         $tokenFile = getenv('PYGMY_TOKEN_FILE');
-        if ($tokenFile) $header[] = 'Authorization: Bearer ' . trim(file_get_contents($tokenFile));
+        if ($tokenFile) {
+            $token = trim((string) @file_get_contents($tokenFile));
+            // A malformed header gets no reply from Pygmy, and would look like an outage.
+            if (!preg_match('/^[!-~]+$/', $token)) throw new Denied("$tokenFile has no token.");
+            $header[] = "Authorization: Bearer $token";
+        }
         $context = stream_context_create([
             'http' => ['method' => $method, 'header' => $header, 'content' => $body,
                 'timeout' => $this->timeoutS, 'ignore_errors' => true, 'follow_location' => 0],

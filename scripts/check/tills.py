@@ -378,6 +378,13 @@ def test_upload_names_a_reused_number(shop: Shop, kind: str, left: int) -> None:
     assert shop.available() == [left, 7]
 
 
+def test_damaged_token_file_is_no_outage(shop: Shop) -> None:
+    till = Till(shop)
+    till.token.write_text(till.token.read_text() + "a note\n")
+    assert "has no token" in till.run("hold 1001 LAMP=1", 1)
+    assert not till.is_offline()
+
+
 def test_outage_costs_one_wait(shop: Shop, proxy: Proxy) -> None:
     till, receipts = Till(shop), 8
     proxy.cut()
