@@ -8,6 +8,7 @@ use std::{
 
 use pygmy_harness::{
     cluster::{Cluster, Spec},
+    ports::free_port,
     process::{Process, pygmy_ok, successful},
     single::Single,
     until,
@@ -280,4 +281,17 @@ fn commands_address_cluster_started_last() {
     assert!(String::from_utf8_lossy(&refusal).contains("down --dir \".\" --delete"));
     ok(&["down", "--dir", ".", "--delete"]);
     assert!(ok(&["up", "--restore", "store.backup"]).contains(" 7 items"));
+}
+
+#[tokio::test]
+async fn store_takes_and_remembers_another_port() {
+    let (local, port) = (Local::new(), free_port().to_string());
+    let _other_program = TcpListener::bind(local.0.facade("").replace("http://", "")).unwrap();
+    local.fails(&["up"], "pygmy up --port");
+    let url = format!("http://127.0.0.1:{port}");
+    local.ok(&["up", "--example", "--port", &port], &format!("export PYGMY_URL={url}"));
+    local.fails(&["up", "--port", &free_port().to_string()], "Stop it first");
+    local.ok(&["kill", "facade"], "killed facade");
+    local.ok(&["up"], &format!("The store is at {url}"));
+    pygmy_ok(&["buy", "5", "--url", &url]).await;
 }

@@ -46,6 +46,9 @@ pub(in crate::cli) struct Up {
     #[arg(conflicts_with_all = ["example", "catalog"])]
     #[arg(value_parser = clap::value_parser!(u64).range(..=Restore::SKIPPED_MAX))]
     pub(in crate::cli) skip_orders: Option<u64>,
+    /// Port of the store, which later commands remember [default: that in the facade's file, 8080]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    pub(in crate::cli) port: Option<u16>,
     /// Three nodes, or with "seed" the five of the legacy system
     #[arg(long, default_value = PROFILES[0], value_parser = PROFILES)]
     pub(in crate::cli) profile: String,

@@ -52,7 +52,7 @@ pub(super) use self::{
     prices::RestorePrices,
     relay::Relay,
     stock_sheets::{Correction, Count, Listing, Receive, SafetyStock, Sheet, Transfer},
-    target::{Given, Remote, Target},
+    target::{Given, Remote, Target, URL_DEFAULT},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
 };

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The address of a facade with its default configuration.
-const URL_DEFAULT: &str = "http://127.0.0.1:8080";
+pub(in crate::cli) const URL_DEFAULT: &str = "http://127.0.0.1:8080";
 
 /// Address and time limit of requests to a store.
 #[derive(Debug, Args)]

@@ -24,7 +24,9 @@ use self::{
 };
 use super::{
     CommandError, CommandOutput,
-    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Restore, Start, Up, Wait},
+    args::{
+        Down, FileForm, Given, Local, LocalProcess, PROFILES, Restore, Start, URL_DEFAULT, Up, Wait,
+    },
     check::wait,
     cluster::members,
     files::load,
@@ -124,6 +126,9 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);
     directory.provide(&format!("config/{profile}"))?;
     let processes = directory.processes(profile)?;
+    if let (Some(port), Some(facade)) = (args.port, processes.last()) {
+        facade.choose_port(port, &local.command("down", ""))?;
+    }
     let is_new = args.restore.is_none() && !processes.iter().any(Process::has_data);
     if args.example {
         processes.iter().try_for_each(Process::mark_as_book_store)?;
@@ -174,6 +179,9 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     output.text += &format!("\n\nThe store is at {url}, the nodes at:\n");
     for node in processes.iter().filter(|process| !process.is_facade()) {
         output.text += &format!("  {}  {}\n", node.name, node.url()?);
+    }
+    if url != URL_DEFAULT {
+        output.text += &format!("\nOther commands find it after: export PYGMY_URL={url}\n");
     }
     if args.demo {
         let [kill, status, down] = [("kill", "leader"), ("status", ""), ("down", "")]

@@ -5,7 +5,7 @@ use std::{
     io,
     net::TcpListener,
     os::unix::process::CommandExt,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
@@ -20,6 +20,7 @@ use crate::{
 
 pub(super) const FACADE: &str = "facade";
 const TOKEN_VARIABLE: &str = "PYGMY_FACADE_TOKEN_FILE";
+const LISTEN_VARIABLE: &str = "PYGMY_FACADE_LISTEN";
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a process may take to end after a signal.
 pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -54,9 +55,31 @@ impl Process {
     }
 
     pub(super) fn mark_as_joining(&self) -> Result<(), CommandError> {
-        let marker = self.join_marker();
-        let created = fs::create_dir_all(self.directory()).and_then(|()| fs::write(&marker, ""));
-        Ok(created.map_err(|error| cannot("create", &marker, &error))?)
+        self.write_marker(&self.join_marker(), "")
+    }
+
+    fn write_marker(&self, marker: &Path, text: &str) -> Result<(), CommandError> {
+        let created = fs::create_dir_all(self.directory()).and_then(|()| fs::write(marker, text));
+        Ok(created.map_err(|error| cannot("create", marker, &error))?)
+    }
+
+    /// Has the address that `up --port` has given a facade, in place of that in its configuration.
+    fn listen_marker(&self) -> PathBuf {
+        self.directory().join("listen")
+    }
+
+    fn chosen_address(&self) -> Option<String> {
+        fs::read_to_string(self.listen_marker()).ok()
+    }
+
+    /// Gives a facade another port from its next start on.
+    pub(super) fn choose_port(&self, port: u16, down: &str) -> Result<(), CommandError> {
+        let now = self.address()?;
+        let wanted = format!("{}:{port}", now.rsplit_once(':').map_or("", |(host, _)| host));
+        if wanted != now && self.is_running() {
+            return Err(no(format!("the store is running at {now}. Stop it first: {down}")));
+        }
+        self.write_marker(&self.listen_marker(), &wanted)
     }
 
     /// While this file exists, the process belongs to the book store of `up --example`.
@@ -65,9 +88,7 @@ impl Process {
     }
 
     pub(super) fn mark_as_book_store(&self) -> Result<(), CommandError> {
-        let marker = self.book_store_marker();
-        let created = fs::create_dir_all(self.directory()).and_then(|()| fs::write(&marker, ""));
-        Ok(created.map_err(|error| cannot("create", &marker, &error))?)
+        self.write_marker(&self.book_store_marker(), "")
     }
 
     /// The variables that switch on the legacy writes of a book store, unless the operator has
@@ -110,16 +131,23 @@ impl Process {
         self.data_dir().is_some_and(|path| self.root.join(path).exists())
     }
 
-    /// The `listen` addresses in its file, that of the REST interface first.
+    /// Its `listen` addresses, that of the REST interface first.
     fn addresses(&self) -> Result<Vec<String>, CommandError> {
+        if let Some(address) = self.chosen_address() {
+            return Ok(vec![address]);
+        }
         let table = self.settings()?;
         let listen = |section| Some(table.get(section)?.get("listen")?.as_str()?.to_owned());
         Ok(["facade", "api", "peer"].into_iter().filter_map(listen).collect())
     }
 
+    fn address(&self) -> Result<String, CommandError> {
+        let first = self.addresses()?.into_iter().next();
+        first.ok_or_else(|| no(format!("{} has no key listen; add it", self.config())))
+    }
+
     pub(super) fn url(&self) -> Result<String, CommandError> {
-        let url = self.addresses()?.first().map(|address| format!("http://{address}"));
-        url.ok_or_else(|| no(format!("{} has no key listen; add it", self.config())))
+        Ok(format!("http://{}", self.address()?))
     }
 
     /// Its pid, if it runs. The command line and the working directory must match, because another
@@ -142,15 +170,16 @@ impl Process {
         let in_use = |address: &String| {
             TcpListener::bind(address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)
         };
-        match self.addresses()?.into_iter().find(in_use) {
-            None => Ok(()),
-            Some(address) => Err(no(format!(
-                "cannot start {}: another program uses {address}. Stop that program (`ss -ltnp` \
-                 shows it), or change {}",
-                self.name,
-                self.root.join(self.config()).display()
-            ))),
-        }
+        let Some(address) = self.addresses()?.into_iter().find(in_use) else { return Ok(()) };
+        let other_way = match self.is_facade() {
+            true => "choose another port with `pygmy up --port`".to_owned(),
+            false => format!("change {}", self.root.join(self.config()).display()),
+        };
+        Err(no(format!(
+            "cannot start {}: another program uses {address}. Stop that program (`ss -ltnp` shows \
+             it), or {other_way}",
+            self.name,
+        )))
     }
 
     pub(super) fn start(&self) -> io::Result<Child> {
@@ -168,6 +197,7 @@ impl Process {
             .arg(if self.is_facade() { "facade" } else { "serve" })
             .args(self.join_marker().exists().then_some("--join"))
             .args(self.arguments())
+            .envs(self.chosen_address().map(|address| (LISTEN_VARIABLE, address)))
             .envs(token.map(|file| (TOKEN_VARIABLE, file)))
             .envs(self.book_store_variables().into_iter().map(|name| (name, "true")))
             .current_dir(&self.root)
