@@ -21,7 +21,7 @@ impl Client {
         for _ in 0..self.addresses.count() {
             let address = self.addresses.choose(true);
             let request = self.http.head(self.path_at(address, &["livez"]));
-            match request.timeout(self.timeouts.connect).send().await {
+            match request.headers(self.credentials()).timeout(self.timeouts.connect).send().await {
                 Ok(reply) if !reply.status().is_server_error() => {
                     self.note_index(reply.headers());
                     return;

@@ -99,13 +99,13 @@ groups:
         # a dead process, so it counts only while the series exists.
         expr: >-
           sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
-            route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m]))
+            route!~"/(livez|readyz|clusterz|alertz|metrics|v1/(cluster|changes|identity))"}[5m]))
           / sum by (instance) (rate(pygmy_http_requests_total{
-            route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0.01
+            route!~"/(livez|readyz|clusterz|alertz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0.01
           and sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
-              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[1m])
+              route!~"/(livez|readyz|clusterz|alertz|metrics|v1/(cluster|changes|identity))"}[1m])
             or irate(pygmy_http_requests_total{status=~"5..",
-              route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])
+              route!~"/(livez|readyz|clusterz|alertz|metrics|v1/(cluster|changes|identity))"}[5m])
               and pygmy_http_requests_total) > 0
           unless on () max_over_time(pygmy_maintenance[5m]) == 1
         for: 5m

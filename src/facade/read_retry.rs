@@ -175,7 +175,8 @@ impl ReplicaRead {
 
 /// Whether a reply is for the client, and not a reason to try another replica.
 fn is_final(reply: &UpstreamReply) -> bool {
-    !reply.status.is_server_error() || reply.problem().code == Some(Code::Maintenance)
+    !reply.status.is_server_error()
+        || matches!(reply.problem().code, Some(Code::Maintenance | Code::NeedsOperator))
 }
 
 /// Notes what an error says about the replica. Returns whether a later attempt may succeed.

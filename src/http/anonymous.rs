@@ -51,7 +51,7 @@ pub fn check(
 }
 
 /// The first header which shows that a request has passed a proxy. A facade is none.
-pub(crate) fn proxy_header(headers: &HeaderMap) -> Option<&HeaderName> {
+pub fn proxy_header(headers: &HeaderMap) -> Option<&HeaderName> {
     let is_of_proxy = |(name, value): &(&HeaderName, &HeaderValue)| match **name == VIA {
         true => !is_facade(value),
         false => is_forwarding_header(name),

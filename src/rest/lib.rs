@@ -7,6 +7,7 @@
 // Most items are public for the other crates of Pygmy only.
 #![allow(missing_docs)]
 
+mod attention;
 mod authentication;
 pub mod backup_record;
 mod blocking;
@@ -43,6 +44,7 @@ mod since;
 mod tests;
 pub mod time_zone;
 pub mod timestamp;
+mod token_expiry;
 mod unique;
 mod unrouted;
 mod validation;

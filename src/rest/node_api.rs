@@ -40,6 +40,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     Node, Settings,
+    attention::{self, Attention},
     blocking::read_blocking,
     cluster_settings::TokenRequirement,
     errors::{check_divergence, level_error, not_applied, read_error, rejection, write_error},
@@ -86,6 +87,7 @@ pub(super) struct Shared {
     pub(super) metrics: RequestMetrics,
     pub(super) order_history: History<1>,
     pub(super) refusals: RefusalLog,
+    pub(super) attention: Attention,
     pub(super) feeds: Arc<Feeds>,
     pub(super) in_flight: Semaphore,
     /// Bytes of request bodies.
@@ -133,6 +135,7 @@ impl Api {
             metrics,
             order_history: sample_orders(&node),
             refusals: RefusalLog::default(),
+            attention: Attention::start(&node),
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body_budget(settings.body_limit_bytes),
@@ -153,6 +156,11 @@ impl Api {
         let render = || HeaderValue::try_from(id.to_string()).expect("an id has only hex digits");
         let (first, value) = self.cluster_header.get_or_init(|| (id, render()));
         Some(if *first == id { value.clone() } else { render() })
+    }
+
+    /// See [`attention::lacks_backup`].
+    pub(super) fn lacks_backup(&self) -> bool {
+        attention::lacks_backup(&self.node, self.requires_token())
     }
 
     /// Whether the file of this member or the cluster requires tokens.

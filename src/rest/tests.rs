@@ -1,6 +1,7 @@
 //! Tests of the REST interface without a listener, on a single-node cluster.
 
 mod amendments;
+mod attention;
 mod availability;
 mod backup;
 mod batch;

@@ -27,8 +27,8 @@ const SCOPES: [&str; 4] = ["read", "order", "stock", "admin"];
 const ROUTES: [(&str, &str); 5] = [
     (
         "none",
-        "GET /livez, GET /readyz, GET /clusterz, GET /openapi.json, GET /docs, GET /docs/{file}, \
-         GET /ui/, GET /ui/{file}, GET /llms.txt",
+        "GET /livez, GET /readyz, GET /clusterz, GET /alertz, GET /openapi.json, GET /docs, \
+         GET /docs/{file}, GET /ui/, GET /ui/{file}, GET /llms.txt",
     ),
     (
         "read",

@@ -14,7 +14,12 @@ async fn openapi_document_is_compatible_with_release() {
     let node = Single::prepare();
     let _process = node.start().await;
     let today = Http::new().get(&format!("http://{}/openapi.json", node.listen)).await.json();
-    expect_no_breaks("The HTTP interface", &breaks(&released_document(), &today));
+    let mut breaks = breaks(&released_document(), &today);
+    // This reply repeats the request, so it has a new field only for a program that has sent one.
+    breaks.retain(|it| {
+        !(it.starts_with("ClusterSettingsPatch: field") && it.contains("is new, and"))
+    });
+    expect_no_breaks("The HTTP interface", &breaks);
 }
 
 /// The released document with a change at a JSON pointer. Without a value, the place is removed.

@@ -25,6 +25,12 @@ pub struct ClusterSettings {
     /// Whether the operator has declined encryption, by setting an empty `encrypt_to`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub encryption_declined: bool,
+    /// Whether a store without archive and scheduled backups is a warning.
+    pub require_backup: bool,
+    /// Days after which a token that no longer reports sales is a warning.
+    pub channel_silence_days: u64,
+    /// The names of the members that should lead; empty if all are equal.
+    pub preferred_leaders: Vec<String>,
 }
 
 impl Default for ClusterSettings {
@@ -37,6 +43,9 @@ impl Default for ClusterSettings {
             keep_days: 7,
             encrypt_to: Vec::new(),
             encryption_declined: false,
+            require_backup: true,
+            channel_silence_days: 3,
+            preferred_leaders: Vec::new(),
         }
     }
 }
@@ -72,4 +81,16 @@ pub struct ClusterSettingsPatch {
     #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, max_items = 16))]
     pub encrypt_to: Option<Vec<String>>,
+    /// False declines backups, so that a store without any is no warning.
+    #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub require_backup: Option<bool>,
+    /// Days after which a token that no longer reports sales is a warning.
+    #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, minimum = 1, maximum = 36_500))]
+    pub channel_silence_days: Option<u64>,
+    /// The names of the members that should lead. An empty list makes all equal.
+    #[serde(deserialize_with = "object::present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, max_items = 32))]
+    pub preferred_leaders: Option<Vec<String>>,
 }

@@ -269,7 +269,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Returns the settings of the cluster: tokens, backups and archive */
+        /** Returns the settings of the cluster: tokens, backups, archive and leaders */
         get: operations["get_cluster_settings"];
         put?: never;
         post?: never;
@@ -1677,6 +1677,12 @@ export interface components {
              */
             backup_to?: string | null;
             /**
+             * Format: int64
+             * @description Days after which a token that no longer reports sales is a warning.
+             * @default 3
+             */
+            channel_silence_days?: number;
+            /**
              * @description The age recipients that can decrypt backups and archive; empty for no encryption.
              * @default []
              */
@@ -1692,6 +1698,16 @@ export interface components {
              * @default 7
              */
             keep_days?: number;
+            /**
+             * @description The names of the members that should lead; empty if all are equal.
+             * @default []
+             */
+            preferred_leaders?: string[];
+            /**
+             * @description Whether a store without archive and scheduled backups is a warning.
+             * @default true
+             */
+            require_backup?: boolean;
             /**
              * @description Whether each member requires tokens, whatever its file says.
              * @default false
@@ -1717,6 +1733,12 @@ export interface components {
              */
             backup_to?: string | null;
             /**
+             * Format: int64
+             * @description Days after which a token that no longer reports sales is a warning.
+             * @default null
+             */
+            channel_silence_days?: number;
+            /**
              * @description The age recipients, each like `age1...`. An empty list declines encryption. A target needs one of the two, in this request or an earlier one.
              * @default null
              */
@@ -1727,6 +1749,16 @@ export interface components {
              * @default null
              */
             keep_days?: number;
+            /**
+             * @description The names of the members that should lead. An empty list makes all equal.
+             * @default null
+             */
+            preferred_leaders?: string[];
+            /**
+             * @description False declines backups, so that a store without any is no warning.
+             * @default null
+             */
+            require_backup?: boolean;
             /**
              * @description Whether each member requires tokens. Switching it on needs a token with the scope `admin`.
              * @default null
@@ -3921,7 +3953,7 @@ export interface components {
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `needs_operator`, `timeout`, `disk_full`, `internal`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];

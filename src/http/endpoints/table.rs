@@ -227,6 +227,8 @@ table! {
         read(&[], ANY, NO, &[Health, Polled, Observes]);
     CLUSTERZ = "/clusterz":
         read(&[], ANY, NO, &[Health, Polled, Observes]);
+    ALERTZ = "/alertz":
+        read(&[], ANY, NO, &[Health, Polled, Observes]);
     OPENAPI = "/openapi.json":
         read(&[], ANY, NO, &[]);
     LLMS = "/llms.txt":

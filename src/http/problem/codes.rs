@@ -80,6 +80,8 @@ pub enum Code {
     Maintenance,
     /// The node has restarted and has not caught up with the state that it may have shown before.
     Recovering,
+    /// The store has a lasting warning. Only `/alertz` says so.
+    NeedsOperator,
     /// No reply within the deadline.
     Timeout,
     /// The disk is full: writes are refused, reads are served.
@@ -103,7 +105,7 @@ const fn row(name: &'static str, status: StatusCode, title: &'static str, retrya
 
 impl Code {
     /// All codes, in the order of the documented table.
-    pub const ALL: [Self; 38] = [
+    pub const ALL: [Self; 39] = [
         Self::Malformed,
         Self::IndexAhead,
         Self::Unauthenticated,
@@ -139,6 +141,7 @@ impl Code {
         Self::ShuttingDown,
         Self::Maintenance,
         Self::Recovering,
+        Self::NeedsOperator,
         Self::Timeout,
         Self::DiskFull,
         Self::Internal,
@@ -227,6 +230,9 @@ impl Code {
             }
             Self::Maintenance => row("maintenance", S::SERVICE_UNAVAILABLE, "Maintenance", true),
             Self::Recovering => row("recovering", S::SERVICE_UNAVAILABLE, "Recovering", true),
+            Self::NeedsOperator => {
+                row("needs_operator", S::SERVICE_UNAVAILABLE, "Needs an operator", true)
+            }
             Self::Timeout => row("timeout", S::GATEWAY_TIMEOUT, "Timeout", true),
             Self::DiskFull => row("disk_full", S::INSUFFICIENT_STORAGE, "Disk full", true),
             // Another replica, or this one after its restart, may well answer.
@@ -306,6 +312,7 @@ mod tests {
                     "shutting_down",
                     "maintenance",
                     "recovering",
+                    "needs_operator",
                 ],
             ),
             (504, &["timeout"]),

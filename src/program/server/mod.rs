@@ -6,6 +6,7 @@ mod facade_token;
 mod last_membership;
 pub(crate) mod machines;
 mod open_files;
+mod preferred_leaders;
 pub(crate) mod relay;
 mod reload;
 pub(crate) mod restart;
@@ -244,6 +245,7 @@ pub(crate) async fn run_node(mut config: NodeConfig, sources: Sources) -> anyhow
     drop(spawn(time_zone::adopt(Arc::downgrade(&node))));
     supervise(&node, "the update of the search index", node.maintain_search_index());
     supervise(&node, "the purge after erasures", auto_purge::run(Arc::downgrade(&node)));
+    supervise(&node, "the choice of leaders", preferred_leaders::follow(Arc::downgrade(&node)));
     let backups = backups::Backups::start(&node, &config);
 
     let (peer_stop, peer_stopping) = watch::channel(false);

@@ -16,11 +16,12 @@ use crate::{
     blocking::read_blocking,
     errors,
     extract::{Params, parse_write},
-    node_api::{Api, clients::has_expired},
+    node_api::Api,
     openapi,
     query::{Text, query_parameters, text},
     refusal_log::has_sales_channel,
     render::{json_reply, time, with_write_headers},
+    token_expiry::has_expired,
 };
 
 const SKUS_SHOWN_MAX: usize = 100;

@@ -15,6 +15,7 @@ use pygmy_raft::{
 use pygmy_storage::{disk::Level, persist::verify};
 
 use crate::{
+    attention::BACKUP_MISSING,
     backup_record::BackupRecord,
     blocking::read_blocking,
     errors::{DECIDE_SHIPPING, not_applied, write_error},
@@ -74,6 +75,16 @@ pub(super) fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
         reply.warnings.push(format!(
             "counts that find further units are refused until you decide: {DECIDE_SHIPPING}"
         ));
+    }
+    reply.warnings.extend(api.lacks_backup().then(|| BACKUP_MISSING.to_owned()));
+    reply.warnings.extend(api.attention.warnings());
+    // A node that was restored or moved has its former addresses in the log for a moment, and
+    // clients call the addresses that they find here.
+    if let [only] = &mut reply.members[..]
+        && only.id == api.node.id()
+    {
+        let own = &api.node.settings().member;
+        (only.api, only.peer) = (own.api.clone(), own.peer.clone());
     }
     reply.health = reply.members.iter().map(|member| health(api, member)).collect();
     if let Some(newest) = BackupRecord::newest_of(&api.node)

@@ -11,6 +11,7 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
+    disk::level::PRODUCTION_SETTINGS,
     model::{Command, Outcome, RegistryChange},
     query::View,
 };
@@ -29,8 +30,9 @@ use crate::{
 
 const TARGET_BYTES_MAX: usize = 1024;
 const BACKUP_INTERVAL_S_MAX: u64 = 30 * 86_400;
-const KEEP_DAYS_MAX: u64 = 36_500;
+const DAYS_MAX: u64 = 36_500;
 const RECIPIENTS_MAX: usize = 16;
+const PREFERRED_LEADERS_MAX: usize = 32;
 
 /// The version of the settings before their first change.
 const UNCHANGED: u64 = 0;
@@ -41,7 +43,7 @@ const UNCHANGED: u64 = 0;
     path = paths::SETTINGS,
     operation_id = "get_cluster_settings",
     tag = "cluster",
-    summary = "Returns the settings of the cluster: tokens, backups and archive",
+    summary = "Returns the settings of the cluster: tokens, backups, archive and leaders",
     params(openapi::IfMatchRead, openapi::IfNoneMatch, openapi::Read),
     responses(
         (status = 200, description = "The current settings", body = ClusterSettings,
@@ -104,7 +106,15 @@ pub(super) async fn patch(
     let read = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
     let (old, version) =
         registry::get::<ClusterSettings>(read.view.state.registry()).map_err(not_applied)?;
+    // A member of an earlier version would drop these keys with its next change.
+    if patch.require_backup.is_some()
+        || patch.channel_silence_days.is_some()
+        || patch.preferred_leaders.is_some()
+    {
+        api.require_level(PRODUCTION_SETTINGS, &read.view).map_err(not_applied)?;
+    }
     drop(read);
+    check_leaders(&api, &patch).map_err(not_applied)?;
     let new = patched(old.clone(), patch.clone());
     if new.require_token && !old.require_token && !has_scope(&api, &headers, Scope::Admin) {
         let detail = "Requiring tokens would lock this client out: it has no token with the scope \
@@ -130,11 +140,29 @@ fn patched(mut settings: ClusterSettings, patch: ClusterSettingsPatch) -> Cluste
     settings.backup_interval_s = patch.backup_interval_s.unwrap_or(settings.backup_interval_s);
     settings.archive_to = patch.archive_to.unwrap_or(settings.archive_to);
     settings.keep_days = patch.keep_days.unwrap_or(settings.keep_days);
+    settings.require_backup = patch.require_backup.unwrap_or(settings.require_backup);
+    settings.channel_silence_days =
+        patch.channel_silence_days.unwrap_or(settings.channel_silence_days);
+    settings.preferred_leaders = patch.preferred_leaders.unwrap_or(settings.preferred_leaders);
     if let Some(recipients) = patch.encrypt_to {
         settings.encryption_declined = recipients.is_empty();
         settings.encrypt_to = recipients;
     }
     settings
+}
+
+/// A mistyped name would prefer no member, and go unnoticed until the next election.
+fn check_leaders(api: &Api, patch: &ClusterSettingsPatch) -> Result<(), ApiError> {
+    let names = patch.preferred_leaders.as_deref().unwrap_or_default();
+    let members: Vec<_> = api.node.members().into_iter().map(|(_, it, _)| it.name).collect();
+    let mut validator = Validator::default();
+    let limit = format_args!("must have {PREFERRED_LEADERS_MAX} names at most");
+    validator.check(names.len() <= PREFERRED_LEADERS_MAX, "/preferred_leaders", limit);
+    let detail = format!("must be the name of a member: {}", members.join(", "));
+    for (place, name) in names.iter().take(PREFERRED_LEADERS_MAX).enumerate() {
+        validator.check(members.contains(name), format!("/preferred_leaders/{place}"), &detail);
+    }
+    validator.finish()
 }
 
 /// The first file is written at once, and a later key does not encrypt it.
@@ -163,7 +191,8 @@ fn check(patch: &ClusterSettingsPatch) -> Result<(), ApiError> {
     }
     for (pointer, value, max) in [
         ("/backup_interval_s", patch.backup_interval_s, BACKUP_INTERVAL_S_MAX),
-        ("/keep_days", patch.keep_days, KEEP_DAYS_MAX),
+        ("/keep_days", patch.keep_days, DAYS_MAX),
+        ("/channel_silence_days", patch.channel_silence_days, DAYS_MAX),
     ] {
         let is_valid = value.is_none_or(|value| (1..=max).contains(&value));
         validator.check(is_valid, pointer, format_args!("must be from 1 to {max}"));

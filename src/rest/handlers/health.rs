@@ -1,11 +1,12 @@
-//! `/livez`, `/readyz`, `/clusterz`.
+//! `/livez`, `/readyz`, `/clusterz`, `/alertz`.
 
 use std::time::{Duration, Instant};
 
 use axum::{extract::State, response::Response};
-use http::StatusCode;
+use http::{HeaderMap, StatusCode};
 use pygmy_client::api::header;
 use pygmy_http::{
+    anonymous::proxy_header,
     endpoints::paths,
     problem::{ApiError, Code},
 };
@@ -15,7 +16,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     errors::check_divergence,
     extract::Params,
-    node_api::Api,
+    node_api::{Api, clients},
     openapi,
     query::{Text, query_parameters, text},
     render::json_reply,
@@ -34,6 +35,12 @@ query_parameters! {
     }
 }
 
+/// Whether a request may come from anybody on the internet. It is not told the position of the log,
+/// whose growth shows how much the shop sells.
+fn is_of_stranger(api: &Api, headers: &HeaderMap) -> bool {
+    proxy_header(headers).is_some() && api.requires_token() && clients::find(api, headers).is_none()
+}
+
 /// `GET /livez`: the process is alive.
 #[utoipa::path(
     get,
@@ -42,10 +49,12 @@ query_parameters! {
     summary = "Checks that the process is alive",
     responses((status = 200, description = "Alive", body = openapi::Health)),
 )]
-pub(super) async fn livez(State(api): State<Api>) -> Response {
+pub(super) async fn livez(State(api): State<Api>, headers: HeaderMap) -> Response {
     let mut response = json_reply(StatusCode::OK, &json!({ "status": "ok" }));
     // Clients date their first write with it.
-    if let Some(index) = api.node.read_views().applied() {
+    if let Some(index) = api.node.read_views().applied()
+        && !is_of_stranger(&api, &headers)
+    {
         response.headers_mut().insert(header::INDEX, index.into());
     }
     response
@@ -67,9 +76,10 @@ pub(super) async fn livez(State(api): State<Api>) -> Response {
 )]
 pub(super) async fn readyz(
     State(api): State<Api>,
+    headers: HeaderMap,
     mut params: Params,
 ) -> Result<Response, ApiError> {
-    let verbose = params.get(&Probe::VERBOSE).is_some();
+    let verbose = params.get(&Probe::VERBOSE).is_some() && !is_of_stranger(&api, &headers);
     let excluded: Vec<String> = params
         .get(&Probe::EXCLUDE)
         .map(|names| names.split(',').map(str::to_owned).collect())
@@ -132,8 +142,37 @@ pub(super) async fn readyz(
         openapi::ReadErrors,
     ),
 )]
-pub(super) async fn clusterz(State(api): State<Api>) -> Result<Response, ApiError> {
+pub(super) async fn clusterz(
+    State(api): State<Api>,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
     let deadline = Instant::now() + CLUSTER_PROBE_TIMEOUT.min(api.settings.request_timeout);
     let reply = api.read_until(Freshness::Linearizable, deadline).await?;
-    Ok(reply.json(&json!({ "status": "ok" })))
+    let body = json!({ "status": "ok" });
+    Ok(match is_of_stranger(&api, &headers) {
+        true => json_reply(StatusCode::OK, &body),
+        false => reply.json(&body),
+    })
+}
+
+/// `GET /alertz`: nothing needs an operator.
+#[utoipa::path(
+    get,
+    path = paths::ALERTZ,
+    tag = "health",
+    summary = "Checks that nothing needs an operator",
+    description = "For an uptime monitor. Fails on each lasting warning about backups, members, \
+        disks, certificates and channels. It needs no token, so it does not say which; \
+        `GET /v1/cluster` does.",
+    responses(
+        (status = 200, description = "All is well", body = openapi::Health),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn alertz(State(api): State<Api>) -> Result<Response, ApiError> {
+    if api.attention.is_needed() || api.lacks_backup() {
+        let detail = "The store needs an operator. Run `pygmy cluster status` on a member.";
+        return Err(ApiError::new(Code::NeedsOperator, detail));
+    }
+    Ok(json_reply(StatusCode::OK, &json!({ "status": "ok" })))
 }

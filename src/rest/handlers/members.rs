@@ -1,6 +1,6 @@
 //! `POST /v1/cluster/members`.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
@@ -12,6 +12,7 @@ use pygmy_http::{
 };
 use pygmy_raft::{
     member_change::{Action, ChangeError, Control, MemberChange},
+    node::ClusterStatus,
     production,
 };
 
@@ -26,6 +27,9 @@ use crate::{
     render::json_reply,
     validation::Validator,
 };
+
+/// The interval at which the status is read until a new leader has heard the members.
+const HEARING_INTERVAL: Duration = Duration::from_millis(25);
 
 /// `POST /v1/cluster/members`
 #[utoipa::path(
@@ -77,7 +81,7 @@ pub(super) async fn change(
     production::change_member(&api.node, &change, timeout)
         .await
         .map_err(|error| problem(&error))?;
-    let after = cluster(&api, &production::cluster_status(&api.node).await);
+    let after = cluster(&api, &settled_status(&api.node).await);
     if change.action == Action::Remove {
         let named = before.iter().find(|(_, member, _)| member.name == change.member);
         let removed =
@@ -89,6 +93,21 @@ pub(super) async fn change(
         }
     }
     Ok(json_reply(StatusCode::OK, &after))
+}
+
+/// The status after a change. A new leader counts a member as down until it has heard that member,
+/// so this waits for each member that answers the surveys, at most for the failure window.
+async fn settled_status(node: &Node) -> ClusterStatus {
+    let deadline = Instant::now() + node.settings().failure_window;
+    loop {
+        let status = production::cluster_status(node).await;
+        let mut unheard = status.members.iter().filter(|(it, _)| it.last_heard_ms.is_none());
+        let is_waiting = unheard.any(|(member, _)| node.member_health(member.id).is_some());
+        if !is_waiting || Instant::now() >= deadline {
+            return status;
+        }
+        tokio::time::sleep(HEARING_INTERVAL).await;
+    }
 }
 
 /// Ends the credentials of a machine that was admitted to replace a removed member. The leader

@@ -5,10 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use axum::{extract::State, response::Response};
 use pygmy_http::{endpoints::paths, metrics::Scrape};
 
-use crate::{Node, backup_record::BackupRecord, node_api::Api};
-
-/// A token with a shorter life is meant to expire, and has no time series.
-const LONG_LIVED_TOKEN_MS: u64 = 14 * 86_400_000;
+use crate::{Node, backup_record::BackupRecord, node_api::Api, token_expiry::is_long_lived};
 
 /// `GET /metrics`
 #[utoipa::path(
@@ -20,9 +17,11 @@ const LONG_LIVED_TOKEN_MS: u64 = 14 * 86_400_000;
 )]
 pub(super) async fn metrics(State(api): State<Api>) -> Response {
     let in_flight = api.settings.max_in_flight.saturating_sub(api.in_flight.available_permits());
-    let node = api.node.clone();
+    let (node, lacks_backup) = (api.node.clone(), api.lacks_backup());
     let collect = move |scrape: &Scrape| {
         scrape.gauge("pygmy_http_requests_in_flight", "Admitted requests.", in_flight as f64);
+        let help = "1 if a store in production has no backup, and none was declined.";
+        scrape.gauge("pygmy_backup_missing", help, lacks_backup.into());
         collect_replication(&node, scrape);
         collect_storage(&node, scrape);
         collect_operation(&node, scrape);
@@ -50,7 +49,7 @@ fn collect_replication(node: &Node, scrape: &Scrape) {
     }
     let up = metrics.members.iter().map(|m| ([m.name.as_str()], m.up.into()));
     scrape.gauges("pygmy_member_up", "On the leader: 1 if a member is up.", ["member"], up);
-    let lag = metrics.members.iter().map(|m| ([m.name.as_str()], m.lag as f64));
+    let lag = metrics.members.iter().filter_map(|m| Some(([m.name.as_str()], m.lag? as f64)));
     let help = "On the leader: entries that a member lacks.";
     scrape.gauges("pygmy_member_lag_entries", help, ["member"], lag);
     let queues = metrics.queues.map(|(name, length)| ([name], length as f64));
@@ -110,12 +109,9 @@ fn collect_operation(node: &Node, scrape: &Scrape) {
     scrape.gauge("pygmy_voters", "The voters of the cluster.", voters as f64);
     let configured = node.settings().bootstrap.len() as f64;
     scrape.gauge("pygmy_configured_members", "The members in this node's file.", configured);
-    let tokens = view.state.tokens().list().into_iter();
-    let ends = tokens.filter_map(|token| {
-        let end_ms = token.expires_ms?;
-        let is_long = end_ms.saturating_sub(token.created_ms) >= LONG_LIVED_TOKEN_MS;
-        is_long.then_some(([token.name.as_str()], (end_ms / 1000) as f64))
-    });
+    let tokens = view.state.tokens().list().into_iter().filter(|token| is_long_lived(token));
+    let ends =
+        tokens.filter_map(|token| Some(([token.name.as_str()], (token.expires_ms? / 1000) as f64)));
     let help = "The expiry of a token that lives for 14 days or longer.";
     scrape.gauges("pygmy_token_expiry_timestamp_seconds", help, ["token"], ends);
 }

@@ -99,7 +99,7 @@ handlers! {
     docs: docs, docs_file, llms;
     document: document;
     export: export;
-    health: livez, readyz, clusterz;
+    health: livez, readyz, clusterz, alertz;
     import: import;
     items: list, create, get, put, patch, patch_of_sku, add_codes, delete, prices, topics;
     journal: list, days;

@@ -1,9 +1,6 @@
 //! Finds the client of a request by its token, and the author of its writes.
 
-use std::{
-    sync::Arc,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::sync::Arc;
 
 use http::{HeaderMap, header::VIA};
 use pygmy_client::api::{Identity, Scope};
@@ -15,7 +12,7 @@ use pygmy_raft::credentials::SecretProof;
 use pygmy_storage::model::{Author, Token, TokenHash};
 
 use super::Api;
-use crate::render::time;
+use crate::{render::time, token_expiry::has_expired};
 
 /// A client, and the hash of its token.
 pub(crate) type Client = (Arc<Identity>, Option<TokenHash>);
@@ -71,10 +68,6 @@ fn identity(api: &Api, hash: TokenHash, token: Arc<Token>) -> Arc<Identity> {
 /// cluster is idle.
 pub(crate) fn valid_token(api: &Api, hash: &TokenHash) -> Option<Arc<Token>> {
     api.node.read_views().token(hash).filter(|token| !has_expired(token))
-}
-
-pub(crate) fn has_expired(token: &Token) -> bool {
-    token.expires_ms.is_some_and(|ms| SystemTime::now() >= UNIX_EPOCH + Duration::from_millis(ms))
 }
 
 /// The token of a request, even if it is revoked or has expired.

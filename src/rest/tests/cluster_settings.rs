@@ -43,6 +43,7 @@ async fn patch_keeps_other_settings() {
     let all = json!({
         "require_token": false, "backup_to": null, "backup_interval_s": 3600,
         "archive_to": "s3://b/c/", "keep_days": 30, "encrypt_to": [RECIPIENT],
+        "require_backup": true, "channel_silence_days": 3, "preferred_leaders": [],
     });
     assert_eq!(store.get(PATH).await.json(), all);
 }

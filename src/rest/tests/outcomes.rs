@@ -25,7 +25,7 @@ const NOT_APPLIED: WriteOutcome = WriteOutcome::NotApplied;
 const UNKNOWN: WriteOutcome = WriteOutcome::Unknown;
 
 /// Codes that other tests cover, or that writes never get.
-const NOT_HERE: [(Code, &str); 17] = [
+const NOT_HERE: [(Code, &str); 18] = [
     (Code::Unauthenticated, "there are no tokens yet"),
     (Code::Forbidden, "there are no tokens yet"),
     (Code::CrossOrigin, "see origins"),
@@ -34,6 +34,7 @@ const NOT_HERE: [(Code, &str); 17] = [
     (Code::HistoryGone, "of reads only"),
     (Code::TooStale, "of reads only"),
     (Code::Recovering, "of reads only"),
+    (Code::NeedsOperator, "of reads only"),
     (Code::Internal, "a bug"),
     (Code::Replaced, "see refusals"),
     (Code::KeyForgotten, "see retries"),

@@ -167,6 +167,8 @@ pub(crate) const OWN_ROOM: Level = Level(17);
 pub(crate) const PLACED_UNKNOWN_SKUS: Level = Level(17);
 /// The change that deletes an item has its codes.
 pub(crate) const FORMER_CODES: Level = Level(17);
+/// The settings of the cluster say who should lead, and what needs no operator.
+pub const PRODUCTION_SETTINGS: Level = Level(17);
 
 impl Level {
     /// The level of the first release, and of records without a level.

@@ -176,12 +176,18 @@ class ClusterSettings(TypedDict):
     """Seconds between scheduled backups."""
     backup_to: NotRequired[str | None]
     """The target of scheduled backups: an absolute directory or `s3://BUCKET/FOLDER`."""
+    channel_silence_days: NotRequired[int]
+    """Days after which a token that no longer reports sales is a warning."""
     encrypt_to: NotRequired[list[str]]
     """The age recipients that can decrypt backups and archive; empty for no encryption."""
     encryption_declined: NotRequired[bool]
     """Whether the operator has declined encryption, by setting an empty `encrypt_to`."""
     keep_days: NotRequired[int]
     """Days for which backups and archive are kept."""
+    preferred_leaders: NotRequired[list[str]]
+    """The names of the members that should lead; empty if all are equal."""
+    require_backup: NotRequired[bool]
+    """Whether a store without archive and scheduled backups is a warning."""
     require_token: NotRequired[bool]
     """Whether each member requires tokens, whatever its file says."""
 
@@ -195,10 +201,16 @@ class ClusterSettingsPatch(TypedDict):
     """Seconds between scheduled backups."""
     backup_to: NotRequired[str | None]
     """The target of scheduled backups; null ends them. At most 1024 bytes in UTF-8."""
+    channel_silence_days: NotRequired[int]
+    """Days after which a token that no longer reports sales is a warning."""
     encrypt_to: NotRequired[list[str]]
     """The age recipients, each like `age1...`. An empty list declines encryption. A target needs one of the two, in this request or an earlier one."""
     keep_days: NotRequired[int]
     """Days for which backups and archive are kept."""
+    preferred_leaders: NotRequired[list[str]]
+    """The names of the members that should lead. An empty list makes all equal."""
+    require_backup: NotRequired[bool]
+    """False declines backups, so that a store without any is no warning."""
     require_token: NotRequired[bool]
     """Whether each member requires tokens. Switching it on needs a token with the scope `admin`."""
 
@@ -3156,7 +3168,7 @@ class Problem(TypedDict):
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`, `revision_conflict`, `reference_reused`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `idempotency_key_forgotten`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `needs_operator`, `timeout`, `disk_full`, `internal`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]

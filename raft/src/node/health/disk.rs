@@ -8,6 +8,7 @@
 //!
 //! | free space | reaction |
 //! |---|---|
+//! | below a tenth of the disk, and below [`WARN_BYTES_MAX`] | a warning |
 //! | below [`LOW_BYTES`] | a leader transfers leadership to a member with more space |
 //! | below [`FULL_BYTES`], or no spare segment for the log | a leader refuses writes of clients |
 //! | none, and the log's last segment is nearly full | a follower refuses entries |
@@ -54,8 +55,10 @@ const HANG_INTERVAL: Duration = Duration::from_secs(1);
 /// [`HANG_INTERVAL`]. A pause of the whole process counts as one check.
 const PENDING_CHECKS_MAX: u32 = 5;
 
-/// The operator is warned when less than one twentieth of the disk is free.
-const WARN_SHARE: u64 = 20;
+/// The operator is warned when less than a tenth of the disk is free, and less than
+/// [`WARN_BYTES_MAX`].
+const WARN_SHARE: u64 = 10;
+const WARN_BYTES_MAX: u64 = 4 << 30;
 
 /// The disk counts as full unless this much space is preallocated for the log.
 const LOG_AHEAD_BYTES: u64 = 8 << 20;
@@ -267,25 +270,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 }
 
-/// Warns the operator before writes are refused. The warning is not repeated until the free space
-/// has clearly increased.
-fn warn_early(space: Space, state: DiskState, warned: &mut bool) {
-    let Space { free_bytes, total_bytes } = space;
-    let limit = total_bytes / WARN_SHARE;
-    if state > DiskState::Enough {
-        // `check_space` has logged it.
-        *warned = true;
-    } else if free_bytes < limit && !*warned {
-        *warned = true;
-        tracing::warn!(
-            free_mb = free_bytes >> 20,
-            total_mb = total_bytes >> 20,
-            refused_below_mb = FULL_BYTES >> 20,
-            "little disk space is free"
-        );
-    } else if free_bytes > limit + limit / 4 {
-        *warned = false;
-    }
+/// Whether the operator should act, long before writes are refused.
+fn is_filling_up(Space { free_bytes, total_bytes }: Space) -> bool {
+    free_bytes < WARN_BYTES_MAX.min(total_bytes / WARN_SHARE)
 }
 
 /// The last observed operation of the disk that was pending.
@@ -315,14 +302,17 @@ pub(super) async fn run_hang_check<E: Environment, T: Transport>(node: Weak<Node
 
 /// Checks the disk periodically. Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    let mut warned = false;
     for check in 0u64.. {
         let Some(node) = node.upgrade() else { return };
         if node.is_stopping() {
             return;
         }
-        if let Some(space) = node.check_space().await {
-            warn_early(space, node.disk_state(), &mut warned);
+        // The worse states have warnings of their own.
+        if node.check_space().await.is_some_and(is_filling_up)
+            && node.disk_state() == DiskState::Enough
+        {
+            let name = node.name();
+            node.warnings.note(format!("the disk of {name} is over 90 % full; free or add space"));
         }
         if check.is_multiple_of(SPACE_CHECKS_PER_DIRECTORY_CHECK) {
             node.check_directory().await;
@@ -335,6 +325,15 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn tenth_of_small_disk_is_warned_of() {
+        let warns = |free_gb: u64, total_gb: u64| {
+            is_filling_up(Space { free_bytes: free_gb << 30, total_bytes: total_gb << 30 })
+        };
+        assert!(warns(1, 20) && warns(3, 1000));
+        assert!(!warns(2, 20) && !warns(50, 1000));
+    }
 
     #[test]
     fn only_unchanged_pending_write_is_overdue() {

@@ -34,8 +34,8 @@ pub struct MemberMetrics {
     pub name: String,
     /// Whether it was heard from within the failure window.
     pub up: bool,
-    /// The number of entries that it lacks.
-    pub lag: u64,
+    /// The number of entries that it lacks; `None` until it has told this leader.
+    pub lag: Option<u64>,
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
@@ -59,7 +59,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             status.members.iter().map(|m| MemberMetrics {
                 name: m.member.name.clone(),
                 up: m.last_heard_ms.is_some_and(|silent_ms| silent_ms <= window),
-                lag: status.last_index.saturating_sub(m.matched_index.unwrap_or(0)),
+                lag: m.matched_index.map(|index| status.last_index.saturating_sub(index)),
             })
         });
         let silent_ms = self.reported_quorum_age().map(millis);

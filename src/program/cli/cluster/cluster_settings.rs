@@ -67,18 +67,18 @@ fn set(patch: &mut ClusterSettingsPatch, text: &str) -> Result<(), String> {
     let number = || value.parse().map_err(|_| wrong("a number"));
     // An empty value is probably a variable that is not set, and must not end the backups.
     let given = Some(value).filter(|value| *value != NONE);
+    let switch = || value.parse().map_err(|_| wrong("true or false"));
+    let list = || given.iter().flat_map(|all| all.split(',')).map(|one| one.trim().to_owned());
     match key {
-        "require_token" => {
-            patch.require_token = Some(value.parse().map_err(|_| wrong("true or false"))?);
-        }
+        "require_token" => patch.require_token = Some(switch()?),
+        "require_backup" => patch.require_backup = Some(switch()?),
         "backup_to" => patch.backup_to = Some(given.map(str::to_owned)),
         "backup_interval_s" => patch.backup_interval_s = Some(number()?),
         "archive_to" => patch.archive_to = Some(given.map(str::to_owned)),
         "keep_days" => patch.keep_days = Some(number()?),
-        "encrypt_to" => {
-            let recipients = given.into_iter().flat_map(|all| all.split(','));
-            patch.encrypt_to = Some(recipients.map(|one| one.trim().to_owned()).collect());
-        }
+        "encrypt_to" => patch.encrypt_to = Some(list().collect()),
+        "channel_silence_days" => patch.channel_silence_days = Some(number()?),
+        "preferred_leaders" => patch.preferred_leaders = Some(list().collect()),
         _ => return Err(format!("{key} is no setting; `pygmy cluster settings` lists them")),
     }
     Ok(())
@@ -86,6 +86,7 @@ fn set(patch: &mut ClusterSettingsPatch, text: &str) -> Result<(), String> {
 
 fn table(settings: ClusterSettings) -> String {
     let recipients = Some(shown_keys(&settings.encrypt_to)).filter(|all| !all.is_empty());
+    let leaders = Some(settings.preferred_leaders.join(",")).filter(|all| !all.is_empty());
     let rows = [
         ("require_token", Some(settings.require_token.to_string())),
         ("backup_to", settings.backup_to),
@@ -93,6 +94,9 @@ fn table(settings: ClusterSettings) -> String {
         ("archive_to", settings.archive_to),
         ("keep_days", Some(settings.keep_days.to_string())),
         ("encrypt_to", recipients),
+        ("require_backup", Some(settings.require_backup.to_string())),
+        ("channel_silence_days", Some(settings.channel_silence_days.to_string())),
+        ("preferred_leaders", leaders),
     ];
     let rows = rows.map(|(key, value)| vec![key.to_owned(), value.unwrap_or_else(|| NONE.into())]);
     layout::table(&["setting", "value"], rows)

@@ -1,5 +1,7 @@
 //! `pygmy cluster`: shows and changes the members.
 
+use std::collections::BTreeSet;
+
 use super::{machines, service};
 use crate::{
     api::{ClusterStatus, Member, MemberAction, MemberChange},
@@ -8,7 +10,7 @@ use crate::{
         args::{ChangeMember, Reading},
         text::show,
     },
-    client::request,
+    client::{Client, ClientError, request},
 };
 
 pub(in crate::cli) async fn change(
@@ -31,8 +33,23 @@ pub(in crate::cli) async fn change(
     if action == MemberAction::Remove {
         let members: Vec<_> = cluster.members.iter().map(|member| member.name.as_str()).collect();
         output.note = Some(machines::await_retirement(&client, &name, &members).await);
+    } else if action == MemberAction::Transfer {
+        output.note = preference_note(&client, &cluster).await;
     }
     Ok(output)
+}
+
+/// Says that a transfer will not last.
+async fn preference_note(client: &Client, cluster: &ClusterStatus) -> Option<String> {
+    let preferred =
+        client.execute(request::GetClusterSettings::new()).await.ok()?.preferred_leaders;
+    (!preferred.is_empty() && !preferred.contains(cluster.leader.as_ref()?)).then(|| {
+        format!(
+            "The leadership returns to a healthy member of preferred_leaders={}. Drain these \
+             members, or change that setting, to keep it here.",
+            preferred.join(",")
+        )
+    })
 }
 
 /// The output after a change.
@@ -44,7 +61,16 @@ pub(in crate::cli) fn changed(cluster: &ClusterStatus, json: bool) -> CommandOut
 }
 
 pub(in crate::cli) async fn status(args: Reading) -> Result<CommandOutput, CommandError> {
-    let cluster = args.remote.client()?.cluster_status().await?;
+    let cluster = args.remote.client()?.cluster_status().await.map_err(|error| {
+        if !matches!(error, ClientError::Unavailable { .. }) {
+            return error.into();
+        }
+        let message = format!(
+            "{error}\nAsk another member with --url, or start this one. With the package, run \
+             `systemctl start pygmy-node`; `journalctl -u pygmy-node` says why it has stopped."
+        );
+        CommandError { message, exit: Exit::Unavailable }
+    })?;
     let output = report(&cluster);
     Ok(if args.json { CommandOutput::json(&cluster, output.exit) } else { output })
 }
@@ -52,7 +78,9 @@ pub(in crate::cli) async fn status(args: Reading) -> Result<CommandOutput, Comma
 /// The members, and what an operator should do.
 pub(in crate::cli) fn report(cluster: &ClusterStatus) -> CommandOutput {
     let exit = if cluster.leader.is_some() { Exit::Ok } else { Exit::Unavailable };
-    let down: Vec<&str> = cluster.members.iter().filter(|m| !m.up).map(|m| &*m.name).collect();
+    // A name occurs twice while its member is replaced.
+    let down: BTreeSet<&str> = cluster.members.iter().filter(|m| !m.up).map(|m| &*m.name).collect();
+    let down = Vec::from_iter(down);
     let mut notes = Vec::new();
     if cluster.leader.is_none() {
         let voters = || cluster.members.iter().filter(|m| m.kind == "voter");

@@ -181,6 +181,8 @@ impl<'a> Writer<'a> {
 
     fn note_gap(&self, warning: String) {
         self.state().gap_found_at = Some(Instant::now());
+        let minutes = GAP_SHOWN_FOR.as_secs() / 60;
+        let warning = format!("{warning}. This warning ends by itself after {minutes} minutes");
         self.conditions.set("gap", Some(warning));
     }
 
