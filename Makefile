@@ -26,7 +26,7 @@ IMAGE ?= localhost/pygmy
 	vendure-check cost cost-record manual-check deny-check week-check medusa-package \
 	medusa-lint-check medusa-check shops-check systemd-check routes released-plugins-check demo \
 	postman-check shop-calls woocommerce-package woocommerce-core-check woocommerce-check \
-	kubernetes-check
+	kubernetes-check production-check
 
 help:
 	@echo "Run a cluster:"
@@ -40,7 +40,7 @@ help:
 	@echo
 	@echo "Build:"
 	@echo "make build                              build the release binary"
-	@echo "make package                            build the Debian package, clients and plugin"
+	@echo "make package                            build the Debian package, tarball, clients and plugins"
 	@echo "make image [IMAGE=localhost/pygmy]      build a container image"
 	@echo "make client-packages                    build the clients for Python and TypeScript"
 	@echo "make client-types                       generate their types from the OpenAPI document"
@@ -69,6 +69,7 @@ help:
 	@echo "make examples-check                     run the requests of the documents, compare the replies"
 	@echo "make manual-check [ARGS=docs/start.md]  execute the tutorial, the concepts and the recipes"
 	@echo "make guide-check                        execute the commands of docs/operating/"
+	@echo "make production-check                   go to production on three bare machines; as root"
 	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
 	@echo
 	@echo "Check clients, web pages and image:"
@@ -85,7 +86,7 @@ help:
 	@echo "make shops-check                        run Vendure, Medusa and a till on one stock, with faults"
 	@echo "make released-plugins-check             play the scenes of the last released plugins"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium; --firefox: scan there"
-	@echo "make image-check                        check the image, compose file and manifests; as root"
+	@echo "make image-check                        check the image, compose files and manifests; as root"
 	@echo "make kubernetes-check                   apply the manifests to a real API server"
 	@echo "make systemd-check                      try the package on an emulated Debian machine; as root"
 	@echo
@@ -233,6 +234,9 @@ ui-check:
 
 guide-check:
 	scripts/check/guide-check.sh
+
+production-check:
+	scripts/check/production-check.sh
 
 manual-check:
 	scripts/check/manual-check.sh $(ARGS)

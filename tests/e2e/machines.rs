@@ -1,5 +1,6 @@
 //! A cluster of `pygmy cluster init`: joins, renewals, rotations and removals.
 
+mod first_store;
 mod old_copy;
 mod second_faults;
 
@@ -330,7 +331,7 @@ async fn bad_join_token_changes_nothing() {
         assert!(!site.credential("new", "").exists(), "{reason}");
     }
     refused(&site.arguments("join", "node2", Some(member)), "set up already").await;
-    refused(&site.arguments("init", "node1", None), "set up already").await;
+    refused(&site.arguments("init", "node2", None), "set up already").await;
     assert_eq!(site.machines("node1").await, before);
 
     let secret = site.dir("secret");

@@ -147,7 +147,9 @@ def grows_to_five_and_shrinks():
     until("pygmy cluster promote node5")
     until("pygmy cluster demote node5 --force")
     until("pygmy cluster promote node5")
+    run_block("preferred_leaders=node1")
     until("pygmy cluster transfer node2")
+    run("pygmy cluster settings --set preferred_leaders=none")
     lose("node4")
     serve("node4")
     printed("node4", "(?s)is now a voter.*is now a voter")
@@ -269,6 +271,9 @@ def archives_a_mistake():
 
 
 def goes_back_in_time():
+    assert "the store has no backup" in run("pygmy cluster status")
+    run_block("require_backup=false")
+    assert "no backup" not in run("pygmy cluster status")
     run("mkdir /mnt/archive /mnt/backups")
     run_block("age-keygen -o key.txt")
     run_block("archive_to=/mnt/archive")

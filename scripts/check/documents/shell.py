@@ -13,8 +13,10 @@ INDEX = Path("docs/operating/README.md")
 # The pages of the guide. The index must link to each.
 PAGES = sorted(set(re.findall(r"\]\(([\w-]+\.md)", INDEX.read_text())))
 assert {INDEX.name, *PAGES} == {page.name for page in INDEX.parent.glob("*.md")}, PAGES
-# Their commands need other programs or set-ups: tests/e2e and `make image-check` cover them.
-CHECKED_ELSEWHERE = {"containers.md", "monitoring.md", "tls.md", "tokens.md", "tuning.md"}
+# Their commands need other programs or set-ups: tests/e2e and other checks cover them.
+CHECKED_ELSEWHERE = {
+    "containers.md", "monitoring.md", "production.md", "tls.md", "tokens.md", "tuning.md"
+}
 CHECKED = [INDEX.with_name(page) for page in PAGES if page not in CHECKED_ELSEWHERE]
 CODE = [block.code for page in CHECKED for block in blocks(page)]
 SHELL_CODE = [block.code for page in CHECKED for block in blocks(page, "sh")]

@@ -54,12 +54,19 @@ impl Recipients {
     }
 }
 
+/// The remedy for a lost key.
+pub(crate) const KEY_LOST: &str = "If the key is lost, these files are unreadable, so give a \
+    running store a new key at once: `age-keygen -o new.txt`, and `pygmy cluster settings --set \
+    encrypt_to=$(age-keygen -y new.txt)`";
+
 /// No given key decrypts a file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyError {
-    #[error("it is encrypted; pass the file of its private key with --identity")]
+    #[error("it is encrypted; pass the file of its private key with --identity. {KEY_LOST}")]
     Missing,
-    #[error("it is encrypted to other keys; pass the matching private key with --identity")]
+    #[error(
+        "it is encrypted to other keys; pass the matching private key with --identity. {KEY_LOST}"
+    )]
     Wrong,
 }
 

@@ -337,6 +337,7 @@ async fn dispatch(mut command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Restart(args) => rolling_restart::restart(args).await,
             ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
             ClusterCommand::Join(command) => Box::pin(join::run(*command)).await,
+            ClusterCommand::Publish(args) => cluster::publish::publish(args).await,
             ClusterCommand::Machines(args) => machines::list(args).await,
             ClusterCommand::RotateSecret(args) => machines::rotate_secret(args).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,

@@ -17,9 +17,11 @@ pub(in crate::cli) enum JoinCommand {
     #[command(after_help = "Examples:
   pygmy cluster init
   pygmy cluster init --address 10.0.0.1
-Prints the lines with which two more members and a facade join. As root with the Debian package, it
-starts the service; otherwise the node runs in the foreground. Other commands on this machine then
-need no --url, --ca-file or token.")]
+  pygmy cluster init --currency EUR --time-zone Europe/Berlin --archive /mnt/archive --key key.txt
+Prints the token of a shop, and the lines with which two more members and a facade join. As root
+with the Debian package, it starts the service; otherwise the node runs in the foreground. Other
+commands on this machine then need no --url, --ca-file or token. Repeated, it finishes a failed
+attempt, or starts the member and adds the settings that the store lacks.")]
     Init(Init),
     /// Print the line with which a member or a facade joins
     #[command(after_help = "Examples:
@@ -70,6 +72,8 @@ The member keeps its data, and announces the addresses to the others.")]
 pub(in crate::cli) struct Init {
     #[command(flatten)]
     pub(in crate::cli) machine: MachineFlags,
+    #[command(flatten)]
+    pub(in crate::cli) store: super::FirstStore,
     /// Name of this member
     #[arg(long, default_value = "node1", value_parser = parse_machine)]
     pub(in crate::cli) name: String,

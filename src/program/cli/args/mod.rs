@@ -3,6 +3,7 @@
 mod catalog;
 mod cluster_settings;
 mod facts;
+mod first_store;
 mod flag_names;
 mod guess;
 mod item_name;
@@ -33,6 +34,7 @@ pub(super) use self::{
     },
     cluster_settings::Settings,
     facts::parse_happened_at,
+    first_store::{FirstStore, Publish},
     flag_names::FlagNames,
     item_name::ItemName,
     join::{Init, Invitation, JoinCommand, MachineFlags, NewMember, StartMember, UpdateMember},

@@ -157,6 +157,8 @@ Exits with 1 if a member does not support the level; then nothing was changed.")
     RaiseLevel(RaiseLevel),
     #[command(flatten)]
     Join(Box<super::JoinCommand>),
+    /// Serve this member under a public name, with a certificate that Caddy gets
+    Publish(super::Publish),
     /// List the machines and the join tokens of a cluster that `pygmy cluster init` has set up
     #[command(after_help = "Example:
   pygmy cluster machines")]

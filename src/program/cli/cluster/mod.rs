@@ -6,6 +6,7 @@ pub(super) mod join;
 pub(super) mod machines;
 pub(super) mod members;
 pub(super) mod policy;
+pub(super) mod publish;
 pub(super) mod relay;
 pub(super) mod rolling_restart;
 pub(super) mod serve;

@@ -123,7 +123,7 @@ pub(super) async fn withdraw(service: Service, file: &Path, data: &Path) -> bool
         && std::fs::remove_file(file).is_ok()
 }
 
-async fn systemctl(arguments: &[&str]) -> Result<(), String> {
+pub(super) async fn systemctl(arguments: &[&str]) -> Result<(), String> {
     let output = Command::new("systemctl").args(arguments).output().await;
     let output = output.map_err(|error| format!("cannot run systemctl: {error}"))?;
     let error = String::from_utf8_lossy(&output.stderr).trim().to_owned();

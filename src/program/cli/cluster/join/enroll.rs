@@ -182,7 +182,8 @@ async fn call(
             Ok(welcome) => return Ok(welcome),
             Err(CallError::Unavailable(_)) if Instant::now() < deadline => {}
             Err(error @ CallError::Unavailable(_)) => {
-                let advice = "\nStart a majority of the members, and repeat the command";
+                let advice = "\nStart a majority of the members, open their ports 8101 and 9101 \
+                              to this machine, and repeat the command";
                 break (error, advice, Exit::Unavailable);
             }
             Err(error @ CallError::Foreign(_)) => {

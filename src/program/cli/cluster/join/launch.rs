@@ -152,7 +152,14 @@ impl Launch {
         }
     }
 
-    /// Starts the server. `ready` waits until it works, and returns the text for the operator.
+    /// Stops the service, if the package runs the server.
+    pub(super) async fn stop_service(&self) -> Result<(), CommandError> {
+        let Some(service) = self.place.service else { return Ok(()) };
+        service::systemctl(&["stop", service.unit]).await.map_err(no)
+    }
+
+    /// Starts the server, unless it runs. `ready` waits until it works, and returns the text for
+    /// the operator.
     pub(super) async fn start(
         &self,
         no_start: bool,
@@ -165,6 +172,9 @@ impl Launch {
         }
         if let Some(service) = self.place.service {
             return service::start_until(service, ready).await.map(CommandOutput::ok);
+        }
+        if self.role == MachineRole::Member && DirVolume::is_locked(&self.place.data) {
+            return ready.await.map(CommandOutput::ok);
         }
         let announce = async {
             match ready.await {

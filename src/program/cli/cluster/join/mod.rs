@@ -4,8 +4,10 @@
 //! The node itself joins or announces its addresses, as it does under `pygmy serve`.
 
 mod addresses;
+mod archive_key;
 mod config_file;
 mod enroll;
+mod first_store;
 mod init;
 mod launch;
 mod progress;

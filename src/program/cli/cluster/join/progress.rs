@@ -1,15 +1,25 @@
 //! Shows how far a new member has caught up, as the leader sees it. The bar is drawn only on a
 //! terminal.
 
+use std::time::{Duration, Instant};
+
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use pygmy_raft::{member::NodeId, network::inquiry::Inquiry};
 
 use super::POLL_INTERVAL;
-use crate::{client::Client, logging};
+use crate::{cli::print_error, client::Client, logging};
+
+/// Within this time, the leader has reached a new member of any but a very large store.
+const CONTACT_TIME: Duration = Duration::from_secs(15);
+const NO_CONTACT: &str = "This member has got no entries from the leader yet. A large store takes \
+    longer, but a firewall may be in the way: all members must reach each other on the ports 8101 \
+    and 9101. The join continues as soon as they do.";
 
 struct Progress {
     bar: ProgressBar,
     stays_learner: bool,
+    /// When to explain that nothing has arrived.
+    advice_due: Option<Instant>,
 }
 
 impl Progress {
@@ -19,11 +29,16 @@ impl Progress {
         let bar = ProgressBar::no_length().with_style(style).with_finish(ProgressFinish::AndClear);
         logging::write_above(&bar);
         bar.set_message("joining");
-        Self { bar, stays_learner }
+        Self { bar, stays_learner, advice_due: Some(Instant::now() + CONTACT_TIME) }
     }
 
-    async fn pause(&self) {
+    async fn pause(&mut self) {
         tokio::time::sleep(POLL_INTERVAL).await;
+        if self.advice_due.take_if(|due| *due <= Instant::now()).is_some()
+            && self.bar.position() == 0
+        {
+            self.bar.suspend(|| print_error(NO_CONTACT));
+        }
         self.bar.tick();
     }
 
@@ -49,7 +64,7 @@ impl Progress {
 /// Runs until the member has caught up, and votes unless it is a `learner`. Members of its name
 /// with an id below `first_id` are the replaced ones.
 pub(super) async fn show(mut inquiry: Inquiry, name: String, first_id: NodeId, learner: bool) {
-    let progress = Progress::new(learner);
+    let mut progress = Progress::new(learner);
     loop {
         progress.pause().await;
         let Ok(Some(status)) = inquiry.status().await else { continue };
@@ -64,7 +79,7 @@ pub(super) async fn show(mut inquiry: Inquiry, name: String, first_id: NodeId, l
 
 /// [`show`] by the REST interface, for a member whose secret changes meanwhile. Returns its kind.
 pub(super) async fn follow(client: &Client, name: &str, learner: bool) -> String {
-    let progress = Progress::new(learner);
+    let mut progress = Progress::new(learner);
     loop {
         progress.pause().await;
         let Ok(mut status) = client.cluster_status().await else { continue };
